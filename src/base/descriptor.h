@@ -1,9 +1,11 @@
 // An open file descriptor, which is closed when it goes.
 #pragma once
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <string>
 #include <utility>
 
 namespace terrace {
@@ -24,5 +26,14 @@ class Descriptor {
  private:
   int fd_;
 };
+
+// Not valid where it fails; errno says why. Other programs don't inherit it.
+inline Descriptor open_file(const std::string& path, int flags, mode_t mode = 0) {
+  int fd = -1;
+  do {
+    fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
+  } while (fd < 0 && errno == EINTR);
+  return Descriptor(fd);
+}
 
 }  // namespace terrace

@@ -21,14 +21,6 @@ FileError file_error(std::string_view what, std::string_view path, int code) {
   return FileError{code, std::string(what) + " " + std::string(path) + ": " + std::strerror(code)};
 }
 
-Descriptor open_file(const std::string& path, int flags, uint32_t mode = 0) {
-  int fd;
-  do {
-    fd = ::open(path.c_str(), flags | O_CLOEXEC, static_cast<mode_t>(mode));
-  } while (fd < 0 && errno == EINTR);
-  return Descriptor(fd);
-}
-
 // 0 or errno.
 int write_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -142,8 +134,9 @@ Result<std::unique_ptr<AppendFile>, FileError> SystemFileSystem::open_append(con
 Result<FileInfo, FileError> SystemFileSystem::info(const std::string& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0) return Failure(file_error("stat", path, errno));
-  return FileInfo{S_ISDIR(status.st_mode), static_cast<uint64_t>(status.st_size), status.st_mode & 07777,
-                  status.st_mtim.tv_sec * 1'000'000'000 + status.st_mtim.tv_nsec};
+  return FileInfo{S_ISDIR(status.st_mode), static_cast<uint64_t>(status.st_size),
+                  status.st_mode & 07777,  status.st_mtim.tv_sec * 1'000'000'000 + status.st_mtim.tv_nsec,
+                  status.st_dev,           status.st_ino};
 }
 
 Result<std::vector<DirectoryEntry>, FileError> SystemFileSystem::list(const std::string& path) {

@@ -25,6 +25,8 @@ struct FileInfo {
   uint64_t size = 0;
   uint32_t mode = 0;        // permission bits
   int64_t modified_ns = 0;  // since 1970; 0 where it is not known
+  uint64_t device = 0;      // with the inode: the same for every path to the file
+  uint64_t inode = 0;       // 0 where it is not known
 };
 
 struct DirectoryEntry {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/encoding.h"
+#include "base/ordered_reader.h"
 #include "lang/json.h"
 #include "state/address.h"
 #include "state/value_json.h"
@@ -116,10 +117,14 @@ OrderedJson output_value_json(const state::Output& output) {
   return stored_json(output.value);
 }
 
+OrderedJson type_json(const lang::Type& type) {
+  return read_ordered_json(state::encode_type(type));
+}
+
 OrderedJson output_type_json(const state::Output& output) {
   // A type has two levels for each level of its value, which is more than stored_json reads.
   const Result<lang::Type, std::string> type = state::decode_type(output.type);
-  return type ? OrderedJson::parse(state::encode_type(*type)) : stored_json(output.type);
+  return type ? type_json(*type) : stored_json(output.type);
 }
 
 std::string json_text(const OrderedJson& json, int indent) {
@@ -207,10 +212,10 @@ OrderedJson signature_json(const lang::Function& function) {
   const auto parameter_json = [](const lang::Parameter& parameter) {
     OrderedJson json = {{"name", parameter.name}};
     if (parameter.allow_null) json["is_nullable"] = true;
-    json["type"] = OrderedJson::parse(state::encode_type(parameter.type));
+    json["type"] = type_json(parameter.type);
     return json;
   };
-  OrderedJson json = {{"return_type", OrderedJson::parse(state::encode_type(function.result))}};
+  OrderedJson json = {{"return_type", type_json(function.result)}};
   for (const lang::Parameter& parameter : function.parameters) json["parameters"].push_back(parameter_json(parameter));
   if (function.variadic) json["variadic_parameter"] = parameter_json(*function.variadic);
   return json;

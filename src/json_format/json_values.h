@@ -19,6 +19,9 @@ OrderedJson sensitive_json(const lang::Value& value);
 // True for what is unknown, in the value's shape; false for a value that is wholly known where it has no shape.
 OrderedJson unknown_json(const lang::Value& value);
 
+// "string", ["list","number"] and so on.
+OrderedJson type_json(const lang::Type& type);
+
 // JSON that is kept as text, with all digits of its numbers. Null where it can't be read.
 OrderedJson stored_json(std::string_view text);
 // A stored output's value, and its type.

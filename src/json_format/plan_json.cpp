@@ -75,7 +75,7 @@ Json name_json(const plan::PlannedResource& resource, const state::InstanceKey& 
 Json planned_output_json(const plan::OutputChange& output) {
   Json json = {{"sensitive", output.is_hidden()}};
   if (output.after.is_wholly_known()) {
-    json["type"] = Json::parse(state::encode_type(output.after.type()));
+    json["type"] = type_json(output.after.type());
     json["value"] = known_json(output.after);
   }
   return json;

@@ -32,10 +32,6 @@ std::string text_of(const std::string& what, int code) {
   return what + ": " + std::strerror(code);
 }
 
-Descriptor opened(const std::string& path) {
-  return Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-}
-
 std::vector<char*> pointers(const std::vector<std::string>& texts) {
   std::vector<char*> out;
   for (const std::string& each : texts) out.push_back(const_cast<char*>(each.c_str()));
@@ -65,7 +61,7 @@ void default_signals() {
   if (contained.with_caller && ::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) give_up(report, "prctl");
   ::setsid();
   if (!contained.network.empty()) {
-    const Descriptor network = opened(contained.network);
+    const Descriptor network = open_file(contained.network, O_RDONLY);
     if (network.get() < 0 || ::setns(network.get(), CLONE_NEWNET) != 0)
       give_up(report, "entering the network namespace");
   }
@@ -107,8 +103,8 @@ Result<pid_t, std::string> start_contained(const Contained& contained) {
 }
 
 Status<std::string> inside_network(const std::string& path, const std::function<void()>& work) {
-  const Descriptor mine = opened("/proc/thread-self/ns/net");
-  const Descriptor wanted = opened(path);
+  const Descriptor mine = open_file("/proc/thread-self/ns/net", O_RDONLY);
+  const Descriptor wanted = open_file(path, O_RDONLY);
   if (mine.get() < 0 || wanted.get() < 0) return Failure{text_of(path, errno)};
   if (::setns(wanted.get(), CLONE_NEWNET) != 0) return Failure{text_of("entering " + path, errno)};
   work();
@@ -118,7 +114,7 @@ Status<std::string> inside_network(const std::string& path, const std::function<
 
 Status<std::string> join_network(pid_t pid) {
   const std::string path = "/proc/" + std::to_string(pid) + "/root" + kNetworkFile;
-  const Descriptor wanted = opened(path);
+  const Descriptor wanted = open_file(path, O_RDONLY);
   if (wanted.get() < 0 || ::setns(wanted.get(), CLONE_NEWNET) != 0) return Failure{text_of("entering " + path, errno)};
   return {};
 }
@@ -131,9 +127,9 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
   if (child == 0) {
     default_signals();
     const std::string process = "/proc/" + std::to_string(pid) + "/ns/";
-    const Descriptor processes = opened(process + "pid");
-    const Descriptor mounts = opened(process + "mnt");
-    const Descriptor hub_network = opened("/proc/" + std::to_string(pid) + "/root" + kNetworkFile);
+    const Descriptor processes = open_file(process + "pid", O_RDONLY);
+    const Descriptor mounts = open_file(process + "mnt", O_RDONLY);
+    const Descriptor hub_network = open_file("/proc/" + std::to_string(pid) + "/root" + kNetworkFile, O_RDONLY);
     const auto fail = [](const std::string& what) {
       const std::string text = "terrace lab: " + what + ": " + std::strerror(errno) + "\n";
       [[maybe_unused]] const ssize_t written = ::write(2, text.data(), text.size());
@@ -143,7 +139,7 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
         ::setns(mounts.get(), CLONE_NEWNS) != 0)
       fail("entering the lab");
     if (!network.empty()) {
-      const Descriptor node = opened(network);
+      const Descriptor node = open_file(network, O_RDONLY);
       if (::setns(node.get(), CLONE_NEWNET) != 0) fail("entering " + network);
     }
     if (::chdir(directory.c_str()) != 0) fail(directory);

@@ -36,7 +36,7 @@ std::vector<std::string> absent_nodes(const Json& nodes) {
   std::vector<std::string> sentences;
   for (const Json& node : nodes) {
     const Json& manager = object_at(node, "ManagerStatus");
-    const std::string instance = text_at(object_at(object_at(node, "Spec"), "Labels"), "instance");
+    const std::string instance = instance_of_node(node);
     const std::string name = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     const bool is_lost = !manager.empty() && text_at(manager, "Reachability") != "reachable";
     if (is_lost || text_at(object_at(node, "Status"), "State") != "ready")

@@ -48,8 +48,7 @@ std::map<std::string, Worker> workers_of(const DockerView& docker) {
   std::map<std::string, Worker> workers;
   for (const Json& node : docker.nodes) {
     if (!is_worker(node) || !is_open(node)) continue;
-    workers[text_at(node, "ID")] = {
-        text_at(object_at(object_at(node, "Spec"), "Labels"), "instance"), size_of(node), {}, {}};
+    workers[text_at(node, "ID")] = {instance_of_node(node), size_of(node), {}, {}};
   }
   for (const Json& task : docker.tasks) {
     const auto place = workers.find(text_at(task, "NodeID"));

@@ -64,7 +64,7 @@ class Tasks {
     std::sort(tasks_.begin(), tasks_.end(),
               [](const Json* a, const Json* b) { return text_at(*a, "CreatedAt") > text_at(*b, "CreatedAt"); });
     for (const Json& node : docker.nodes) {
-      const std::string instance = text_at(object_at(object_at(node, "Spec"), "Labels"), "instance");
+      const std::string instance = instance_of_node(node);
       nodes_[text_at(node, "ID")] = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     }
   }
@@ -209,10 +209,14 @@ std::vector<std::string> instances_with_tasks(const DockerView& docker) {
   }
   std::set<std::string> instances;
   for (const Json& node : docker.nodes) {
-    const std::string instance = text_at(object_at(object_at(node, "Spec"), "Labels"), "instance");
+    const std::string instance = instance_of_node(node);
     if (!instance.empty() && busy.contains(text_at(node, "ID"))) instances.insert(instance);
   }
   return {instances.begin(), instances.end()};
+}
+
+std::string instance_of_node(const Json& node) {
+  return text_at(object_at(object_at(node, "Spec"), "Labels"), "instance");
 }
 
 }  // namespace terrace::node

@@ -44,6 +44,9 @@ struct DockerView {
   nlohmann::json nodes = nlohmann::json::array();
 };
 
+// The EC2 instance of one of Docker's nodes; empty until it has its label.
+std::string instance_of_node(const nlohmann::json& node);
+
 // The services of each application, sorted by name. `now` is wall time.
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now);
 

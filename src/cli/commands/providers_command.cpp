@@ -66,7 +66,7 @@ Json attribute_json(const schema::Attribute& attribute) {
     json["nested_type"] = {{"attributes", std::move(attributes)},
                            {"nesting_mode", kNestingModes[static_cast<int>(attribute.nested->nesting)]}};
   } else {
-    json["type"] = Json::parse(state::encode_type(attribute.type));
+    json["type"] = json_format::type_json(attribute.type);
   }
   if (attribute.required) json["required"] = true;
   if (attribute.optional) json["optional"] = true;
