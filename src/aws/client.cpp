@@ -93,6 +93,11 @@ struct Client::Impl {
   std::map<std::string, RetryQuota, std::less<>> quotas{};  // by service
   Duration route53_turn = Duration::min() / 2;              // monotonic; of its last request, less what goes at once
   Duration skew{0};                                         // AWS's clock less ours
+  std::map<std::string, Endpoint> endpoints{};              // by service, region and what the call adds
+  // The last large object that was sent: each group of nodes gets the same agent.
+  struct {
+    std::string body, md5, sha256;
+  } hashed{};
 
   // One call on its way; lives in call()'s frame.
   struct Call {
@@ -165,7 +170,7 @@ struct Client::Impl {
   }
 
   // A bucket with Object Lock takes no object without a sum.
-  static void add_sum(Call& call) {
+  void add_sum(Call& call) {
     if (!call.model->is_s3 || (call.operation->name != "PutObject" && call.operation->name != "UploadPart")) return;
     Headers& headers = call.wire.headers;
     const bool has_sum = std::any_of(headers.begin(), headers.end(), [](const auto& header) {
@@ -173,10 +178,28 @@ struct Client::Impl {
       return name == "content-md5" || name.starts_with("x-amz-checksum-");
     });
     if (has_sum) return;
-    if (call.options.body_file.empty())
-      headers.emplace_back("Content-MD5", base64_encode(md5(call.wire.body)));
-    else
+    constexpr std::size_t kLarge = 1 << 20;
+    const std::string& body = call.wire.body;
+    if (!call.options.body_file.empty()) {
       headers.emplace_back("x-amz-checksum-sha256", base64_encode(bytes_of_hex(call.options.body_sha256)));
+    } else if (body.size() < kLarge || call.operation->name != "PutObject") {
+      headers.emplace_back("Content-MD5", base64_encode(md5(body)));
+    } else {
+      if (hashed.body != body) hashed = {body, md5(body), sha256(body)};
+      headers.emplace_back("Content-MD5", base64_encode(hashed.md5));
+      headers.emplace_back("x-amz-content-sha256", hex_encode(hashed.sha256));
+    }
+  }
+
+  Result<Endpoint, std::string> endpoint_of(const Call& call, const EndpointOptions& options) {
+    const std::string context = call.endpoint_context.dump(-1, ' ', false, Json::error_handler_t::replace);
+    const std::string key = call.service + " " + call.region + " " + context;
+    if (const auto known = endpoints.find(key); known != endpoints.end()) return known->second;
+    Result<Endpoint, std::string> endpoint = resolve_endpoint(*call.model, partitions, options, call.endpoint_context);
+    constexpr std::size_t kMost = 1000;  // the context of an object has its key
+    if (endpoints.size() == kMost) endpoints.clear();
+    if (endpoint.ok()) endpoints.emplace(key, *endpoint);
+    return endpoint;
   }
 
   Result<HttpRequest, ApiError> address_and_sign(const Call& call, const Credentials& keys) {
@@ -187,7 +210,7 @@ struct Client::Impl {
     options.use_dual_stack = config.use_dual_stack;
     options.s3_use_path_style = config.s3_use_path_style;
     options.s3_use_global_endpoint = config.s3_use_global_endpoint;
-    auto endpoint = resolve_endpoint(*call.model, partitions, options, call.endpoint_context);
+    auto endpoint = endpoint_of(call, options);
     if (!endpoint.ok()) return Failure(error(call, ApiError::Kind::kRequest, endpoint.error()));
     SignableRequest request;
     request.method = call.wire.method;

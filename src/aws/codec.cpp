@@ -120,7 +120,8 @@ std::vector<std::string> check_parameters(const Operation& operation, const Json
 }
 
 Json bytes_value(std::string_view bytes) {
-  return Json::binary(Json::binary_t::container_type(bytes.begin(), bytes.end()));
+  const auto* first = reinterpret_cast<const uint8_t*>(bytes.data());  // of the same type they are copied at once
+  return Json::binary(Json::binary_t::container_type(first, first + bytes.size()));
 }
 
 Json redact(const Reference& reference, const Json& value) {

@@ -73,19 +73,18 @@ FunctionResult filebase64(const Call& call) {
   return Value::string(base64_encode(bytes));
 }
 
-// A run evaluates the same call many times: the digest of a large file is remembered while its size and time stay.
+// A run hashes the same file many times: the digest of a large file is remembered while its size and time stay.
 constexpr uint64_t kLargeFile = 1 << 20;
 
 template <const char* kAlgorithm, bool kBase64>
 FunctionResult file_hash(const Call& call) {
-  static std::map<std::tuple<std::string, uint64_t, int64_t>, std::string> remembered;
+  static std::map<std::tuple<uint64_t, uint64_t, uint64_t, int64_t>, std::string> remembered;
   std::string now;
   std::string* hashed = &now;
   if (call.context.files != nullptr) {
-    const std::string path = file_of(call);
-    const Result<FileInfo, FileError> info = call.context.files->info(path);
-    if (info && info->size >= kLargeFile && info->modified_ns != 0)
-      hashed = &remembered[{path, info->size, info->modified_ns}];
+    const Result<FileInfo, FileError> info = call.context.files->info(file_of(call));
+    if (info && info->size >= kLargeFile && info->modified_ns != 0 && info->inode != 0)
+      hashed = &remembered[{info->device, info->inode, info->size, info->modified_ns}];
   }
   if (hashed->empty()) {
     std::string bytes;

@@ -1,5 +1,6 @@
 """One root module as an operator uses it: exit codes, outputs, bad input and bad days. No AWS is needed."""
 import fcntl
+import hashlib
 import json
 import os
 import pathlib
@@ -45,6 +46,16 @@ class RootTest(unittest.TestCase):
         self.assertIn("1 to destroy", self.terrace("plan", "-var=n=1", "-detailed-exitcode", expect=2))
         self.assertIn("Destroy complete! Resources: 2 destroyed.", self.terrace("destroy", "-auto-approve"))
         self.assertEqual(self.state()["resources"], [])
+
+    def test_large_files_of_one_size_and_time_have_their_own_hashes(self):
+        contents = {"a": b"a" * (1 << 20), "b": b"b" * (1 << 20)}
+        for name, content in contents.items():
+            (self.directory / name).write_bytes(content)
+            os.utime(self.directory / name, (1, 1))
+        (self.directory / "link").symlink_to("a")
+        self.write('output "o" { value = [for name in ["a", "b", "link"] : filesha256(name)] }')
+        self.terrace("apply", "-auto-approve")
+        self.assertEqual(self.state()["outputs"]["o"]["value"], [hashlib.sha256(contents[name]).hexdigest() for name in "aba"])
 
     def test_a_saved_plan_is_applied_once(self):
         self.write(DATA % ("a", '"x"'))

@@ -7,6 +7,7 @@
 #include "aws/batch.h"
 #include "aws/retry.h"
 #include "aws/timestamp.h"
+#include "base/encoding.h"
 #include "support/scripted_network.h"
 
 namespace terrace::aws {
@@ -188,6 +189,19 @@ TEST_F(ClientTest, TriesAgainWhileAnotherChangeOfABucketIsUnderWay) {
     network.answer(409, "<Error><Code>" + std::string(code) + "</Code><Message>m</Message></Error>");
     network.answer(200, "");
     EXPECT_TRUE(call("s3", "DeleteBucket", {{"Bucket", "b"}}).ok()) << code;
+  }
+}
+
+TEST_F(ClientTest, LargeObjectsOfOneSizeHaveTheirOwnSums) {
+  network.otherwise([](const HttpRequest&) { return HttpResult(HttpResponse{200, {}, ""}); });
+  Client client(loop, network, random, models, credentials, config, log);
+  for (const char last : {'a', 'a', 'b', 'a'}) {
+    const std::string body = std::string(1 << 20, 'x') + last;
+    const nlohmann::json params = {{"Bucket", "b"}, {"Key", "k"}, {"Body", base64_encode(body)}};
+    ASSERT_TRUE(loop.run(client.call("s3", "PutObject", params, {})).ok());
+    const Headers& sent = network.requests().back().headers;
+    EXPECT_EQ(*find_header(sent, "Content-MD5"), base64_encode(md5(body)));
+    EXPECT_EQ(*find_header(sent, "x-amz-content-sha256"), hex_encode(sha256(body)));
   }
 }
 
