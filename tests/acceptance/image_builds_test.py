@@ -1,6 +1,7 @@
 """The two scripts by which the starter application ci builds images, in a root of their own, with a script in kaniko's place.
 swarm_apps.py runs them with kaniko and a registry."""
 import base64
+import faulthandler
 import json
 import pathlib
 import shutil
@@ -20,6 +21,8 @@ tar -xzOf "${2#tar://}" ./Dockerfile >/tmp/steps
 
 class ImageBuilds(unittest.TestCase):
     def setUp(self):
+        faulthandler.dump_traceback_later(300, exit=True)  # for all that is waited for
+        self.addCleanup(faulthandler.cancel_dump_traceback_later)
         folder = tempfile.TemporaryDirectory(prefix="builds-")
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)

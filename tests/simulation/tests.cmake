@@ -9,6 +9,7 @@ target_link_libraries(simulate PRIVATE nlohmann_json::nlohmann_json OpenSSL::Cry
 set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_test(NAME node/simulation COMMAND simulate 3000)
 add_test(NAME node/simulation_mutations COMMAND simulate -mutations)
+set_tests_properties(node/simulation_mutations PROPERTIES COST 100) # one of the longest: it begins first
 
 # The swarm agent's, the same way.
 add_executable(simulate-swarm simulation/simulate_swarm.cpp simulation/swarm_world.cpp simulation/swarm_model.cpp
