@@ -1,4 +1,4 @@
-# The libraries of others. Only the C library, OpenSSL and ICU's tables are shared: each shared library adds to every start, and
+# The libraries of others. Only the C library, OpenSSL, mimalloc and ICU's tables are shared: each shared library adds to every start, and
 # a program takes a small part of most of them. OpenSSL is shared so that it gets the system's updates (src/lazy_openssl.cpp).
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -6,6 +6,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(GTest REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(GRAPHVIZ REQUIRED libgvc) # loaded by the command that draws
+find_library(MIMALLOC mimalloc REQUIRED) # Debian has it only as a shared library
 find_path(FMT_HEADERS fmt/format-inl.h REQUIRED) # src/base/fmt_instances.cpp compiles the rest of it
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
   add_link_options(-static-libstdc++ -static-libgcc)

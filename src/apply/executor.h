@@ -52,7 +52,7 @@ class Executor {
         plan_(run.plan()),
         graph_(run.plan().graph),
         session_(session),
-        state_(session.state()),
+        state_(session.edit()),
         loop_(loop),
         random_(random),
         options_(options),

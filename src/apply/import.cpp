@@ -50,7 +50,7 @@ Task<Diagnostics> import_object(plan::PlanRun& run, state::StateSession& session
   Checked<state::ObjectPtr> found = co_await finding;
   diagnostics.append(std::move(found.diagnostics));
   if (diagnostics.has_errors()) co_return diagnostics;
-  session.state().at(address, key, provider_address).current = std::move(found.value);
+  session.edit().at(address, key, provider_address).current = std::move(found.value);
   Task<Diagnostics> saving = session.save();
   diagnostics.append(co_await saving);
   co_return diagnostics;

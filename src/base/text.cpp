@@ -70,4 +70,15 @@ size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
+std::string concatenated(std::initializer_list<std::string_view> parts) {
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  std::string text;
+  text.reserve(size);
+  for (const std::string_view part : parts) {
+    if (!part.empty()) text += part;
+  }
+  return text;
+}
+
 }  // namespace terrace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,5 +21,8 @@ std::string joined(const std::vector<std::string>& words, std::string_view separ
 
 // How many bytes must be inserted, removed or replaced to make one text of the other (Levenshtein).
 std::size_t edit_distance(std::string_view a, std::string_view b);
+
+// One after the other, with one allocation: for text that is made for each of many objects.
+std::string concatenated(std::initializer_list<std::string_view> parts);
 
 }  // namespace terrace

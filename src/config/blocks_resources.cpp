@@ -101,8 +101,9 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
   resource.name = block.labels[1];
   resource.body = block.body;
   resource.range = block.definition_range;
-  auto found = module.resources.find(resource.address());
-  if (found != module.resources.end()) {
+  std::string address = resource.address();
+  const auto found = module.resources.lower_bound(address);
+  if (found != module.resources.end() && found->first == address) {
     const SourceRange& first = found->second.range;
     const std::string& kind = block.type;
     diagnostics.error(
@@ -124,8 +125,10 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
                         for_each->name_range);
     }
   }
-  if (const Attribute* provider = content.value.find("provider"))
-    resource.provider = provider_reference(*provider->expression, diagnostics);
+  if (const Attribute* provider = content.value.find("provider")) {
+    if (std::optional<ProviderReference> named = provider_reference(*provider->expression, diagnostics))
+      resource.provider = std::make_shared<ProviderReference>(*std::move(named));
+  }
   if (const Attribute* depends_on = content.value.find("depends_on"))
     resource.depends_on = static_references(*depends_on, diagnostics);
   bool seen_lifecycle = false;
@@ -144,7 +147,7 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
         resource.provisioners.push_back(*std::move(provisioner));
     }
   }
-  module.resources.emplace(resource.address(), std::move(resource));
+  module.resources.emplace_hint(found, std::move(address), std::move(resource));
 }
 
 void read_check(Module& module, const Block& block, Diagnostics& diagnostics) {

@@ -5,7 +5,7 @@ namespace terrace::config {
 ProviderReference Resource::provider_reference() const {
   if (provider) return *provider;
   ProviderReference reference;
-  reference.name = type.substr(0, type.find('_'));
+  reference.name = std::string_view(type).substr(0, type.find('_'));
   reference.range = range;
   return reference;
 }

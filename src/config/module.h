@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/file_system.h"
+#include "base/text.h"
 #include "config/provisioner.h"
 #include "diag/diagnostic.h"
 #include "hcl/ast.h"
@@ -122,7 +123,7 @@ struct Resource {
   std::string name;
   const hcl::Expression* count = nullptr;
   const hcl::Expression* for_each = nullptr;
-  std::optional<ProviderReference> provider;  // as written; otherwise the type's first word
+  std::shared_ptr<const ProviderReference> provider;  // as written; otherwise the type's first word
   std::vector<hcl::Traversal> depends_on;
   Lifecycle lifecycle;
   std::vector<Provisioner> provisioners;
@@ -131,7 +132,7 @@ struct Resource {
   SourceRange range;
 
   // "aws_vpc.main", "data.aws_ami.flatcar".
-  std::string address() const { return mode_prefix(mode) + type + "." + name; }
+  std::string address() const { return concatenated({mode_prefix(mode), type, ".", name}); }
   // The local name of the provider: what `provider` says or what the type begins with.
   ProviderReference provider_reference() const;
 };

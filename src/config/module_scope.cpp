@@ -246,7 +246,7 @@ class ModuleScope final : public lang::Scope {
     const std::string& name = traversal.steps[at].text;
     SourceRange range = between(traversal.root_range, traversal.steps[at].range);
     used = at + 1;
-    std::string address = mode_prefix(mode) + type + "." + name;
+    std::string address = concatenated({mode_prefix(mode), type, ".", name});
     auto found = module_.module->resources.find(address);
     if (found != module_.module->resources.end()) {
       if (!key_fits(found->second, traversal, used, diagnostics)) return Value::dynamic();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <unordered_map>
 
 #include <fmt/format.h>
 
@@ -25,13 +26,17 @@ class GraphBuilder {
   Checked<ObjectGraph> build() {
     graph_.paths_.push_back(ModulePath{configuration_.root, 0, nullptr, ""});
     for (uint32_t path = 0; path < graph_.paths_.size(); ++path) add_objects(path);
+    graph_.objects_.shrink_to_fit();
+    by_text_.reserve(graph_.objects_.size());
+    for (uint32_t index = 0; index < graph_.objects_.size(); ++index)
+      by_text_.emplace(graph_.objects_[index].text, index);
     graph_.needs_.resize(graph_.objects_.size());
     for (uint32_t index = 0; index < graph_.objects_.size(); ++index) add_references(index);
     // A resource that is imported needs what its id is made of.
     for (uint32_t path = 0; path < graph_.paths_.size(); ++path) {
       for (const Import& import : graph_.paths_[path].module->imports) {
-        auto resource = graph_.by_text_.find(in(graph_.paths_[path], import.resource));
-        if (resource == graph_.by_text_.end()) continue;
+        auto resource = by_text_.find(in(graph_.paths_[path], import.resource));
+        if (resource == by_text_.end()) continue;
         references(resource->second, path, import.id);
         references(resource->second, path, import.for_each);
       }
@@ -50,7 +55,6 @@ class GraphBuilder {
   }
 
   void add(ObjectKind kind, uint32_t path, const void* subject, const SourceRange& range, std::string text) {
-    graph_.by_text_.emplace(text, static_cast<uint32_t>(graph_.objects_.size()));
     graph_.objects_.push_back(Object{kind, path, subject, range, std::move(text)});
   }
 
@@ -81,13 +85,13 @@ class GraphBuilder {
   }
 
   void need(uint32_t from, const std::string& text) {
-    auto found = graph_.by_text_.find(text);
-    if (found != graph_.by_text_.end() && found->second != from) graph_.needs_[from].push_back(found->second);
+    auto found = by_text_.find(text);
+    if (found != by_text_.end() && found->second != from) graph_.needs_[from].push_back(found->second);
   }
   // An edge from an object to itself is a cycle, too, when the object refers to itself.
   void need_reference(uint32_t from, const std::string& text, const SourceRange& range = {}) {
-    auto found = graph_.by_text_.find(text);
-    if (found == graph_.by_text_.end()) return;
+    auto found = by_text_.find(text);
+    if (found == by_text_.end()) return;
     graph_.needs_[from].push_back(found->second);
     if (found->second == from && range.valid()) self_references_.emplace(from, range);
   }
@@ -129,11 +133,12 @@ class GraphBuilder {
       std::string address = root + "." + step(0);
       if (lang::mode_of(root) != ResourceMode::kManaged) address += "." + step(1);
       if (root == "resource") address = step(0) + "." + step(1);
-      if (place.module->resources.count(address) == 0) {
+      const auto named = by_text_.find(in(place, address));
+      if (named == by_text_.end() || graph_.objects_[named->second].kind != ObjectKind::kResource) {
         if (depends_on) undeclared(traversal, place, address);
         return;
       }
-      const std::string& check = place.module->resources.at(address).in_check;
+      const std::string& check = graph_.objects_[named->second].resource().in_check;
       if (!check.empty() && graph_.objects_[from].text != in(place, "check." + check)) {
         diagnostics_.error("Reference to scoped resource",
                            fmt::format("{} is declared inside the block check \"{}\", and only that block can refer to "
@@ -199,9 +204,9 @@ class GraphBuilder {
   }
 
   void add_references(uint32_t index) {
-    const Object object = graph_.objects_[index];
+    const Object& object = graph_.objects_[index];
     uint32_t path = object.module_path;
-    const ModulePath place = graph_.paths_[path];
+    const ModulePath& place = graph_.paths_[path];
     // Everything in a called module needs to know its instances.
     if (place.call != nullptr) need(index, place.address + " (expand)");
     switch (object.kind) {
@@ -363,6 +368,7 @@ class GraphBuilder {
 
   const Configuration& configuration_;
   ObjectGraph graph_;
+  std::unordered_map<std::string_view, uint32_t> by_text_;  // of the objects
   Diagnostics diagnostics_;
   std::map<uint32_t, SourceRange> self_references_;  // where objects name themselves
 };

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "config/module.h"
@@ -58,7 +57,6 @@ class ObjectGraph {
   std::vector<ModulePath> paths_;
   std::vector<std::vector<uint32_t>> needs_;
   std::vector<uint32_t> order_;
-  std::unordered_map<std::string, uint32_t> by_text_;
 };
 
 // Makes the graph. References to what does not exist, and cycles with their path, are errors.

@@ -98,14 +98,17 @@ class Diagnostics {
     has_errors_ = has_errors_ || diagnostic.severity == Severity::kError;
     items_.push_back(std::move(diagnostic));
   }
-  void error(std::string summary, std::string detail, SourceRange subject = {}, SourceRange context = {}) {
+  // Cold: the compiler keeps the code that leads to them small and out of the way.
+  [[gnu::cold]] void error(std::string summary, std::string detail, SourceRange subject = {},
+                           SourceRange context = {}) {
     add(Diagnostic{Severity::kError, std::move(summary), std::move(detail), subject, context, {}, {}, {}});
   }
-  void error(Code code, std::string summary, std::string detail, SourceRange subject = {}, SourceRange context = {}) {
+  [[gnu::cold]] void error(Code code, std::string summary, std::string detail, SourceRange subject = {},
+                           SourceRange context = {}) {
     error(std::move(summary), std::move(detail), subject, context);
     items_.back().code = code;
   }
-  void warning(std::string summary, std::string detail, SourceRange subject = {}) {
+  [[gnu::cold]] void warning(std::string summary, std::string detail, SourceRange subject = {}) {
     add(Diagnostic{Severity::kWarning, std::move(summary), std::move(detail), subject, {}, {}, {}, {}});
   }
   void append(Diagnostics other) {

@@ -4,12 +4,12 @@ namespace terrace {
 
 namespace {
 
-// The length of the character at `at`; 0 for bytes that are none (RFC 3629: nothing longer than needed, no surrogates).
+// The length of the character at `at`, which is not ASCII; 0 for bytes that are none (RFC 3629: nothing longer than
+// needed, no surrogates).
 std::size_t character_length(std::string_view text, std::size_t at) {
   const auto byte = [&](std::size_t i) { return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0; };
   const auto follows = [&](std::size_t i, int from = 0x80, int to = 0xbf) { return byte(i) >= from && byte(i) <= to; };
   const int first = byte(0);
-  if (first < 0x80) return 1;
   if (first >= 0xc2 && first <= 0xdf) return follows(1) ? 2 : 0;
   if (first >= 0xe0 && first <= 0xef)
     return follows(1, first == 0xe0 ? 0xa0 : 0x80, first == 0xed ? 0x9f : 0xbf) && follows(2) ? 3 : 0;
@@ -22,7 +22,7 @@ std::size_t character_length(std::string_view text, std::size_t at) {
 
 std::size_t find_bad_utf8(std::string_view text) {
   for (std::size_t at = 0; at < text.size();) {
-    const std::size_t length = character_length(text, at);
+    const std::size_t length = static_cast<unsigned char>(text[at]) < 0x80 ? 1 : character_length(text, at);
     if (length == 0) return at;
     at += length;
   }

@@ -113,6 +113,10 @@ void Parser::parse_block(NativeBody& body, const Token& type) {
   block.block.type = text_of(type);
   block.block.type_range = range_of(type);
   SourceRange definition = range_of(type);
+  if (peek().type != T::kOpenBrace) {
+    block.block.labels.reserve(2);
+    block.block.label_ranges.reserve(2);
+  }
   while (true) {
     Token token = next();
     if (token.type == T::kIdentifier) {

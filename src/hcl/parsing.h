@@ -106,7 +106,7 @@ class Parser {
   }
 
   // errors: the first one of a construct counts, and parsing goes on after it
-  void error(std::string summary, std::string detail, SourceRange subject, SourceRange context = {});
+  [[gnu::cold]] void error(std::string summary, std::string detail, SourceRange subject, SourceRange context = {});
   void too_deep(const SourceRange& subject);
   // A token that can't be anywhere has an error of its own. True when `token` is one.
   bool invalid_token(const Token& token);

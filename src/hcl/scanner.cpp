@@ -20,6 +20,7 @@ bool is_digit(unsigned char c) {
 
 // Decodes the character at `at`; -1 for bytes that are not UTF-8. Moves `at` past it.
 int32_t decode(std::string_view text, std::size_t& at) {
+  if (static_cast<unsigned char>(text[at]) < 0x80) return text[at++];
   int32_t position = static_cast<int32_t>(at);
   UChar32 c = 0;
   U8_NEXT(reinterpret_cast<const uint8_t*>(text.data()), position, static_cast<int32_t>(text.size()), c);
@@ -103,7 +104,15 @@ class Scanner {
   // One token of the next `length` bytes.
   void emit(TokenType type, std::size_t length) {
     SourcePosition start = position_;
-    position_ = advance(position_, text_.substr(at_, length));
+    skip(length);
+    tokens_.push_back(Token{type, start, position_});
+  }
+
+  // The same for ASCII within one line.
+  void emit_plain(TokenType type, std::size_t length) {
+    const SourcePosition start = position_;
+    position_.column += static_cast<uint32_t>(length);
+    position_.byte += static_cast<uint32_t>(length);
     at_ += length;
     tokens_.push_back(Token{type, start, position_});
   }
@@ -125,23 +134,27 @@ class Scanner {
     }
     if (c == '\n') return emit(TokenType::kNewline, 1);
     if (c == '\r' && peek(1) == '\n') return emit(TokenType::kNewline, 2);
-    if (c == '#' || looking_at("//")) return line_comment();
-    if (looking_at("/*")) return block_comment();
+    if (c == '#' || (c == '/' && peek(1) == '/')) return line_comment();
+    if (c == '/' && peek(1) == '*') return block_comment();
     if (is_digit(static_cast<unsigned char>(c))) return number();
     if (c == '"') {
       frames_.push_back(Frame{Frame::Kind::kQuoted, 0, {}});
-      return emit(TokenType::kOpenQuote, 1);
+      return emit_plain(TokenType::kOpenQuote, 1);
     }
     if (c == '<' && peek(1) == '<' && open_heredoc()) return;
-    if (symbol(c)) return;
+    if (!is_ascii_letter(static_cast<unsigned char>(c)) && symbol(c)) return;
     std::size_t after = at_;
     int32_t first = decode(text_, after);
     if (!starts_identifier(first)) return emit(TokenType::kInvalid, after - at_);
+    bool is_ascii = first < 0x80;
     while (after < text_.size()) {
       std::size_t next = after;
-      if (!continues_identifier(decode(text_, next))) break;
+      const int32_t more = decode(text_, next);
+      if (!continues_identifier(more)) break;
+      is_ascii = is_ascii && more < 0x80;
       after = next;
     }
+    if (is_ascii) return emit_plain(TokenType::kIdentifier, after - at_);
     emit(TokenType::kIdentifier, after - at_);
   }
 
@@ -176,7 +189,7 @@ class Scanner {
         digits();
       }
     }
-    emit(TokenType::kNumber, length);
+    emit_plain(TokenType::kNumber, length);
   }
 
   bool open_heredoc() {
@@ -219,7 +232,7 @@ class Scanner {
     bool interpolation = frame.kind == Frame::Kind::kInterpolation;
     if (c == '{') {
       ++frame.braces;
-      emit(TokenType::kOpenBrace, 1);
+      emit_plain(TokenType::kOpenBrace, 1);
       return true;
     }
     if (interpolation && frame.braces == 0 && (c == '}' || looking_at("~}"))) {
@@ -229,12 +242,12 @@ class Scanner {
     }
     if (c == '}') {
       if (frame.braces > 0) --frame.braces;
-      emit(TokenType::kCloseBrace, 1);
+      emit_plain(TokenType::kCloseBrace, 1);
       return true;
     }
     for (const Symbol& each : kSymbols) {
-      if (looking_at(each.text)) {
-        emit(each.type, each.text.size());
+      if (each.text[0] == c && looking_at(each.text)) {
+        emit_plain(each.type, each.text.size());
         return true;
       }
     }
@@ -281,7 +294,7 @@ class Scanner {
   void quoted() {
     char c = peek();
     if (c == '"') {
-      emit(TokenType::kCloseQuote, 1);
+      emit_plain(TokenType::kCloseQuote, 1);
       frames_.pop_back();
       return;
     }

@@ -204,6 +204,10 @@ const char* directive_word(TemplatePart::Kind kind) {
 
 EscapeResult unescape_template_text(std::string_view text, bool quoted) {
   EscapeResult result;
+  if (std::ranges::none_of(text, [](char c) { return c == '\\' || c == '{'; })) {
+    result.text = text;
+    return result;
+  }
   result.text.reserve(text.size());
   for (std::size_t i = 0; i < text.size();) {
     char c = text[i];
@@ -328,6 +332,7 @@ ExpressionPtr build_template(std::vector<TemplatePart> parts, const SourceRange&
   std::vector<ExpressionPtr> built = builder.run(nullptr);
   if (diagnostics.has_errors()) return nullptr;
   if (only_interpolation) return std::make_unique<TemplateWrap>(place, std::move(built[0]));
+  if (built.size() == 1) return std::make_unique<Template>(place, std::move(built));
   // Neighbouring texts, such as the lines of a heredoc, become one.
   std::vector<ExpressionPtr> joined;
   std::string text;

@@ -43,7 +43,8 @@ class Evaluator {
   Evaluator(Scope& scope, Diagnostics& diagnostics, const Evaluator& around)
       : scope_(scope), diagnostics_(diagnostics), symbols_(around.symbols_), depth_(around.depth_) {}
 
-  Value fail(std::string summary, std::string detail, const SourceRange& subject, const SourceRange& context = {});
+  [[gnu::cold]] Value fail(std::string summary, std::string detail, const SourceRange& subject,
+                           const SourceRange& context = {});
   // Says the errors of a part that may fail without harm if a name in it is declared nowhere: that is a mistake in the
   // file, whatever the values are. False where there is none.
   bool keep_undeclared(Diagnostics& problems);

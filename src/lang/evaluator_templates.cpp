@@ -7,6 +7,7 @@
 namespace terrace::lang {
 
 Value Evaluator::template_value(const hcl::Template& expression, const LocalNames* names) {
+  if (const std::string* literal = hcl::as_literal_string(expression)) return Value::string(*literal);
   std::string text;
   std::string prefix;
   bool known = true;
@@ -28,6 +29,10 @@ Value Evaluator::template_value(const hcl::Template& expression, const LocalName
       if (known) prefix = text + value.refinement().prefix;
       known = false;
       marks = marks | value.marks();
+      continue;
+    }
+    if (value.type().kind() == TypeKind::kString) {
+      if (known) text += value.as_string();
       continue;
     }
     Result<Value, ConvertError> string = convert(value, Type::string());

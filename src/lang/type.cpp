@@ -6,55 +6,102 @@
 
 namespace terrace::lang {
 
-struct Type::Node {
+struct Type::Node final : Content {
+  Node(Type of, std::vector<Attribute> named, std::vector<Type> listed, bool is_dynamic_inside)
+      : element(std::move(of)),
+        attributes(std::move(named)),
+        elements(std::move(listed)),
+        has_dynamic(is_dynamic_inside) {}
   Type element;
   std::vector<Attribute> attributes;
   std::vector<Type> elements;
+  bool has_dynamic;
 };
 
-Type::Type(TypeKind kind, Type element)
-    : kind_(kind), node_(std::make_shared<Node>(Node{std::move(element), {}, {}})) {}
+namespace {
 
-// The objects of one resource all have the same few types: a type that was made recently is shared.
+const Type& type_of(const Type::Attribute& attribute) {
+  return attribute.type;
+}
+const Type& type_of(const Type::AttributeView& attribute) {
+  return *attribute.type;
+}
+
+// The objects of one resource all have the same few types, so recent ones are kept to be shared.
+constexpr int kRecentBits = 10;
+std::array<Type, 1 << kRecentBits>& recent_objects() {
+  static std::array<Type, 1 << kRecentBits> recent;
+  return recent;
+}
+
+// The place among them of a type with these attributes. Another may be there.
+template <typename Attributes>
+Type& recent_object(const Attributes& attributes) {
+  constexpr uint64_t kOdd = 0x9e3779b97f4a7c15;
+  uint64_t hash = 0;
+  for (const auto& each : attributes)
+    hash = (hash + each.name.size() * 16 + static_cast<uint64_t>(type_of(each).kind())) * kOdd;
+  return recent_objects()[hash >> (64 - kRecentBits)];
+}
+
+}  // namespace
+
+const Type::Node& Type::node() const {
+  return node_.as<Node>();
+}
+
+Type::Type(TypeKind kind, Type element) : kind_(kind) {
+  const bool has_dynamic = element.has_dynamic();
+  node_ = Shared::make<Node>(std::move(element), std::vector<Attribute>(), std::vector<Type>(), has_dynamic);
+}
+
 Type Type::object(std::vector<Attribute> attributes) {
   const auto by_name = [](const Attribute& a, const Attribute& b) { return a.name < b.name; };
   if (!std::is_sorted(attributes.begin(), attributes.end(), by_name))
     std::sort(attributes.begin(), attributes.end(), by_name);
-  std::size_t hash = 0;
-  for (const Attribute& each : attributes)
-    hash = hash * 131 + each.name.size() * 9 + static_cast<std::size_t>(each.type.kind_);
-  thread_local std::array<std::shared_ptr<const Node>, 251> recent;
-  std::shared_ptr<const Node>& node = recent[hash % recent.size()];
+  Type& recent = recent_object(attributes);
   const auto is_same = [](const Attribute& a, const Attribute& b) {
     return a.type.kind_ == b.type.kind_ && a.type.node_ == b.type.node_ && a.optional == b.optional && a.name == b.name;
   };
-  if (!node ||
-      !std::equal(attributes.begin(), attributes.end(), node->attributes.begin(), node->attributes.end(), is_same))
-    node = std::make_shared<Node>(Node{Type(), std::move(attributes), {}});
+  if (recent.is_object() && std::ranges::equal(attributes, recent.attributes(), is_same)) return recent;
+  const bool has_dynamic = std::ranges::any_of(attributes, [](const Attribute& a) { return a.type.has_dynamic(); });
   Type type(TypeKind::kObject);
-  type.node_ = node;
-  return type;
+  type.node_ = Shared::make<Node>(Type(), std::move(attributes), std::vector<Type>(), has_dynamic);
+  return recent = type;
+}
+
+Type Type::sorted_object(std::span<const AttributeView> attributes) {
+  const Type& recent = recent_object(attributes);
+  const auto is_same = [](const AttributeView& a, const Attribute& b) {
+    return a.type->kind_ == b.type.kind_ && a.type->node_ == b.type.node_ && !b.optional && a.name == b.name;
+  };
+  if (recent.is_object() && std::ranges::equal(attributes, recent.attributes(), is_same)) return recent;
+  std::vector<Attribute> copies;
+  copies.reserve(attributes.size());
+  for (const AttributeView& each : attributes) copies.push_back({std::string(each.name), *each.type, false});
+  return object(std::move(copies));
 }
 
 Type Type::tuple(std::vector<Type> elements) {
+  const bool has_dynamic = std::ranges::any_of(elements, &Type::has_dynamic);
   Type type(TypeKind::kTuple);
-  type.node_ = std::make_shared<Node>(Node{Type(), {}, std::move(elements)});
+  type.node_ = Shared::make<Node>(Type(), std::vector<Attribute>(), std::move(elements), has_dynamic);
   return type;
 }
 
 const Type& Type::element() const {
   assert(is_collection());
-  return node_->element;
+  return node().element;
 }
 
 const std::vector<Type::Attribute>& Type::attributes() const {
   assert(is_object());
-  return node_->attributes;
+  return node().attributes;
 }
 
 const std::vector<Type>& Type::elements() const {
   assert(is_tuple());
-  return node_->elements;
+  return node().elements;
 }
 
 int Type::attribute_index(std::string_view name) const {
@@ -71,21 +118,7 @@ const Type::Attribute* Type::find_attribute(std::string_view name) const {
 }
 
 bool Type::has_dynamic() const {
-  switch (kind_) {
-    case TypeKind::kDynamic:
-      return true;
-    case TypeKind::kList:
-    case TypeKind::kSet:
-    case TypeKind::kMap:
-      return element().has_dynamic();
-    case TypeKind::kObject:
-      return std::any_of(attributes().begin(), attributes().end(),
-                         [](const Attribute& a) { return a.type.has_dynamic(); });
-    case TypeKind::kTuple:
-      return std::any_of(elements().begin(), elements().end(), [](const Type& t) { return t.has_dynamic(); });
-    default:
-      return false;
-  }
+  return node_ ? node().has_dynamic : is_dynamic();
 }
 
 bool operator==(const Type& a, const Type& b) {

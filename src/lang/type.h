@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "lang/shared.h"
 
 namespace terrace::lang {
 
@@ -16,8 +18,20 @@ enum class TypeKind : uint8_t { kDynamic, kString, kNumber, kBool, kList, kSet, 
 class Type {
  public:
   struct Attribute;
+  struct AttributeView {
+    std::string_view name;
+    const Type* type;
+  };
 
   Type() = default;  // dynamic: any type, not yet known
+  Type(const Type&) = default;
+  Type(Type&&) noexcept = default;
+  // By value: the other may be a part of this one.
+  Type& operator=(Type other) noexcept {
+    node_.swap(other.node_);
+    kind_ = other.kind_;
+    return *this;
+  }
   static Type dynamic() { return Type(); }
   static Type string() { return Type(TypeKind::kString); }
   static Type number() { return Type(TypeKind::kNumber); }
@@ -26,6 +40,8 @@ class Type {
   static Type set(Type element) { return Type(TypeKind::kSet, std::move(element)); }
   static Type map(Type element) { return Type(TypeKind::kMap, std::move(element)); }
   static Type object(std::vector<Attribute> attributes);
+  // The same of attributes that are sorted by name. It copies nothing where such a type was made recently.
+  static Type sorted_object(std::span<const AttributeView> attributes);
   static Type tuple(std::vector<Type> elements);
 
   TypeKind kind() const { return kind_; }
@@ -58,9 +74,10 @@ class Type {
   struct Node;
   explicit Type(TypeKind kind) : kind_(kind) {}
   Type(TypeKind kind, Type element);
+  const Node& node() const;
 
+  Shared node_;
   TypeKind kind_ = TypeKind::kDynamic;
-  std::shared_ptr<const Node> node_;
 };
 
 struct Type::Attribute {

@@ -11,28 +11,42 @@
 
 namespace terrace::lang {
 
-// Most memory of a large plan is values, so each kind has room for its own content alone. The value's type and state
-// say which With<> a Data is: a string's text, a Number, a map's sorted keys, or the Refinement of an unknown.
-struct Value::Data {
-  std::vector<Value> elements;  // of everything that has elements
+namespace {
 
-  template <typename T>
-  struct With;
-  template <typename T>
-  const T& own() const {
-    return static_cast<const With<T>*>(this)->content;
-  }
+// Most memory of a large plan is values, so each kind has room for its own content alone. A value's type and state say
+// what it holds: a string's text, a Number, the Refinement of an unknown, or elements.
+template <typename T>
+struct Holder : Content {
+  explicit Holder(T given) : held(std::move(given)) {}
+  T held;
+};
+using Elements = std::vector<Value>;
+using Keys = std::vector<std::string>;
+
+struct MapHolder final : Holder<Elements> {
+  MapHolder(Elements elements, Keys sorted) : Holder(std::move(elements)), keys(std::move(sorted)) {}
+  Keys keys;
 };
 
 template <typename T>
-struct Value::Data::With : Value::Data {
-  explicit With(T given) : content(std::move(given)) {}
-  T content;
-};
+Shared hold(T content) {
+  return Shared::make<Holder<T>>(std::move(content));
+}
+template <typename T>
+const T& held(const Shared& data) {
+  return data.as<Holder<T>>().held;
+}
+const Keys& held_keys(const Shared& data) {
+  return data.as<MapHolder>().keys;
+}
 
-namespace {
-
-using Keys = std::vector<std::string>;
+// The type of an object with these values, whose names `name_at` gives.
+template <typename NameAt>
+Type type_of_attributes(const Elements& attributes, const NameAt& name_at) {
+  std::vector<Type::AttributeView> views(attributes.size());
+  for (std::size_t i = 0; i < views.size(); ++i) views[i] = {name_at(i), &attributes[i].type()};
+  return Type::sorted_object(views);
+}
 
 void sort_members(std::vector<Value::Member>& members) {
   const auto by_name = [](const Value::Member& a, const Value::Member& b) { return a.first < b.first; };
@@ -41,7 +55,9 @@ void sort_members(std::vector<Value::Member>& members) {
 }
 
 bool is_ascii(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+  unsigned char bits = 0;
+  for (const char c : text) bits |= static_cast<unsigned char>(c);
+  return bits < 0x80;
 }
 
 // Bytes that order the elements of a set of compound values.
@@ -149,7 +165,7 @@ std::string normalize_nfc(std::string text) {
   return result;
 }
 
-Value Value::known(Type type, std::shared_ptr<const Data> data) {
+Value Value::known(Type type, Shared data) {
   Value value;
   value.type_ = std::move(type);
   value.data_ = std::move(data);
@@ -172,42 +188,37 @@ Value Value::unknown(Type type) {
 
 Value Value::unknown(Type type, Refinement refinement) {
   Value value = unknown(std::move(type));
-  static const auto kNotNull = std::make_shared<Data::With<Refinement>>(Refinement{true, "", {}, {}, 0, {}});
+  static const Shared kNotNull = hold(Refinement{true, "", {}, {}, 0, {}});
   const bool is_common = refinement.not_null && refinement.prefix.empty() && !refinement.lowest &&
                          !refinement.highest && refinement.min_length == 0 && !refinement.max_length;
-  value.data_ = is_common ? kNotNull : std::make_shared<Data::With<Refinement>>(std::move(refinement));
+  value.data_ = is_common ? kNotNull : hold(std::move(refinement));
   return value;
 }
 
 Value Value::string(std::string text) {
-  auto data = std::make_shared<Data::With<std::string>>(normalize_nfc(std::move(text)));
-  return known(Type::string(), std::move(data));
+  if (!is_ascii(text)) text = normalize_nfc(std::move(text));
+  return known(Type::string(), Shared::make<Holder<std::string>>(std::move(text)));
 }
 
 Value Value::number(Number number) {
-  auto data = std::make_shared<Data::With<Number>>(std::move(number));
-  return known(Type::number(), std::move(data));
+  return known(Type::number(), hold(std::move(number)));
 }
 
 Value Value::boolean(bool value) {
-  Value result = known(Type::boolean(), nullptr);
+  Value result = known(Type::boolean(), {});
   result.bool_ = value;
   return result;
 }
 
 Value Value::list(Type element, std::vector<Value> elements) {
-  auto data = std::make_shared<Data>();
-  data->elements = std::move(elements);
-  return known(Type::list(std::move(element)), std::move(data));
+  return known(Type::list(std::move(element)), hold(std::move(elements)));
 }
 
 Value Value::tuple(std::vector<Value> elements) {
   std::vector<Type> types;
   types.reserve(elements.size());
   for (const Value& element : elements) types.push_back(element.type());
-  auto data = std::make_shared<Data>();
-  data->elements = std::move(elements);
-  return known(Type::tuple(std::move(types)), std::move(data));
+  return known(Type::tuple(std::move(types)), hold(std::move(elements)));
 }
 
 Value Value::set(Type element, std::vector<Value> elements) {
@@ -226,62 +237,70 @@ Value Value::set(Type element, std::vector<Value> elements) {
       std::unique(elements.begin(), elements.end(),
                   [](const Value& a, const Value& b) { return a.is_wholly_known() && compare_for_set(a, b) == 0; }),
       elements.end());
-  auto data = std::make_shared<Data>();
-  data->elements = std::move(elements);
-  return known(Type::set(std::move(element)), std::move(data)).with_marks(marks);
+  return known(Type::set(std::move(element)), hold(std::move(elements))).with_marks(marks);
 }
 
 Value Value::map(Type element, std::vector<Member> members) {
   sort_members(members);
-  auto data = std::make_shared<Data::With<Keys>>(Keys());
-  data->content.reserve(members.size());
-  data->elements.reserve(members.size());
+  Keys keys;
+  Elements elements;
+  keys.reserve(members.size());
+  elements.reserve(members.size());
   for (Member& member : members) {
-    if (!data->content.empty() && data->content.back() == member.first) {
-      data->elements.back() = std::move(member.second);
+    if (!keys.empty() && keys.back() == member.first) {
+      elements.back() = std::move(member.second);
       continue;
     }
-    data->content.push_back(std::move(member.first));
-    data->elements.push_back(std::move(member.second));
+    keys.push_back(std::move(member.first));
+    elements.push_back(std::move(member.second));
   }
-  return known(Type::map(std::move(element)), std::move(data));
+  return known(Type::map(std::move(element)), Shared::make<MapHolder>(std::move(elements), std::move(keys)));
 }
 
 Value Value::object(std::vector<Member> members) {
   sort_members(members);
-  std::vector<Type::Attribute> attributes;
-  attributes.reserve(members.size());
-  auto data = std::make_shared<Data>();
-  data->elements.reserve(members.size());
+  std::vector<std::string_view> names;
+  Elements elements;
+  names.reserve(members.size());
+  elements.reserve(members.size());
   for (Member& member : members) {
-    if (!attributes.empty() && attributes.back().name == member.first) {
-      attributes.back().type = member.second.type();
-      data->elements.back() = std::move(member.second);
+    if (!names.empty() && names.back() == member.first) {
+      elements.back() = std::move(member.second);
       continue;
     }
-    attributes.push_back({std::move(member.first), member.second.type(), false});
-    data->elements.push_back(std::move(member.second));
+    names.push_back(member.first);
+    elements.push_back(std::move(member.second));
   }
-  return known(Type::object(std::move(attributes)), std::move(data));
+  return named(names, std::move(elements));
+}
+
+Value Value::named(std::span<const std::string_view> names, std::vector<Value> attributes) {
+  assert(names.size() == attributes.size());
+  Type type = type_of_attributes(attributes, [names](std::size_t i) { return names[i]; });
+  return known(std::move(type), hold(std::move(attributes)));
+}
+
+Value Value::object_like(const Type& type, std::vector<Value> attributes) {
+  if (!type.has_dynamic()) return object(type, std::move(attributes));
+  const std::vector<Type::Attribute>& declared = type.attributes();
+  Type own = type_of_attributes(attributes, [&](std::size_t i) { return std::string_view(declared[i].name); });
+  return object(std::move(own), std::move(attributes));
 }
 
 Value Value::object(Type type, std::vector<Value> attributes) {
   assert(type.is_object() && type.attributes().size() == attributes.size());
-  auto data = std::make_shared<Data>();
-  data->elements = std::move(attributes);
-  return known(std::move(type), std::move(data));
+  return known(std::move(type), hold(std::move(attributes)));
 }
 
 const Refinement& Value::refinement() const {
   static const Refinement kNothing;
-  return data_ && state_ == State::kUnknown ? data_->own<Refinement>() : kNothing;
+  return data_ && state_ == State::kUnknown ? held<Refinement>(data_) : kNothing;
 }
 
 bool Value::is_wholly_known() const {
   if (!is_known()) return false;
   if (!has_content() || type_.is_primitive()) return true;
-  return std::all_of(data_->elements.begin(), data_->elements.end(),
-                     [](const Value& v) { return v.is_wholly_known(); });
+  return std::ranges::all_of(elements(), &Value::is_wholly_known);
 }
 
 Value Value::with_marks(Marks marks) const {
@@ -299,7 +318,7 @@ Value Value::without_marks() const {
 Marks Value::marks_deep() const {
   Marks marks = marks_;
   if (has_content() && !type_.is_primitive()) {
-    for (const Value& element : data_->elements) marks = marks | element.marks_deep();
+    for (const Value& element : elements()) marks = marks | element.marks_deep();
   }
   return marks;
 }
@@ -308,47 +327,45 @@ Value Value::without_marks_deep() const {
   if (!any(marks_deep())) return *this;
   Value value = without_marks();
   if (has_content() && !type_.is_primitive()) {
-    const std::shared_ptr<Data> data = type_.kind() == TypeKind::kMap
-                                           ? std::make_shared<Data::With<Keys>>(data_->own<Keys>())
-                                           : std::make_shared<Data>();
-    data->elements = data_->elements;
-    for (Value& element : data->elements) element = element.without_marks_deep();
-    value.data_ = std::move(data);
+    Elements plain = held<Elements>(data_);
+    for (Value& element : plain) element = element.without_marks_deep();
+    value.data_ = type_.kind() == TypeKind::kMap ? Shared::make<MapHolder>(std::move(plain), held_keys(data_))
+                                                 : hold(std::move(plain));
   }
   return value;
 }
 
 const std::string& Value::as_string() const {
   assert(has_content() && type_.kind() == TypeKind::kString);
-  return data_->own<std::string>();
+  return held<std::string>(data_);
 }
 
 const Number& Value::as_number() const {
   assert(has_content() && type_.kind() == TypeKind::kNumber);
-  return data_->own<Number>();
+  return held<Number>(data_);
 }
 
 std::span<const Value> Value::elements() const {
   assert(has_content());
-  return data_->elements;
+  if (type_.is_primitive()) return {};
+  return held<Elements>(data_);
 }
 
 std::span<const std::string> Value::keys() const {
   assert(has_content() && type_.kind() == TypeKind::kMap);
-  return data_->own<Keys>();
+  return held_keys(data_);
 }
 
 const Value* Value::find_key(std::string_view key) const {
   std::span<const std::string> all = keys();
   auto found = std::lower_bound(all.begin(), all.end(), key);
-  return found != all.end() && *found == key ? &data_->elements[static_cast<std::size_t>(found - all.begin())]
-                                             : nullptr;
+  return found != all.end() && *found == key ? &elements()[static_cast<std::size_t>(found - all.begin())] : nullptr;
 }
 
 const Value* Value::find_attribute(std::string_view name) const {
   assert(has_content() && type_.is_object());
   int index = type_.attribute_index(name);
-  return index < 0 ? nullptr : &data_->elements[static_cast<std::size_t>(index)];
+  return index < 0 ? nullptr : &elements()[static_cast<std::size_t>(index)];
 }
 
 const Value& Value::attribute(std::string_view name) const {
@@ -358,7 +375,7 @@ const Value& Value::attribute(std::string_view name) const {
 }
 
 bool Value::set_has(const Value& element) const {
-  return std::binary_search(data_->elements.begin(), data_->elements.end(), element,
+  return std::binary_search(elements().begin(), elements().end(), element,
                             [](const Value& a, const Value& b) { return compare_for_set(a, b) < 0; });
 }
 
@@ -366,15 +383,15 @@ Value Value::with_attribute(std::string_view name, Value value) const {
   int index = type_.attribute_index(name);
   assert(index >= 0);
   auto at = static_cast<std::size_t>(index);
-  auto data = std::make_shared<Data>(*data_);
+  Elements changed = held<Elements>(data_);
   Value result = *this;
   if (!(type_.attributes()[at].type == value.type())) {
     std::vector<Type::Attribute> attributes = type_.attributes();
     attributes[at].type = value.type();
     result.type_ = Type::object(std::move(attributes));
   }
-  data->elements[at] = std::move(value);
-  result.data_ = std::move(data);
+  changed[at] = std::move(value);
+  result.data_ = hold(std::move(changed));
   return result;
 }
 
@@ -383,11 +400,10 @@ bool Value::identical(const Value& other) const {
   if (state_ != State::kKnown) return true;
   if (type_.kind() == TypeKind::kBool) return bool_ == other.bool_;
   if (data_ == other.data_) return true;
-  if (type_.kind() == TypeKind::kString) return data_->own<std::string>() == other.data_->own<std::string>();
-  if (type_.kind() == TypeKind::kNumber) return data_->own<Number>() == other.data_->own<Number>();
-  return (type_.kind() != TypeKind::kMap || data_->own<Keys>() == other.data_->own<Keys>()) &&
-         std::equal(data_->elements.begin(), data_->elements.end(), other.data_->elements.begin(),
-                    other.data_->elements.end(), [](const Value& a, const Value& b) { return a.identical(b); });
+  if (type_.kind() == TypeKind::kString) return held<std::string>(data_) == held<std::string>(other.data_);
+  if (type_.kind() == TypeKind::kNumber) return held<Number>(data_) == held<Number>(other.data_);
+  return (type_.kind() != TypeKind::kMap || held_keys(data_) == held_keys(other.data_)) &&
+         std::ranges::equal(elements(), other.elements(), &Value::identical);
 }
 
 Value Value::equals(const Value& other) const {
@@ -411,15 +427,15 @@ Value Value::equals(const Value& other) const {
     case TypeKind::kBool:
       return answer(bool_ == other.bool_);
     case TypeKind::kString:
-      return answer(data_->own<std::string>() == other.data_->own<std::string>());
+      return answer(held<std::string>(data_) == held<std::string>(other.data_));
     case TypeKind::kNumber:
-      return answer(data_->own<Number>() == other.data_->own<Number>());
+      return answer(held<Number>(data_) == held<Number>(other.data_));
     default:
       break;
   }
   if (type_.kind() == TypeKind::kSet && (!is_wholly_known() || !other.is_wholly_known())) return open();
   if (length() != other.length()) return answer(false);
-  if (type_.kind() == TypeKind::kMap && data_->own<Keys>() != other.data_->own<Keys>()) return answer(false);
+  if (type_.kind() == TypeKind::kMap && held_keys(data_) != held_keys(other.data_)) return answer(false);
   bool all_known = true;
   for (std::size_t i = 0; i < length(); ++i) {
     Value each = elements()[i].equals(other.elements()[i]);
@@ -440,15 +456,15 @@ std::size_t Value::hash() const {
       combine(seed, bool_ ? 1 : 2);
       break;
     case TypeKind::kString:
-      combine(seed, std::hash<std::string>()(data_->own<std::string>()));
+      combine(seed, std::hash<std::string>()(held<std::string>(data_)));
       break;
     case TypeKind::kNumber:
-      combine(seed, data_->own<Number>().hash());
+      combine(seed, held<Number>(data_).hash());
       break;
     default:
       for (const std::string& key : type_.kind() == TypeKind::kMap ? keys() : std::span<const std::string>())
         combine(seed, std::hash<std::string>()(key));
-      for (const Value& element : data_->elements) combine(seed, element.hash());
+      for (const Value& element : elements()) combine(seed, element.hash());
   }
   return seed;
 }
@@ -461,9 +477,9 @@ int compare_for_set(const Value& a, const Value& b) {
   if (a.type_.kind() == b.type_.kind()) {
     switch (a.type_.kind()) {
       case TypeKind::kString:
-        return a.data_->own<std::string>().compare(b.data_->own<std::string>());
+        return held<std::string>(a.data_).compare(held<std::string>(b.data_));
       case TypeKind::kNumber: {
-        std::strong_ordering order = a.data_->own<Number>() <=> b.data_->own<Number>();
+        std::strong_ordering order = held<Number>(a.data_) <=> held<Number>(b.data_);
         return order < 0 ? -1 : order > 0 ? 1 : 0;
       }
       case TypeKind::kBool:

@@ -48,6 +48,17 @@ class Value {
   using Member = std::pair<std::string, Value>;
 
   Value() = default;  // a null of dynamic type
+  Value(const Value&) = default;
+  Value(Value&&) noexcept = default;
+  // By value: the other may be a part of this one.
+  Value& operator=(Value other) noexcept {
+    data_.swap(other.data_);
+    type_ = std::move(other.type_);
+    state_ = other.state_;
+    marks_ = other.marks_;
+    bool_ = other.bool_;
+    return *this;
+  }
   static Value null(Type type);
   static Value unknown(Type type);
   static Value unknown(Type type, Refinement refinement);
@@ -67,6 +78,10 @@ class Value {
   static Value object(std::vector<Member> members);
   // An object of a given type, with a value for each attribute in the type's order.
   static Value object(Type type, std::vector<Value> attributes);
+  // An object with a value for each of `names`, which are sorted. Its type is made of the values' types.
+  static Value named(std::span<const std::string_view> names, std::vector<Value> attributes);
+  // The same with the names of an object type, which may leave attributes dynamic.
+  static Value object_like(const Type& type, std::vector<Value> attributes);
 
   const Type& type() const { return type_; }
   bool is_null() const { return state_ == State::kNull; }
@@ -111,11 +126,10 @@ class Value {
 
  private:
   enum class State : uint8_t { kNull, kKnown, kUnknown };
-  struct Data;
-  static Value known(Type type, std::shared_ptr<const Data> data);
+  static Value known(Type type, Shared data);
 
-  Type type_;
-  std::shared_ptr<const Data> data_;
+  Shared data_;
+  [[no_unique_address]] Type type_;  // what follows fits into its padding
   State state_ = State::kNull;
   Marks marks_ = Marks::kNone;
   bool bool_ = false;

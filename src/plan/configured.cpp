@@ -121,6 +121,7 @@ void Configured::collect() {
   reach_.resize(objects.size());
   resources_.reserve(objects.size());
   sources_.reserve(objects.size());
+  unit_by_address_.reserve(objects.size());
   // In the graph's order everything that an object needs has been seen before it.
   for (uint32_t object : graph_.order()) {
     if (objects[object].kind == config::ObjectKind::kResource) {
@@ -176,7 +177,7 @@ void Configured::collect_resource(uint32_t object) {
   const config::Resource& resource = here.resource();
   uint32_t unit = static_cast<uint32_t>(resources_.size());
   DesiredResource made;
-  made.config_address = in_module(graph_.paths()[here.module_path].address, resource.address());
+  made.config_address = here.text;
   made.mode = resource.mode;
   made.type = resource.type;
   made.name = resource.name;
@@ -225,14 +226,19 @@ void Configured::collect_resource(uint32_t object) {
   Source source;
   source.resource = &resource;
   source.path = here.module_path;
-  source.type = registry_.type(providers_[made.provider].source, made.mode, made.type);
+  const bool is_as_last = unit > 0 && sources_.back().resource && resources_.back().provider == made.provider &&
+                          resources_.back().mode == made.mode && resources_.back().type == made.type;
+  source.type =
+      is_as_last ? sources_.back().type : registry_.type(providers_[made.provider].source, made.mode, made.type);
   unit_of_object_[object] = unit;
-  unit_by_address_[made.config_address] = unit;
+  unit_by_address_[here.text] = unit;
   resources_.push_back(std::move(made));
   sources_.push_back(std::move(source));
 }
 
 uint32_t Configured::provider_index(uint32_t path, const config::ProviderReference& reference) {
+  const auto [known, is_first] = provider_by_reference_.try_emplace({path, reference.text()});
+  if (!is_first) return known->second;
   uint32_t found_in = 0;
   const config::ProviderConfig* config = graph_.provider_of(path, reference, found_in);
   std::string source = graph_.provider_source(path, reference);
@@ -242,6 +248,7 @@ uint32_t Configured::provider_index(uint32_t path, const config::ProviderReferen
     if (!config->alias.empty()) address += "." + config->alias;
   }
   auto [place, is_new] = provider_by_address_.try_emplace(address, static_cast<uint32_t>(providers_.size()));
+  known->second = place->second;
   if (!is_new) return place->second;
   DesiredProvider made;
   made.address = std::move(address);
@@ -416,8 +423,9 @@ Checked<Expansion> Configured::expand_known(uint32_t resource, bool& unknown) {
     unknown = unknown || expansion.kind == config::Expansion::Kind::kUnknown;
     if (result.diagnostics.has_errors() || unknown) continue;
     uint32_t index = module_index(module);
+    if (result.value.instances.empty()) result.value.instances.reserve(expansion.size());
     for (size_t i = 0; i < expansion.size(); ++i) result.value.instances.push_back({index, expansion.key(i)});
-    source.expansions[module->address] = std::move(expansion);
+    if (expansion.kind != config::Expansion::Kind::kSingle) source.expansions[module->address] = std::move(expansion);
   }
   return result;
 }

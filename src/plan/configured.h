@@ -81,7 +81,7 @@ class Configured final : public Desired {
     const config::Resource* resource = nullptr;
     uint32_t path = 0;
     const schema::TypeSchema* type = nullptr;
-    std::map<std::string, config::Expansion> expansions;  // by module instance address
+    std::map<std::string, config::Expansion> expansions;  // of count and for_each, by module instance address
   };
   // What an `import` block is for: the instances by address, as indices of its for_each.
   struct ImportTargets {
@@ -124,7 +124,8 @@ class Configured final : public Desired {
   std::vector<ProviderOrigin> provider_origins_;
   std::vector<DesiredOutput> outputs_;
   std::unordered_map<std::string, uint32_t> provider_by_address_;
-  std::unordered_map<std::string, uint32_t> unit_by_address_;
+  std::map<std::pair<uint32_t, std::string>, uint32_t> provider_by_reference_;  // by path, then as it is written
+  std::unordered_map<std::string_view, uint32_t> unit_by_address_;              // the graph has the texts
   std::vector<int64_t> unit_of_object_;
   std::vector<std::vector<uint32_t>> reach_;
 

@@ -16,12 +16,14 @@ namespace {
 const std::vector<std::string> kMetaBlocks = {"lifecycle", "connection", "provisioner"};
 const std::vector<std::string> kProviderMeta = {"alias", "version"};
 
-bool is_infinite(const Value& value) {
-  if (!value.has_content()) return false;
-  const lang::TypeKind kind = value.type().kind();
-  if (kind == lang::TypeKind::kNumber) return value.as_number().is_infinite();
-  if (value.type().is_primitive()) return false;
-  return std::any_of(value.elements().begin(), value.elements().end(), is_infinite);
+constexpr int kLevels = 1000;
+
+// A state with an infinite number, or with more levels, could not be read again.
+bool is_storable(const Value& value, int levels) {
+  if (!value.has_content()) return true;
+  if (value.type().is_primitive()) return value.type() != lang::Type::number() || !value.as_number().is_infinite();
+  return levels > 0 &&
+         std::ranges::all_of(value.elements(), [=](const Value& each) { return is_storable(each, levels - 1); });
 }
 
 bool is_deeper_than(const Value& value, int levels) {
@@ -30,16 +32,13 @@ bool is_deeper_than(const Value& value, int levels) {
          std::ranges::any_of(value.elements(), [=](const Value& each) { return is_deeper_than(each, levels - 1); });
 }
 
-// A state with such a value could not be read again.
 void refuse_unstorable(const Value& value, const std::string& what, const SourceRange& range,
                        Diagnostics& diagnostics) {
-  constexpr int kLevels = 1000;
   if (is_deeper_than(value, kLevels)) {
     diagnostics.error("Value nested too deeply",
                       fmt::format("The value of {} can't be stored. The limit is {} levels.", what, kLevels), range);
     return;
   }
-  if (!is_infinite(value)) return;
   diagnostics.error("Infinite number",
                     fmt::format("A number in {} is infinite and can't be stored. Functions such as log and pow give "
                                 "one for some arguments: log(0, 2), pow(10, 400). Make sure that the result is finite.",
@@ -114,7 +113,8 @@ Checked<Value> Configured::evaluate(uint32_t resource, const DesiredInstance& in
   result.value = std::move(decoded.value);
   if (source.resource->mode != state::Mode::kEphemeral)
     result.diagnostics.append(refuse_ephemeral(result.value, *source.resource, source.type->block));
-  refuse_unstorable(result.value, source.resource->address(), resources_[resource].range, result.diagnostics);
+  if (!is_storable(result.value, kLevels))
+    refuse_unstorable(result.value, source.resource->address(), resources_[resource].range, result.diagnostics);
   return result;
 }
 
@@ -162,7 +162,8 @@ Checked<Value> Configured::evaluate_output(uint32_t output) {
   Checked<Value> result;
   const DesiredOutput& desired = outputs_[output];
   result.value = evaluation_->output(evaluation_->root(), desired.name, result.diagnostics);
-  refuse_unstorable(result.value, "output." + desired.name, desired.range, result.diagnostics);
+  if (!is_storable(result.value, kLevels))
+    refuse_unstorable(result.value, "output." + desired.name, desired.range, result.diagnostics);
   return result;
 }
 

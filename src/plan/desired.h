@@ -133,7 +133,7 @@ class Desired {
   virtual std::vector<state::CheckResult> checks() const { return {}; }
   // count and for_each, evaluated once; unknown ones are errors.
   virtual Checked<Expansion> expand(uint32_t resource) = 0;
-  // Does the module instance around an expanded resource still exist?
+  // Does the module instance around an expanded resource with count or for_each still exist?
   virtual bool has_module(uint32_t /*resource*/, const std::string& /*module*/) const { return true; }
   virtual const std::string& module_address(uint32_t module) const = 0;
   // What an `import` block gives to the instance: the id as a string, the identity as an object, or null.

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 #include <optional>
-#include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "base/json_fields.h"
@@ -224,9 +224,15 @@ std::vector<Rule> in_order(std::vector<Rule> rules, Diagnostics& diagnostics) {
 
 // Setting or removing count leaves the first instance what it was.
 std::vector<Move> implied_moves(const Desired& desired, const state::State& state) {
-  std::unordered_map<std::string, uint32_t> units;
+  // Those that would take over an instance without a key, and those that would take over the first of a count.
+  std::unordered_set<std::string_view> counted, singles;
+  const bool has_counts =
+      std::ranges::any_of(state.resources, [](const auto& each) { return each.second.instances.contains(int64_t{0}); });
   for (uint32_t unit = 0; unit < desired.resources().size(); ++unit) {
-    if (!desired.resources()[unit].relay) units[desired.resources()[unit].config_address] = unit;
+    const DesiredResource& resource = desired.resources()[unit];
+    const Repetition repetition = desired.repetition(unit);
+    if (repetition == Repetition::kCount) counted.insert(resource.config_address);
+    if (repetition == Repetition::kSingle && has_counts && !resource.relay) singles.insert(resource.config_address);
   }
   std::vector<Move> moves;
   for (const auto& [address, resource] : state.resources) {
@@ -234,10 +240,8 @@ std::vector<Move> implied_moves(const Desired& desired, const state::State& stat
     bool single = resource.instances.contains(std::monostate{});
     bool first = resource.instances.contains(int64_t{0});
     if (single == first) continue;
-    auto unit = units.find(config_address(address));
-    if (unit == units.end()) continue;
-    Repetition repetition = desired.repetition(unit->second);
-    if (repetition != (single ? Repetition::kCount : Repetition::kSingle)) continue;
+    const std::unordered_set<std::string_view>& takers = single ? counted : singles;
+    if (takers.empty() || !takers.contains(config_address(address))) continue;
     Move move;
     move.from.resource = move.to.resource = address;
     (single ? move.to : move.from).key = int64_t{0};

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <set>
+#include <utility>
 
 #include "lang/members.h"
 #include "state/value_json.h"
@@ -44,15 +45,21 @@ bool Planner::has_pending(uint32_t unit) const {
   return false;
 }
 
+void Planner::drop_stored(uint32_t unit) {
+  auto& resources = plan_.prior_state.resources;
+  for (const StoredResource* stored : std::exchange(units_.at(unit).in_state, {}))
+    resources.erase(resources.find(stored->first));
+}
+
 Task<void> Planner::plan_data(uint32_t unit, const Expansion& expansion, schema::Provider* provider,
                               const schema::TypeSchema* type) {
   const DesiredResource& desired = desired_.resources()[unit];
-  for (const ResourceAddress& address : units_[unit].in_state) plan_.prior_state.resources.erase(address);
+  drop_stored(unit);
   bool pending = has_pending(unit);
   TaskGroup group(loop_);
   for (const DesiredInstance& instance : expansion.instances) {
     ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
-    uint32_t resource = planned_resource(unit, address, units_[unit].provider);
+    uint32_t resource = planned_resource(unit, address, provider_of(unit));
     group.add(read_instance(unit, resource, instance, pending, provider, *type));
   }
   Task<void> joined = group.join();
@@ -92,7 +99,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   };
   const Value unread =
       schema::computed_unknown(type.block, schema::proposed_new(type.block, Value::null(type.implied_type), config));
-  bool known = config.is_wholly_known() && run_.providers_.configured(units_[unit].provider);
+  bool known = config.is_wholly_known() && run_.providers_.configured(provider_of(unit));
   if (!known || pending) {
     read_later(known ? ActionReason::kReadBecauseDependencyPending : ActionReason::kReadBecauseConfigUnknown, unread);
     co_return;
@@ -133,7 +140,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
     if (any(mark.marks & lang::Marks::kSensitive)) sensitive.push_back(mark.path);
   }
   if (!sensitive.empty()) object->sensitive_attributes = state::encode_paths(sensitive);
-  plan_.prior_state.at(address, instance.key, units_[unit].provider).current = std::move(object);
+  plan_.prior_state.at(address, instance.key, provider_of(unit)).current = std::move(object);
 }
 
 }  // namespace terrace::plan

@@ -19,22 +19,38 @@ using state::Object;
 using state::ObjectPtr;
 using state::ResourceAddress;
 
+// One instance on its way through the steps below. Each gives false after an error was said.
+struct Planner::Draft {
+  uint32_t unit;
+  uint32_t resource;
+  const DesiredInstance& instance;
+  const DesiredResource& desired;
+  schema::Provider* provider;
+  const schema::TypeSchema& type;
+  const ResourceAddress& address;
+  std::string name = address.instance_text(instance.key);
+  const state::Instance* stored = nullptr;
+  const Prior* before = nullptr;
+  ResourceChange change = {};
+  bool replace = false;
+};
+
 Task<void> Planner::plan_managed(uint32_t unit, const Expansion& expansion, schema::Provider* provider,
                                  const schema::TypeSchema* type) {
   const DesiredResource& desired = desired_.resources()[unit];
   if (expansion.instances.size() > plan_.changes.capacity())
     plan_.changes.reserve(plan_.changes.capacity() + expansion.instances.size());
-  std::set<std::string> kept;
-  bool stored = !units_[unit].in_state.empty();
+  std::vector<const state::Instance*> kept;
+  ResourceAddress address{"", desired.mode, desired.type, desired.name};
   for (const DesiredInstance& instance : expansion.instances) {
-    ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
-    uint32_t resource = planned_resource(unit, address, units_[unit].provider);
-    if (stored) kept.insert(address.instance_text(instance.key));
-    Task<void> planning = plan_instance(unit, resource, instance, provider, *type);
+    address.module = desired_.module_address(instance.module);
+    Draft draft{unit, planned_resource(unit, address, provider_of(unit)), instance, desired, provider, *type, address};
+    Task<void> planning = plan_instance(draft);
     co_await planning;
+    if (draft.stored) kept.push_back(draft.stored);
   }
   warn_of_incomplete_replaces(unit, expansion);
-  if (stored) plan_orphans(unit, kept);
+  plan_orphans(unit, std::move(kept));
 }
 
 void Planner::warn_of_incomplete_replaces(uint32_t unit, const Expansion& expansion) {
@@ -107,24 +123,10 @@ Task<bool> Planner::import_instance(uint32_t unit, ResourceAddress address, Inst
   Prior taken;
   if (!found.value || !decode(Place{address, key, ""}, found.value, provider, type, taken)) co_return false;
   const Object* object = taken.object.get();
-  plan_.prior_state.at(address, key, units_[unit].provider).current = taken.object;
+  plan_.prior_state.at(address, key, provider_of(unit)).current = taken.object;
   priors_.emplace(object, std::move(taken));
   co_return true;
 }
-
-// One instance on its way through the steps below. Each gives false after an error was said.
-struct Planner::Draft {
-  uint32_t unit;
-  const DesiredInstance& instance;
-  const DesiredResource& desired;
-  schema::Provider* provider;
-  const schema::TypeSchema& type;
-  ResourceAddress address;  // a copy: the resources grow while this waits
-  std::string name = address.instance_text(instance.key);
-  const Prior* before = nullptr;
-  ResourceChange change = {};
-  bool replace = false;
-};
 
 bool Planner::passes(const Draft& draft, Diagnostics diagnostics) {
   const bool wrong = diagnostics.has_errors();
@@ -132,23 +134,17 @@ bool Planner::passes(const Draft& draft, Diagnostics diagnostics) {
   return !wrong;
 }
 
-// What exists already: in the state, or where an import block says.
-Task<bool> Planner::find_prior(Draft& draft) {
-  const state::InstanceKey& key = draft.instance.key;
-  draft.before = prior(draft.address, key, "");
-  if (draft.before) co_return true;
-  // It is there and could not be read, which was said: nobody may think that it would be made again.
-  const state::Instance* existing = plan_.prior_state.find(draft.address, key);
-  if (existing && existing->current) co_return false;
-  if (!wanted(draft.unit, draft.name)) co_return true;
-  Checked<Value> id = desired_.import_id(draft.unit, draft.instance);
-  if (!passes(draft, std::move(id.diagnostics))) co_return false;
-  if (id.value.is_null()) co_return true;
-  draft.change.importing_id = import_text(id.value);
-  draft.change.by_identity = !id.value.type().is_primitive();
-  Task<bool> importing = import_instance(draft.unit, draft.address, key, id.value, draft.provider, draft.type);
+void Planner::find_prior(Draft& draft) {
+  draft.stored = plan_.prior_state.find(draft.address, draft.instance.key);
+  draft.before = draft.stored ? prior(draft.stored->current) : nullptr;
+}
+
+Task<bool> Planner::import_prior(Draft& draft, Value id) {
+  draft.change.importing_id = import_text(id);
+  draft.change.by_identity = !id.type().is_primitive();
+  Task<bool> importing = import_instance(draft.unit, draft.address, draft.instance.key, id, draft.provider, draft.type);
   const bool imported = co_await importing;
-  draft.before = prior(draft.address, key, "");
+  find_prior(draft);
   co_return imported;
 }
 
@@ -246,11 +242,19 @@ void Planner::choose_action(Draft& draft) {
   }
 }
 
-Task<void> Planner::plan_instance(uint32_t unit, uint32_t resource, const DesiredInstance& instance,
-                                  schema::Provider* provider, const schema::TypeSchema& type) {
-  Draft draft{unit, instance, desired_.resources()[unit], provider, type, plan_.resources[resource].address};
+Task<void> Planner::plan_instance(Draft& draft) {
+  const uint32_t unit = draft.unit, resource = draft.resource;
+  const DesiredInstance& instance = draft.instance;
+  const schema::TypeSchema& type = draft.type;
   ResourceChange& change = draft.change;
-  bool ok = co_await find_prior(draft);
+  find_prior(draft);
+  // Else it is there and could not be read, which was said: nobody may think that it would be made again.
+  bool ok = draft.before || !draft.stored || !draft.stored->current;
+  if (ok && !draft.before && wanted(unit, draft.name)) {
+    Checked<Value> id = desired_.import_id(unit, instance);
+    ok = passes(draft, std::move(id.diagnostics));
+    if (ok && !id.value.is_null()) ok = co_await import_prior(draft, id.value);
+  }
   change.before = draft.before
                       ? schema::mark_sensitive(type.block, lang::mark_paths(draft.before->value, draft.before->marks))
                       : Value::null(type.implied_type);
@@ -265,12 +269,14 @@ Task<void> Planner::plan_instance(uint32_t unit, uint32_t resource, const Desire
     co_return;
   }
   if (draft.before && draft.before->is_unread && (draft.replace || !change.after.identical(change.before))) {
+    priors_.erase(draft.before->object.get());
+    StoredResource& stored = *plan_.prior_state.resources.find(draft.address);
     const Place place{draft.address, instance.key, ""};
-    const ObjectPtr object = draft.before->object;
-    priors_.erase(object.get());
-    Task<void> reading = refresh_one(place, object, provider, plan_.resources[resource].provider_source, true);
+    Task<void> reading = refresh_one(unit, stored, place, draft.provider, &type, true);
     co_await reading;
-    Task<void> again = plan_instance(unit, resource, instance, provider, type);
+    change = {};
+    draft.replace = false;
+    Task<void> again = plan_instance(draft);
     co_return co_await again;
   }
   change.resource = resource;
@@ -282,11 +288,8 @@ Task<void> Planner::plan_instance(uint32_t unit, uint32_t resource, const Desire
   changes_of_[unit].push_back(static_cast<uint32_t>(plan_.changes.size()));
   plan_.changes.push_back(std::move(change));
   // Deposed objects of an interrupted create-before-destroy go.
-  const state::Instance* stored = plan_.prior_state.find(draft.address, instance.key);
-  if (!stored) co_return;
-  std::vector<std::string> deposed;
-  for (const auto& [key, object] : stored->deposed) deposed.push_back(key);
-  for (const std::string& key : deposed) plan_delete(resource, instance.key, key, ActionReason::kNone);
+  if (!draft.stored) co_return;
+  for (const auto& [key, object] : draft.stored->deposed) plan_delete(resource, instance.key, key, ActionReason::kNone);
 }
 
 }  // namespace terrace::plan

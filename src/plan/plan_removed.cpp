@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 namespace terrace::plan {
 
@@ -103,14 +102,15 @@ void Planner::plan_delete(uint32_t resource, const InstanceKey& key, const std::
   plan_.changes.push_back(std::move(change));
 }
 
-void Planner::plan_orphans(uint32_t unit, const std::set<std::string>& kept) {
-  for (const ResourceAddress& address : units_[unit].in_state) {
-    auto resource = plan_.prior_state.resources.find(address);
-    if (resource == plan_.prior_state.resources.end()) continue;
-    for (const auto& [key, instance] : resource->second.instances) {
+void Planner::plan_orphans(uint32_t unit, std::vector<const state::Instance*> kept) {
+  std::ranges::sort(kept);
+  for (const StoredResource* stored : units_[unit].in_state) {
+    const auto& [address, resource] = *stored;
+    for (const auto& [key, instance] : resource.instances) {
+      if (std::ranges::binary_search(kept, &instance)) continue;
       std::string name = address.instance_text(key);
-      if (kept.count(name) > 0 || !wanted(unit, name)) continue;
-      uint32_t index = planned_resource(unit, address, resource->second.provider);
+      if (!wanted(unit, name)) continue;
+      uint32_t index = planned_resource(unit, address, resource.provider);
       if (instance.current)
         plan_delete(index, key, "", orphan_reason(unit, address.module, key, !previous_address(name).empty()));
       for (const auto& [deposed, object] : instance.deposed) plan_delete(index, key, deposed, ActionReason::kNone);

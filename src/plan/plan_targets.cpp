@@ -5,7 +5,7 @@
 
 namespace terrace::plan {
 
-bool target_matches(const std::string& target, const std::string& address) {
+bool target_matches(std::string_view target, std::string_view address) {
   if (address.compare(0, target.size(), target) != 0) return false;
   return address.size() == target.size() || address[target.size()] == '.' || address[target.size()] == '[';
 }

@@ -44,8 +44,10 @@ void Planner::say(Diagnostics diagnostics, const std::string& address, SourceRan
 }
 
 uint32_t Planner::planned_resource(uint32_t unit, const ResourceAddress& address, const std::string& provider) {
-  auto [place, is_new] = resource_index_.try_emplace(address, static_cast<uint32_t>(plan_.resources.size()));
-  if (!is_new) return place->second;
+  std::optional<uint32_t>& index =
+      address.module.empty() ? root_resources_[unit] : module_resources_[{unit, address.module}];
+  if (index) return *index;
+  index = static_cast<uint32_t>(plan_.resources.size());
   PlannedResource made;
   made.address = address;
   made.config_address = units_[unit].config_address;
@@ -56,7 +58,7 @@ uint32_t Planner::planned_resource(uint32_t unit, const ResourceAddress& address
   made.in_config = units_[unit].in_config;
   made.unit = unit;
   plan_.resources.push_back(std::move(made));
-  return place->second;
+  return *index;
 }
 
 // ---- the walk ----
@@ -65,7 +67,7 @@ Task<void> Planner::walk() {
   std::vector<uint32_t> pending(units_.size());
   std::vector<uint32_t> ready;
   for (uint32_t unit = units_.size(); unit-- > 0;) {
-    pending[unit] = static_cast<uint32_t>(units_[unit].config_needs);
+    pending[unit] = units_[unit].config_needs;
     if (units_[unit].in_config && pending[unit] == 0) ready.push_back(unit);
   }
   std::unique_ptr<Event> news;
@@ -109,7 +111,7 @@ Task<void> Planner::walk() {
     if (units_[unit].in_config || !active_[unit]) continue;
     if (!units_[unit].is_data && options_.mode != Mode::kRefreshOnly) plan_orphans(unit, {});
     if (!units_[unit].is_data || options_.mode == Mode::kDestroy) continue;
-    for (const ResourceAddress& address : units_[unit].in_state) plan_.prior_state.resources.erase(address);
+    drop_stored(unit);
   }
 }
 
@@ -124,13 +126,12 @@ Task<void> Planner::read_unit(uint32_t unit, std::vector<uint32_t>& done, std::u
 
 void Planner::values_from_state(uint32_t unit) {
   values_.begin(unit);
-  for (const ResourceAddress& address : units_[unit].in_state) {
-    auto resource = plan_.prior_state.resources.find(address);
-    if (resource == plan_.prior_state.resources.end()) continue;
+  for (const StoredResource* stored : units_[unit].in_state) {
+    const auto& [address, resource] = *stored;
     const schema::TypeSchema* type =
-        run_.providers_.type_schema(provider_source(resource->second.provider), address.mode, address.type);
-    for (const auto& [key, instance] : resource->second.instances) {
-      const Prior* known = prior(address, key, "");
+        run_.providers_.type_schema(provider_source(resource.provider), address.mode, address.type);
+    for (const auto& [key, instance] : resource.instances) {
+      const Prior* known = prior(instance.current);
       if (!known || !type) continue;
       values_.set(unit, *type, address.module, key,
                   schema::mark_sensitive(type->block, lang::mark_paths(known->value, known->marks)));
@@ -178,8 +179,8 @@ Task<void> Planner::plan_unit(uint32_t unit) {
     co_return co_await opening;
   }
   bool managed = !here.is_data;
-  if (waiting_refresh_.count(here.provider) > 0) {
-    Task<void> refreshing = refresh_of_provider(here.provider);
+  if (waiting_refresh_.count(provider_of(unit)) > 0) {
+    Task<void> refreshing = refresh_of_provider(provider_of(unit));
     co_await refreshing;
   }
   if (!active_[unit]) {
@@ -209,7 +210,7 @@ Task<void> Planner::plan_unit(uint32_t unit) {
   schema::Provider* provider = nullptr;
   if (!wrong && !expansion.value.instances.empty()) {
     Diagnostics said;
-    Task<schema::Provider*> getting = run_.providers_.get(here.provider, said);
+    Task<schema::Provider*> getting = run_.providers_.get(provider_of(unit), said);
     provider = co_await getting;
     say(std::move(said), "", desired.range);
     if (provider && !type) {
@@ -245,7 +246,7 @@ void Planner::sort_changes() {
   std::vector<std::pair<size_t, const ResourceAddress*>> places;
   for (const PlannedResource& resource : plan_.resources)
     places.emplace_back(module_depth(resource.config_address), &resource.address);
-  std::sort(order.begin(), order.end(), [this, &places](uint32_t a, uint32_t b) {
+  const auto is_before = [this, &places](uint32_t a, uint32_t b) {
     const ResourceChange& left = plan_.changes[a];
     const ResourceChange& right = plan_.changes[b];
     if (left.resource != right.resource) {
@@ -255,7 +256,9 @@ void Planner::sort_changes() {
     }
     if (left.key != right.key) return left.key < right.key;
     return left.deposed < right.deposed;
-  });
+  };
+  if (std::is_sorted(order.begin(), order.end(), is_before)) return;
+  std::sort(order.begin(), order.end(), is_before);
   std::vector<uint32_t> now_at(order.size());
   for (uint32_t i = 0; i < order.size(); ++i) now_at[order[i]] = i;
   // In place: the changes are most of a large plan.
@@ -303,6 +306,7 @@ Task<Diagnostics> Planner::make() {
   units_ = make_units(desired_, plan_.prior_state);
   failed_.assign(units_.size(), false);
   changes_of_.resize(units_.size());
+  root_resources_.resize(units_.size());
   plan_.resources.reserve(units_.size());
   plan_.changes.reserve(units_.size());
   choose_targets();

@@ -17,7 +17,7 @@
 namespace terrace::plan {
 
 // Does the target name the instance, its resource, or a module around it?
-bool target_matches(const std::string& target, const std::string& address);
+bool target_matches(std::string_view target, std::string_view address);
 
 // An object of the state as its type's value, without marks.
 struct Prior {
@@ -43,7 +43,7 @@ class Planner {
 
  private:
   struct Place {
-    state::ResourceAddress address;
+    const state::ResourceAddress& address;
     state::InstanceKey key;
     std::string deposed;
   };
@@ -54,8 +54,8 @@ class Planner {
   Task<void> refresh_all();
   Task<void> refresh_of_provider(std::string provider);
   // Decodes a stored object and, unless the options say otherwise, reads it. `is_changing`: for -minimal-refresh.
-  Task<void> refresh_one(Place place, state::ObjectPtr object, schema::Provider* provider, std::string source,
-                         bool is_changing = false);
+  Task<void> refresh_one(uint32_t unit, StoredResource& stored, Place place, schema::Provider* provider,
+                         const schema::TypeSchema* type, bool is_changing = false);
   // An object that a `moved` block gave another type, in the terms of that type; null after errors.
   Task<state::ObjectPtr> convert_moved(Place place, state::ObjectPtr object, schema::Provider& provider,
                                        const schema::TypeSchema& type);
@@ -63,6 +63,7 @@ class Planner {
               const schema::TypeSchema& type, Prior& prior);
   const Prior* prior(const state::ResourceAddress& address, const state::InstanceKey& key,
                      const std::string& deposed) const;
+  const Prior* prior(const state::ObjectPtr& object) const;
 
   // the walk
   // A -replace without the instance key that its resource has names no instance.
@@ -77,11 +78,11 @@ class Planner {
   Task<void> read_unit(uint32_t unit, std::vector<uint32_t>& ready, std::unique_ptr<Event>& news, size_t& running);
   Task<void> plan_managed(uint32_t unit, const Expansion& expansion, schema::Provider* provider,
                           const schema::TypeSchema* type);
-  Task<void> plan_instance(uint32_t unit, uint32_t resource, const DesiredInstance& instance,
-                           schema::Provider* provider, const schema::TypeSchema& type);
   struct Draft;
+  Task<void> plan_instance(Draft& draft);
   bool passes(const Draft& draft, Diagnostics diagnostics);
-  Task<bool> find_prior(Draft& draft);
+  void find_prior(Draft& draft);
+  Task<bool> import_prior(Draft& draft, lang::Value id);
   ActionReason forced_replacement(const Draft& draft);
   Task<schema::PlanResponse> plan_update(Draft& draft);
   Task<bool> plan_value(Draft& draft);
@@ -94,10 +95,13 @@ class Planner {
                        const schema::TypeSchema* type);
   Task<void> read_instance(uint32_t unit, uint32_t resource, DesiredInstance instance, bool pending,
                            schema::Provider* provider, const schema::TypeSchema& type);
+  // What data sources said last time leaves the state that the plan starts from.
+  void drop_stored(uint32_t unit);
   void values_from_state(uint32_t unit);
   // In a run that only refreshes, rules that do not hold for what is there are warnings.
   void check_stored(uint32_t unit);
-  void plan_orphans(uint32_t unit, const std::set<std::string>& kept);
+  // Of the state's instances, all but `kept`.
+  void plan_orphans(uint32_t unit, std::vector<const state::Instance*> kept);
   void plan_delete(uint32_t resource, const state::InstanceKey& key, const std::string& deposed, ActionReason reason);
   ActionReason orphan_reason(uint32_t unit, const std::string& module, const state::InstanceKey& key, bool moved) const;
   // Does replace_triggered_by ask for another object? A place in it that there is not is an error.
@@ -114,6 +118,10 @@ class Planner {
   void plan_outputs();
   void sort_changes();
   uint32_t planned_resource(uint32_t unit, const state::ResourceAddress& address, const std::string& provider);
+  // The address of the provider configuration of a resource in the configuration.
+  const std::string& provider_of(uint32_t unit) const {
+    return desired_.providers()[desired_.resources()[unit].provider].address;
+  }
   void say(Diagnostics diagnostics, const std::string& address, SourceRange range);
 
   PlanRun& run_;
@@ -132,8 +140,10 @@ class Planner {
   std::vector<bool> active_;                       // by unit; all without targets
   std::vector<bool> failed_;                       // by unit
   std::vector<std::vector<uint32_t>> changes_of_;  // by unit: Plan::changes
-  std::map<state::ResourceAddress, uint32_t> resource_index_;
-  std::map<std::string, std::vector<std::pair<Place, state::ObjectPtr>>> waiting_refresh_;  // by provider
+  // Plan::resources: by unit in the root module, by unit and module instance in others.
+  std::vector<std::optional<uint32_t>> root_resources_;
+  std::map<std::pair<uint32_t, std::string>, std::optional<uint32_t>> module_resources_;
+  std::map<std::string, std::vector<std::pair<uint32_t, StoredResource*>>> waiting_refresh_;  // by provider, with units
   std::unordered_map<const state::Object*, Prior> priors_;
 };
 

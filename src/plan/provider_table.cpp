@@ -18,8 +18,9 @@ std::string provider_source(const std::string& address) {
 }
 
 std::string config_address(const state::ResourceAddress& address) {
-  std::string out;
   const std::string& module = address.module;
+  if (module.find('[') == std::string::npos) return address.text();
+  std::string out;
   for (size_t i = 0; i < module.size(); ++i) {
     if (module[i] != '[') {
       out += module[i];

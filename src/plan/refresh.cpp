@@ -95,7 +95,7 @@ Task<void> Planner::recover_one(state::Intent intent) {
            std::any_of(desired.provisioners.begin(), desired.provisioners.end(),
                        [](const DesiredProvisioner& one) { return !one.at_destroy; });
   });
-  session_.state().at(intent.address, intent.key, intent.provider).current = std::move(object);
+  session_.edit().at(intent.address, intent.key, intent.provider).current = std::move(object);
 }
 
 // ---- refresh ----
@@ -103,26 +103,26 @@ Task<void> Planner::recover_one(state::Intent intent) {
 const Prior* Planner::prior(const ResourceAddress& address, const InstanceKey& key, const std::string& deposed) const {
   const state::Instance* instance = plan_.prior_state.find(address, key);
   if (!instance) return nullptr;
-  const Object* object = nullptr;
-  if (deposed.empty()) {
-    object = instance->current.get();
-  } else if (auto found = instance->deposed.find(deposed); found != instance->deposed.end()) {
-    object = found->second.get();
-  }
-  auto found = priors_.find(object);
+  if (deposed.empty()) return prior(instance->current);
+  const auto found = instance->deposed.find(deposed);
+  return found == instance->deposed.end() ? nullptr : prior(found->second);
+}
+
+const Prior* Planner::prior(const ObjectPtr& object) const {
+  const auto found = priors_.find(object.get());
   return object && found != priors_.end() ? &found->second : nullptr;
 }
 
 bool Planner::decode(const Place& place, const ObjectPtr& object, schema::Provider* provider,
                      const schema::TypeSchema& type, Prior& prior) {
-  std::string address = place.address.instance_text(place.key);
+  const auto address = [&place] { return place.address.instance_text(place.key); };
   prior.object = object;
   // Providers upgrade resources, not data sources.
   const bool is_data = place.address.mode == state::Mode::kData;
   if (!is_data && (object->schema_version != type.version || provider->upgrades_every_state(place.address.type))) {
     Checked<Value> upgraded = provider->upgrade_state(place.address.type, object->schema_version, object->attributes);
     bool wrong = upgraded.diagnostics.has_errors();
-    say(std::move(upgraded.diagnostics), address, {});
+    say(std::move(upgraded.diagnostics), address(), {});
     if (wrong) return false;
     prior.value = std::move(upgraded.value);
     auto today = std::make_shared<Object>(*object);
@@ -138,8 +138,8 @@ bool Planner::decode(const Place& place, const ObjectPtr& object, schema::Provid
           "Failed to decode resource from state",
           fmt::format("The object of {} in the state does not fit the type {}: {}. Restore it from a backup, or remove "
                       "it from the state and import it.",
-                      address, place.address.type, value.error()));
-      say(std::move(wrong), address, {});
+                      address(), place.address.type, value.error()));
+      say(std::move(wrong), address(), {});
       return false;
     }
     prior.value = std::move(*value);
@@ -172,20 +172,18 @@ Task<ObjectPtr> Planner::convert_moved(Place place, ObjectPtr object, schema::Pr
   co_return made;
 }
 
-Task<void> Planner::refresh_one(Place place, ObjectPtr object, schema::Provider* provider, std::string source,
-                                bool is_changing) {
-  const schema::TypeSchema* type = run_.providers_.type_schema(source, place.address.mode, place.address.type);
+Task<void> Planner::refresh_one(uint32_t unit, StoredResource& stored, Place place, schema::Provider* provider,
+                                const schema::TypeSchema* type, bool is_changing) {
   std::string address = place.address.instance_text(place.key);
-  auto resource = plan_.prior_state.resources.find(place.address);
-  if (resource == plan_.prior_state.resources.end()) co_return;  // a data source that has been read anew meanwhile
-  state::Instance& instance = resource->second.instances.at(place.key);
+  state::Instance& instance = stored.second.instances.at(place.key);
   ObjectPtr& slot = place.deposed.empty() ? instance.current : instance.deposed.at(place.deposed);
+  ObjectPtr object = slot;
   if (!type) {
     Diagnostics wrong;
     wrong.error("Unsupported resource type",
                 fmt::format("The state has {}, and the provider {} has no type {} in this release. Manage it with "
                             "Terraform, or remove it from the state with \"terrace state rm\".",
-                            address, source, place.address.type));
+                            address, provider_source(stored.second.provider), place.address.type));
     say(std::move(wrong), address, {});
     co_return;
   }
@@ -198,7 +196,6 @@ Task<void> Planner::refresh_one(Place place, ObjectPtr object, schema::Provider*
   Prior found;
   if (!decode(place, object, provider, *type, found)) co_return;
   Value before = found.value;
-  const uint32_t unit = units_.of(place.address);
   bool read = options_.refresh && place.address.mode == state::Mode::kManaged &&
               (units_[unit].in_config || !forgotten(unit)) && wanted(unit, address);
   found.is_unread = read && options_.minimal_refresh && !is_changing && options_.mode == Mode::kNormal &&
@@ -221,7 +218,7 @@ Task<void> Planner::refresh_one(Place place, ObjectPtr object, schema::Provider*
     if (gone || !seen.identical(before)) {
       Value shown = schema::mark_sensitive(type->block, lang::mark_paths(before, found.marks));
       Drift drift;
-      drift.resource = planned_resource(units_.of(place.address), place.address, resource->second.provider);
+      drift.resource = planned_resource(unit, place.address, stored.second.provider);
       drift.key = place.key;
       drift.deposed = place.deposed;
       drift.action = gone ? Action::kDelete : Action::kUpdate;
@@ -257,7 +254,7 @@ Task<void> Planner::refresh_one(Place place, ObjectPtr object, schema::Provider*
 Task<void> Planner::refresh_of_provider(std::string provider_address) {
   auto waiting = waiting_refresh_.find(provider_address);
   if (waiting == waiting_refresh_.end()) co_return;
-  std::vector<std::pair<Place, ObjectPtr>> objects = std::move(waiting->second);
+  const auto resources = std::move(waiting->second);
   waiting_refresh_.erase(waiting);
   Diagnostics said;
   Task<schema::Provider*> getting = run_.providers_.get(provider_address, said);
@@ -268,27 +265,30 @@ Task<void> Planner::refresh_of_provider(std::string provider_address) {
   TaskGroup group(loop_);
   // Reads that end at once don't pile up. The loop does not fall idle in between, so the others still meet in batches.
   constexpr std::size_t kAtOnce = 256;
-  for (std::size_t i = 0; i < objects.size(); ++i) {
-    group.add(refresh_one(std::move(objects[i].first), std::move(objects[i].second), provider, source));
-    if (i % kAtOnce != kAtOnce - 1) continue;
-    NextTurn turn{{}, loop_};
-    co_await turn;
+  std::size_t count = 0;
+  for (const auto& [unit, stored] : resources) {
+    const ResourceAddress& address = stored->first;
+    const schema::TypeSchema* type = run_.providers_.type_schema(source, address.mode, address.type);
+    for (const auto& [key, instance] : stored->second.instances) {
+      if (instance.current) group.add(refresh_one(unit, *stored, Place{address, key, ""}, provider, type));
+      for (const auto& [deposed, object] : instance.deposed)
+        group.add(refresh_one(unit, *stored, Place{address, key, deposed}, provider, type));
+      if (++count % kAtOnce != 0) continue;
+      NextTurn turn{{}, loop_};
+      co_await turn;
+    }
   }
   Task<void> joined = group.join();
   co_await joined;
 }
 
 Task<void> Planner::refresh_all() {
-  for (const auto& [address, resource] : plan_.prior_state.resources) {
-    uint32_t unit = units_.of(address);
+  for (StoredResource& stored : plan_.prior_state.resources) {
+    const auto& [address, resource] = stored;
     // What data sources said is read anew, except where only their stored values are wanted.
-    bool data = address.mode == state::Mode::kData;
-    if (!active_[unit] || (data && options_.mode != Mode::kDestroy)) continue;
-    for (const auto& [key, instance] : resource.instances) {
-      std::vector<std::pair<Place, ObjectPtr>>& waiting = waiting_refresh_[resource.provider];
-      if (instance.current) waiting.push_back({Place{address, key, ""}, instance.current});
-      for (const auto& [deposed, object] : instance.deposed) waiting.push_back({Place{address, key, deposed}, object});
-    }
+    if (address.mode == state::Mode::kData && options_.mode != Mode::kDestroy) continue;
+    const uint32_t unit = units_.of(address);
+    if (active_[unit] && !resource.instances.empty()) waiting_refresh_[resource.provider].emplace_back(unit, &stored);
   }
   std::vector<std::string> independent;
   for (const auto& [provider, objects] : waiting_refresh_) {

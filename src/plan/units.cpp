@@ -34,6 +34,7 @@ std::vector<uint32_t> topological(const std::vector<Unit>& units, Links needs, L
 // Each unit's needs, direct or not, as sorted ranks; units with the same ones share the list. Along a chain these lists
 // grow with the square of its length. Beyond kDeepest links they end at objects that have their own list in the state.
 void set_dependencies(std::vector<Unit>& units, const std::vector<uint32_t>& order, state::StringPool& pool) {
+  if (std::ranges::all_of(units, [](const Unit& unit) { return unit.needs.empty(); })) return;
   std::vector<uint32_t> by_text(units.size());
   for (uint32_t i = 0; i < by_text.size(); ++i) by_text[i] = i;
   std::sort(by_text.begin(), by_text.end(),
@@ -85,16 +86,15 @@ void set_dependencies(std::vector<Unit>& units, const std::vector<uint32_t>& ord
 
 // Where the state and the configuration agree on what a resource needs, directly or not, the configuration's few direct
 // needs say the same as the state's long list.
-void set_destroy_needs(std::vector<Unit>& units, const state::State& state,
-                       const std::unordered_map<std::string, uint32_t>& by_address) {
+void set_destroy_needs(std::vector<Unit>& units, const std::unordered_map<std::string_view, uint32_t>& by_address) {
   for (uint32_t index = 0; index < units.size(); ++index) {
     Unit& unit = units[index];
     std::set<uint32_t> former;
     bool agree = true;
     state::Dependencies last = unit.dependencies;
-    for (const state::ResourceAddress& address : unit.in_state) {
+    for (const StoredResource* stored : unit.in_state) {
       if (!unit.in_config || unit.is_data) break;
-      for (const auto& [key, instance] : state.resources.at(address).instances) {
+      for (const auto& [key, instance] : stored->second.instances) {
         if (!instance.current || instance.current->dependencies == last) continue;
         last = instance.current->dependencies;
         if (last && unit.dependencies && *last == *unit.dependencies) continue;
@@ -137,11 +137,11 @@ Units make_units(Desired& desired, state::State& state) {
   std::vector<Unit>& units = result.units_;
   const std::vector<DesiredResource>& resources = desired.resources();
   units.reserve(resources.size());
+  result.by_address_.reserve(state.resources.size());
   for (const DesiredResource& resource : resources) {
     Unit unit;
     unit.config_address = resource.config_address;
     unit.relay = resource.relay;
-    if (!unit.relay) unit.provider = desired.providers()[resource.provider].address;
     unit.in_config = true;
     unit.is_data = resource.mode != state::Mode::kManaged;
     unit.is_single = !unit.is_data && !unit.relay && !resource.config_address.starts_with("module.") &&
@@ -149,21 +149,23 @@ Units make_units(Desired& desired, state::State& state) {
     unit.in_check = resource.in_check;
     unit.create_before_destroy = resource.create_before_destroy;
     unit.needs = resource.needs;
-    unit.config_needs = resource.needs.size();
-    result.by_address_[unit.config_address] = static_cast<uint32_t>(units.size());
+    unit.config_needs = static_cast<uint32_t>(resource.needs.size());
+    if (!state.resources.empty()) result.by_address_[unit.config_address] = static_cast<uint32_t>(units.size());
     units.push_back(std::move(unit));
   }
-  for (const auto& [address, resource] : state.resources) {
-    std::string text = config_address(address);
-    auto [place, is_new] = result.by_address_.try_emplace(text, static_cast<uint32_t>(units.size()));
-    if (is_new) {
+  for (StoredResource& stored : state.resources) {
+    const auto& [address, resource] = stored;
+    const std::string text = config_address(address);
+    auto place = result.by_address_.find(text);
+    if (place == result.by_address_.end()) {
       Unit unit;
-      unit.config_address = std::move(text);
+      unit.config_address = *state.pool->intern(text);
+      place = result.by_address_.emplace(unit.config_address, static_cast<uint32_t>(units.size())).first;
       unit.is_data = address.mode == state::Mode::kData;
       units.push_back(std::move(unit));
     }
     Unit& unit = units[place->second];
-    unit.in_state.push_back(address);
+    unit.in_state.push_back(&stored);
     if (unit.in_config) continue;
     // Only the state can tell what an object without a configuration needs.
     for (const auto& [key, instance] : resource.instances) {
@@ -171,6 +173,7 @@ Units make_units(Desired& desired, state::State& state) {
     }
   }
   for (const auto& [address, resource] : state.resources) {
+    if (units.size() == resources.size()) break;
     uint32_t index = result.by_address_.at(config_address(address));
     if (units[index].in_config) continue;
     state::Dependencies last;
@@ -197,7 +200,7 @@ Units make_units(Desired& desired, state::State& state) {
     for (uint32_t need : unit.needs) units[need].create_before_destroy = true;
   }
   set_dependencies(units, result.order_, *state.pool);
-  set_destroy_needs(units, state, result.by_address_);
+  set_destroy_needs(units, result.by_address_);
   result.destroy_order_ = topological(units, &Unit::destroy_needs, &Unit::destroy_dependents);
   std::reverse(result.destroy_order_.begin(), result.destroy_order_.end());
   return result;

@@ -12,9 +12,11 @@
 
 namespace terrace::plan {
 
+// A resource in the state that the units were made from.
+using StoredResource = std::pair<const state::ResourceAddress, state::Resource>;
+
 struct Unit {
-  std::string config_address;
-  std::string provider;  // address of the provider configuration; empty for what only the state knows
+  std::string_view config_address;  // Desired or the state's pool has the text
   bool in_config = false;
   bool is_data = false;    // or ephemeral: it is only read
   bool is_single = false;  // managed, and always exactly one object
@@ -28,9 +30,9 @@ struct Unit {
   // What its existing objects were made with, which is what the order of destruction follows, and the other way round.
   std::vector<uint32_t> destroy_needs;
   std::vector<uint32_t> destroy_dependents;
-  size_t config_needs = 0;  // how many of the needs the walk waits for
-  std::vector<state::ResourceAddress> in_state;
-  state::Dependencies dependencies;  // every resource it needs, directly or not, for the state
+  uint32_t config_needs = 0;              // how many of the needs the walk waits for
+  std::vector<StoredResource*> in_state;  // by module instance
+  state::Dependencies dependencies;       // every resource it needs, directly or not, for the state
 };
 
 class Units {
@@ -48,8 +50,8 @@ class Units {
 
  private:
   friend Units make_units(Desired& desired, state::State& state);
-  std::vector<Unit> units_;  // those of Desired::resources() first, by the same index
-  std::unordered_map<std::string, uint32_t> by_address_;
+  std::vector<Unit> units_;                                    // those of Desired::resources() first, by the same index
+  std::unordered_map<std::string_view, uint32_t> by_address_;  // empty where the state is
   std::vector<uint32_t> order_;
   std::vector<uint32_t> destroy_order_;
 };

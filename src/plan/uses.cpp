@@ -1,7 +1,9 @@
 #include "plan/uses.h"
 
 #include <map>
+#include <set>
 #include <tuple>
+#include <utility>
 
 #include "base/text.h"
 #include "lang/function_tables.h"
@@ -46,7 +48,12 @@ Found external_functions(const config::ObjectGraph& graph) {
 std::vector<schema::TypeUse> uses_of(const config::ObjectGraph& graph) {
   Found found = external_functions(graph);
   for (uint32_t path = 0; path < graph.paths().size(); ++path) {
+    const config::Resource* last = nullptr;
     for (const auto& [address, resource] : graph.paths()[path].module->resources) {
+      const config::Resource* before = std::exchange(last, &resource);
+      if (before && before->type == resource.type && before->mode == resource.mode && !before->provider &&
+          !resource.provider)
+        continue;
       found.try_emplace({graph.provider_source(path, resource.provider_reference()), resource.type, resource.mode},
                         resource.range);
     }
@@ -56,8 +63,10 @@ std::vector<schema::TypeUse> uses_of(const config::ObjectGraph& graph) {
 
 std::vector<schema::TypeUse> uses_of(const state::State& state) {
   Found found;
-  for (const auto& [address, resource] : state.resources)
-    found.try_emplace({provider_source(resource.provider), address.type, address.mode});
+  std::set<std::tuple<std::string_view, std::string_view, state::Mode>> used;
+  for (const auto& [address, resource] : state.resources) used.insert({resource.provider, address.type, address.mode});
+  for (const auto& [provider, type, mode] : used)
+    found.try_emplace({provider_source(std::string(provider)), std::string(type), mode});
   return listed(found);
 }
 

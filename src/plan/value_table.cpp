@@ -7,15 +7,21 @@ using lang::Value;
 void ValueTable::set(uint32_t resource, const schema::TypeSchema& type, const std::string& module,
                      const state::InstanceKey& key, Value value) {
   resources_[resource].begun = true;
+  value = schema::referenced(type, std::move(value));
+  if (module.empty() && std::holds_alternative<std::monostate>(key)) {
+    resources_[resource].only = std::move(value);
+    return;
+  }
   Entry& entry = resources_[resource].modules[module];
   entry.assembled.reset();
-  entry.instances[key] = schema::referenced(type, std::move(value));
+  entry.instances.insert_or_assign(entry.instances.end(), key, std::move(value));
 }
 
 Value ValueTable::resource_value(uint32_t resource, const std::string& module) {
   Resource& known = resources_[resource];
   if (!known.begun || known.failed) return Value::dynamic();
   Repetition repetition = desired_.repetition(resource);
+  if (module.empty() && repetition == Repetition::kSingle) return known.only.value_or(Value::dynamic());
   auto found = known.modules.find(module);
   if (found == known.modules.end()) {
     if (repetition == Repetition::kSingle) return Value::dynamic();

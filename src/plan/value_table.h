@@ -33,6 +33,7 @@ class ValueTable final : public ResourceValues {
   struct Resource {
     bool begun = false;
     bool failed = false;
+    std::optional<lang::Value> only;  // the instance without a key in the root module: most resources have no other
     std::map<std::string, Entry> modules;
   };
   const Desired& desired_;

@@ -47,10 +47,8 @@ schema::ProviderSchema make_schema() {
 }
 
 Value data_object(Value id, Value input, Value output, Value triggers) {
-  return Value::object({{"id", std::move(id)},
-                        {"input", std::move(input)},
-                        {"output", std::move(output)},
-                        {"triggers_replace", std::move(triggers)}});
+  static constexpr std::string_view kNames[] = {"id", "input", "output", "triggers_replace"};
+  return Value::named(kNames, {std::move(id), std::move(input), std::move(output), std::move(triggers)});
 }
 
 class TerraformProvider final : public schema::Provider {

@@ -52,14 +52,29 @@ Type written_type(const Attribute& attribute) {
   return object;
 }
 
+// Is each argument known, and each that is required there?
+bool has_right_arguments(const hcl::BodyContent& content, const Block& block, const std::vector<std::string>& ignored) {
+  std::ptrdiff_t required = 0;
+  for (const hcl::Attribute& written : content.attributes) {
+    const Attribute* known = block.find_attribute(written.name);
+    if (known == nullptr && std::ranges::find(ignored, written.name) == ignored.end()) return false;
+    if (known != nullptr && known->required) ++required;
+  }
+  return required == std::ranges::count_if(block.attributes, &Attribute::required);
+}
+
 class Decoder {
  public:
   Decoder(lang::Scope& scope, Diagnostics& diagnostics) : scope_(scope), diagnostics_(diagnostics) {}
 
   Value decode(const hcl::Body& body, const Block& block, const LocalNames* names,
                const std::vector<std::string>& ignored_attributes, const std::vector<std::string>& ignored_blocks) {
-    hcl::BodySchema schema;
     std::vector<std::string> written_blocks = body.block_types();
+    if (written_blocks.empty()) {
+      const hcl::BodyContent content{body.just_attributes().value, {}, body.missing_range()};
+      if (has_right_arguments(content, block, ignored_attributes)) return make(content, block, names);
+    }
+    hcl::BodySchema schema;
     std::vector<std::string> written_attributes = body.attribute_names();
     std::vector<std::string> dynamic_blocks;
     std::vector<SourceRange> dynamic_labels;
@@ -152,23 +167,24 @@ class Decoder {
   }
 
   Value make(const hcl::BodyContent& content, const Block& block, const LocalNames* names) {
-    std::vector<Value::Member> members;
-    members.reserve(block.attributes.size() + block.blocks.size());
+    std::vector<std::string_view> sorted;
+    std::vector<Value> members;
+    sorted.reserve(block.attributes.size() + block.blocks.size());
+    members.reserve(sorted.capacity());
     for (const Attribute& attribute : block.attributes) {
       const hcl::Attribute* written = content.find(attribute.name);
-      if (written != nullptr) {
-        members.emplace_back(attribute.name, value_of(attribute, *written, names));
-      } else if (is_block_like(attribute)) {
-        members.emplace_back(attribute.name, attribute_from_blocks(attribute, content, names));
-      } else {
-        members.emplace_back(attribute.name, Value::null(attribute.type));
-      }
+      sorted.push_back(attribute.name);
+      members.push_back(written != nullptr ? value_of(attribute, *written, names)
+                        : !content.blocks.empty() && is_block_like(attribute)
+                            ? attribute_from_blocks(attribute, content, names)
+                            : Value::null(attribute.type));
     }
-    for (const NestedBlock& nested : block.blocks)
-      members.emplace_back(nested.name, nested_value(nested, content, names));
-    std::inplace_merge(members.begin(), members.end() - std::ssize(block.blocks), members.end(),
-                       [](const Value::Member& a, const Value::Member& b) { return a.first < b.first; });
-    return Value::object(std::move(members));
+    for (const NestedBlock& nested : block.blocks) {
+      const auto place = std::ranges::lower_bound(sorted, std::string_view(nested.name));
+      members.insert(members.begin() + (place - sorted.begin()), nested_value(nested, content, names));
+      sorted.insert(place, nested.name);
+    }
+    return Value::named(sorted, std::move(members));
   }
 
   Value value_of(const Attribute& attribute, const hcl::Attribute& written, const LocalNames* names) {

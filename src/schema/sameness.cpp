@@ -52,7 +52,7 @@ Value as_before(const Value& before, const Value& after) {
   std::vector<Value> elements(after.elements().begin(), after.elements().end());
   for (std::size_t i = 0; i < std::min(elements.size(), before.length()); ++i)
     elements[i] = as_before(before.elements()[i], elements[i]);
-  return kind == TypeKind::kObject ? object_of(after.type(), std::move(elements))
+  return kind == TypeKind::kObject ? Value::object_like(after.type(), std::move(elements))
                                    : Value::list(after.type().element(), std::move(elements));
 }
 

@@ -144,6 +144,12 @@ Value proposed_nested(const NestedBlock& nested, const Value& prior, const Value
   return rebuild(config, std::move(elements));
 }
 
+// The attribute `name` of an object, where it is most likely at `index`.
+const Value* attribute_near(const Value& object, size_t index, const std::string& name) {
+  const std::vector<Type::Attribute>& all = object.type().attributes();
+  return index < all.size() && all[index].name == name ? &object.elements()[index] : object.find_attribute(name);
+}
+
 // Of any attribute, however deep.
 bool has_flag(const Block& block, bool Attribute::*flag) {
   for (const Attribute& attribute : block.attributes) {
@@ -171,22 +177,13 @@ Type Block::implied_type() const {
   return Type::object(std::move(members));
 }
 
-Value object_of(const Type& type, std::vector<Value> attributes) {
-  if (!type.has_dynamic()) return Value::object(type, std::move(attributes));
-  std::vector<Value::Member> members;
-  members.reserve(attributes.size());
-  for (size_t i = 0; i < attributes.size(); ++i)
-    members.emplace_back(type.attributes()[i].name, std::move(attributes[i]));
-  return Value::object(std::move(members));
-}
-
 Value proposed_new(const Block& block, const Value& prior, const Value& config) {
   if (!config.has_content()) return config.is_null() ? prior : config;
   std::vector<Value> members;
   members.reserve(config.length());
   for_each_member(block, [&](const std::string& name, const Attribute* attribute, const NestedBlock* nested) {
-    const Value& wanted = config.attribute(name);
-    const Value* found = prior.has_content() ? prior.find_attribute(name) : nullptr;
+    const Value& wanted = *attribute_near(config, members.size(), name);
+    const Value* found = prior.has_content() ? attribute_near(prior, members.size(), name) : nullptr;
     Value before = found ? *found : Value::null(attribute ? attribute->type : wanted.type());
     if (nested) {
       members.push_back(proposed_nested(*nested, before, wanted));
@@ -200,7 +197,7 @@ Value proposed_new(const Block& block, const Value& prior, const Value& config) 
       members.push_back(wanted);
     }
   });
-  return object_of(config.type(), std::move(members));
+  return Value::object_like(config.type(), std::move(members));
 }
 
 struct TypeSchemas::Entry {
@@ -284,7 +281,7 @@ Value computed_unknown(const Block& block, const Value& value) {
       members.push_back(member);
     }
   });
-  return object_of(value.type(), std::move(members)).with_marks(value.marks());
+  return Value::object_like(value.type(), std::move(members)).with_marks(value.marks());
 }
 
 Value mark_sensitive(const Block& block, const Value& value) {
@@ -306,7 +303,7 @@ Value mark_sensitive(const Block& block, const Value& value) {
     }
   });
   if (!changed) return value;
-  return object_of(value.type(), std::move(members)).with_marks(value.marks());
+  return Value::object_like(value.type(), std::move(members)).with_marks(value.marks());
 }
 
 namespace {

@@ -145,10 +145,6 @@ lang::Value write_only_unknown(const Block& block, lang::Value value);
 // `value` with the attributes that the schema calls sensitive marked.
 lang::Value mark_sensitive(const Block& block, const lang::Value& value);
 
-// An object with a value for each attribute of `type`, in its order. Where the type leaves an attribute dynamic, the
-// object's own type takes that of the value.
-lang::Value object_of(const lang::Type& type, std::vector<lang::Value> attributes);
-
 // An object of the type as references see it.
 lang::Value referenced(const TypeSchema& type, lang::Value value);
 

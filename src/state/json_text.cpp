@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <bit>
 #include <charconv>
+#include <cstring>
 
 namespace terrace::state {
 
@@ -15,6 +17,30 @@ bool is_space(char c) {
 }
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
+}
+
+// Past the white space at `at`. Much of a state file is indentation, in steps of two.
+size_t after_space(std::string_view text, size_t at) {
+  while (at < text.size() && is_space(text[at])) {
+    ++at;
+    while (at + 4 <= text.size() && std::memcmp(text.data() + at, "    ", 4) == 0) at += 4;
+  }
+  return at;
+}
+
+// At the next byte that does not stand for itself inside of a string.
+size_t after_plain(std::string_view text, size_t at) {
+  // Eight bytes at a time. In `found` the first byte that is wanted has its highest bit set.
+  constexpr uint64_t kEach = 0x0101010101010101;
+  for (; std::endian::native == std::endian::little && at + 8 <= text.size(); at += 8) {
+    uint64_t bytes = 0;
+    std::memcpy(&bytes, text.data() + at, 8);
+    const auto below = [](uint64_t all, uint64_t limit) { return (all - kEach * limit) & ~all & (kEach * 0x80); };
+    const uint64_t found = below(bytes, 0x20) | below(bytes ^ (kEach * '"'), 1) | below(bytes ^ (kEach * '\\'), 1);
+    if (found != 0) return at + static_cast<size_t>(std::countr_zero(found) / 8);
+  }
+  while (at < text.size() && static_cast<unsigned char>(text[at]) >= 0x20 && text[at] != '"' && text[at] != '\\') ++at;
+  return at;
 }
 
 void append_utf8(std::string& out, uint32_t code) {
@@ -55,7 +81,7 @@ int32_t hex4(std::string_view text, size_t at) {
 }
 
 // The text of a JSON string literal's inside, which skip_string() has checked.
-std::string unescape(std::string_view body) {
+[[gnu::noinline]] std::string unescape(std::string_view body) {
   std::string out;
   out.reserve(body.size());
   for (size_t i = 0; i < body.size(); ++i) {
@@ -112,22 +138,26 @@ void JsonCursor::fail(std::string what) {
                                : fmt::format("line {}: {}", line, what);
 }
 
-void JsonCursor::space() {
-  while (at_ < text_.size() && is_space(text_[at_])) ++at_;
+inline void JsonCursor::space() {
+  if (at_ < text_.size() && text_[at_] <= ' ') at_ = after_space(text_, at_);
 }
 
-bool JsonCursor::expect(char wanted, const char* what) {
+inline bool JsonCursor::expect(char wanted, const char* what) {
   if (failed_) return false;
   space();
   if (at_ >= text_.size() || text_[at_] != wanted) {
-    fail(fmt::format("expected {}", what));
+    fail_to_find(what);
     return false;
   }
   ++at_;
   return true;
 }
 
-char JsonCursor::peek() {
+void JsonCursor::fail_to_find(const char* what) {
+  fail(fmt::format("expected {}", what));
+}
+
+[[gnu::flatten]] char JsonCursor::peek() {
   if (failed_) return 0;
   space();
   return at_ < text_.size() ? text_[at_] : 0;
@@ -139,6 +169,13 @@ void JsonCursor::begin_object() {
 }
 
 bool JsonCursor::next_key(std::string& key) {
+  std::string_view found;
+  if (!next_key(found)) return false;
+  key = found;
+  return true;
+}
+
+[[gnu::flatten]] bool JsonCursor::next_key(std::string_view& key) {
   if (failed_) return false;
   if (peek() == '}') {
     ++at_;
@@ -147,7 +184,7 @@ bool JsonCursor::next_key(std::string& key) {
   }
   if (!first_ && !expect(',', "\",\" or \"}\"")) return false;
   first_ = false;
-  key = string();
+  key = string_view();
   expect(':', "\":\"");
   return !failed_;
 }
@@ -169,35 +206,39 @@ bool JsonCursor::next_element() {
   return true;
 }
 
-void JsonCursor::skip_string() {
-  if (!expect('"', "a string")) return;
-  while (at_ < text_.size() && text_[at_] != '"') {
-    if (static_cast<unsigned char>(text_[at_]) < 0x20) return fail("a control character in a string");
-    if (text_[at_] == '\\') {
+[[gnu::flatten]] bool JsonCursor::skip_string() {
+  if (!expect('"', "a string")) return false;
+  for (bool has_escapes = false; !failed_; has_escapes = true) {
+    at_ = after_plain(text_, at_);
+    if (at_ < text_.size() && text_[at_] == '"') {
       ++at_;
-      if (at_ >= text_.size()) break;
-      if (text_[at_] == 'u') {
-        if (hex4(text_, at_ + 1) < 0) return fail("an invalid \\u escape");
-        at_ += 4;
-      } else if (std::string_view("\"\\/bfnrt").find(text_[at_]) == std::string_view::npos) {
-        return fail("an invalid escape in a string");
-      }
+      return has_escapes;
     }
-    ++at_;
+    skip_escape();
   }
-  if (at_ >= text_.size()) return fail("a string is not closed");
+  return false;
+}
+
+void JsonCursor::skip_escape() {
+  if (at_ < text_.size() && text_[at_] != '\\') return fail("a control character in a string");
+  if (at_ >= text_.size() || ++at_ == text_.size()) return fail("a string is not closed");
+  if (text_[at_] == 'u') {
+    if (hex4(text_, at_ + 1) < 0) return fail("an invalid \\u escape");
+    at_ += 4;
+  } else if (std::string_view("\"\\/bfnrt").find(text_[at_]) == std::string_view::npos) {
+    return fail("an invalid escape in a string");
+  }
   ++at_;
 }
 
-std::string JsonCursor::string() {
-  if (failed_) return {};
+std::string_view JsonCursor::string_view() {
   space();
-  size_t start = at_;
-  skip_string();
+  const size_t start = at_ + 1;
+  const bool has_escapes = skip_string();
   if (failed_) return {};
-  std::string_view body = text_.substr(start + 1, at_ - start - 2);
-  if (body.find('\\') == std::string_view::npos) return std::string(body);
-  return unescape(body);
+  const std::string_view body(text_.data() + start, at_ - start - 1);
+  if (!has_escapes) return body;
+  return unescaped_ = unescape(body);
 }
 
 int64_t JsonCursor::integer() {
@@ -271,6 +312,18 @@ std::string_view JsonCursor::raw() {
   skip_value(0);
   if (failed_) return {};
   return text_.substr(start, at_ - start);
+}
+
+std::string_view JsonCursor::rest() {
+  space();
+  return text_.substr(at_);
+}
+
+bool JsonCursor::skip_same(std::string_view json) {
+  if (failed_ || json.empty() || !rest().starts_with(json)) return false;
+  at_ += json.size();
+  first_ = false;
+  return true;
 }
 
 void JsonCursor::end() {
@@ -423,23 +476,18 @@ void JsonWriter::raw(std::string_view json) {
 }
 
 std::string compact_json(std::string_view json) {
-  std::string out;
-  out.reserve(json.size());
-  bool in_string = false;
-  for (size_t i = 0; i < json.size(); ++i) {
-    char c = json[i];
-    if (in_string) {
-      out += c;
-      if (c == '\\' && i + 1 < json.size())
-        out += json[++i];
-      else if (c == '"')
-        in_string = false;
-    } else if (!is_space(c)) {
-      in_string = c == '"';
-      out += c;
+  std::string out(json.size(), '\0');
+  char* end = out.data();
+  for (size_t at = after_space(json, 0); at < json.size(); at = after_space(json, at)) {
+    const char first = *end++ = json[at++];
+    if (first != '"') continue;
+    while (at < json.size()) {
+      const char c = *end++ = json[at++];
+      if (c == '"') break;
+      if (c == '\\' && at < json.size()) *end++ = json[at++];
     }
   }
-  return out;
+  return {out.data(), end};  // a copy has no room to spare
 }
 
 }  // namespace terrace::state

@@ -18,10 +18,14 @@ class JsonCursor {
   // `cursor.begin_object(); while (cursor.next_key(key)) ...value...;` the same for arrays with next_element().
   void begin_object();
   bool next_key(std::string& key);
+  // The view lasts until the next string or key is read.
+  bool next_key(std::string_view& key);
   void begin_array();
   bool next_element();
 
-  std::string string();
+  std::string string() { return std::string(string_view()); }
+  // Lasts until the next string or key is read.
+  std::string_view string_view();
   int64_t integer();
   bool boolean();
   // True, and past it, when the next value is null.
@@ -29,6 +33,10 @@ class JsonCursor {
   // The next value's text, checked to be well-formed; white space inside is kept.
   std::string_view raw();
   void skip() { raw(); }
+  // True, and past it, when the next value is written exactly as `json`, a whole array or object.
+  bool skip_same(std::string_view json);
+  // The text from the next value on.
+  std::string_view rest();
   // The first character of the next value: { [ " t f n - or a digit; 0 at the end.
   char peek();
   // Fails unless only white space is left.
@@ -36,12 +44,15 @@ class JsonCursor {
 
   bool failed() const { return failed_; }
   const std::string& error() const { return error_; }
-  void fail(std::string what);
+  [[gnu::cold, gnu::noinline]] void fail(std::string what);
 
  private:
   void space();
   bool expect(char wanted, const char* what);
-  void skip_string();
+  [[gnu::cold, gnu::noinline]] void fail_to_find(const char* what);
+  // True when it has escapes.
+  bool skip_string();
+  [[gnu::noinline]] void skip_escape();
   void skip_value(int depth);
 
   std::string_view text_;
@@ -49,6 +60,7 @@ class JsonCursor {
   bool first_ = false;  // right after [ or {
   bool failed_ = false;
   std::string error_;
+  std::string unescaped_;  // the last string that had escapes
 };
 
 // Appends `text` as a JSON string; <, > and & as \u escapes, as Go's encoder does.

@@ -31,18 +31,23 @@ Task<Diagnostics> StateSession::open() {
     if (diagnostics.has_errors()) co_return diagnostics;
     state_ = std::move(parsed.value);
   }
-  stored_ = state_;
+  stored_.reset();
   JournalLog& log = store_.journal();
   Result<std::optional<std::string>, FileError> journal = co_await log.read();
   if (!journal.ok()) diagnostics.error("Unreadable journal", journal.error().message + ".");
   if (!journal.ok() || !journal->has_value()) co_return diagnostics;
-  Checked<JournalContent> content = parse_journal(**journal, log.name(), state_);
+  Checked<JournalContent> content = parse_journal(**journal, log.name(), edit());
   diagnostics.append(std::move(content.diagnostics));
   if (diagnostics.has_errors()) co_return diagnostics;
   journal_content_ = std::move(content.value);
   diagnostics.append(replay(journal_content_, log.name(), state_));
   has_leftovers_ = true;
   co_return diagnostics;
+}
+
+State& StateSession::edit() {
+  if (!stored_) stored_ = state_;
+  return state_;
 }
 
 Task<Diagnostics> StateSession::settle() {
@@ -77,8 +82,8 @@ Task<Diagnostics> StateSession::drop_leftovers() {
 
 Journal& StateSession::journal() {
   if (!journal_) {
-    if (state_.lineage.empty()) state_.lineage = random_.uuid();
-    journal_ = std::make_unique<Journal>(store_.journal(), loop_, state_.lineage, stored_.serial);
+    if (edit().lineage.empty()) state_.lineage = random_.uuid();
+    journal_ = std::make_unique<Journal>(store_.journal(), loop_, state_.lineage, stored_->serial);
   }
   return *journal_;
 }
@@ -106,10 +111,11 @@ Diagnostics StateSession::save_elsewhere(const std::string& text) {
 
 Task<Diagnostics> StateSession::save() {
   Diagnostics diagnostics;
+  const State& now = edit();
   // A state that was never written is, even when it is empty: it tells that the configuration was applied.
-  if (stored_.lineage.empty() || !same_content(state_, stored_)) {
+  if (stored_->lineage.empty() || !same_content(now, *stored_)) {
     if (state_.lineage.empty()) state_.lineage = random_.uuid();
-    state_.serial = stored_.serial + 1;
+    state_.serial = stored_->serial + 1;
     std::string text = serialize_state(state_);
     // A state that nothing can read is never put over one that can be read.
     diagnostics = parse_state(text, "that was to be saved").diagnostics;

@@ -30,8 +30,9 @@ class StateSession {
   // open_intents(): the planner settles them with the providers, everyone else leaves them alone.
   Task<Diagnostics> open();
 
-  State& state() { return state_; }
   const State& state() const { return state_; }
+  // For whoever changes it: save() compares it with what it is at the first call.
+  State& edit();
   StateStore& store() { return store_; }
   std::vector<Intent>& open_intents() { return journal_content_.open; }
   // True when open() found a journal whose outcomes or intents the state file does not have yet.
@@ -65,7 +66,7 @@ class StateSession {
   std::string emergency_path_;
   std::function<void(const std::string&)> print_;
   State state_;
-  State stored_;  // as the store has it
+  std::optional<State> stored_;  // as the store has it; nothing before edit(), which a plan does without
   JournalContent journal_content_;
   std::unique_ptr<Journal> journal_;
   bool has_leftovers_ = false;

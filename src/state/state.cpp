@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/encoding.h"
+#include "base/text.h"
 #include "lang/quote.h"
 #include "state/json_text.h"
 #include "state/version.h"
@@ -93,7 +95,7 @@ class Reader {
   StoredInstance instance() {
     StoredInstance stored;
     auto object = std::make_shared<Object>();
-    std::string key;
+    std::string_view key;
     cursor_.begin_object();
     while (cursor_.next_key(key)) {
       if (key == "index_key") {
@@ -112,7 +114,7 @@ class Reader {
       else if (key == "attributes_flat")
         cursor_.fail("an object of Terraform 0.11 or earlier; upgrade the state with Terraform 0.12 first");
       else if (key == "sensitive_attributes")
-        object->sensitive_attributes = compact_json(cursor_.raw());
+        object->sensitive_attributes = cursor_.skip_same("[]") ? "" : compact_json(cursor_.raw());
       else if (key == "identity")
         object->identity = compact_json(cursor_.raw());
       else if (key == "identity_schema_version")
@@ -164,8 +166,9 @@ class Reader {
   void resource() {
     ResourceAddress address;
     std::string provider;
-    std::vector<StoredInstance> instances;
-    std::string key;
+    std::map<InstanceKey, Instance> instances;
+    std::optional<InstanceKey> twice;
+    std::string_view key;
     cursor_.begin_object();
     while (cursor_.next_key(key)) {
       if (key == "module")
@@ -180,37 +183,50 @@ class Reader {
         provider = known_provider(cursor_.string());
       else if (key == "instances") {
         cursor_.begin_array();
-        while (cursor_.next_element()) instances.push_back(instance());
+        while (cursor_.next_element()) put(instance(), instances, twice);
       } else
         cursor_.skip();
     }
-    for (StoredInstance& stored : instances) {
-      Instance& instance = state_.at(address, stored.key, provider);
-      ObjectPtr& place = stored.deposed.empty() ? instance.current : instance.deposed[stored.deposed];
-      // As after a merge by hand: one of the two objects would be forgotten.
-      if (place) cursor_.fail(fmt::format("{} is in it twice", address.instance_text(stored.key)));
-      place = std::move(stored.object);
+    if (instances.empty()) return;
+    // Resources and instances are written in order, so the next one most likely comes last.
+    auto& [known, resource] = *state_.resources.try_emplace(state_.resources.end(), std::move(address));
+    resource.provider = std::move(provider);
+    if (resource.instances.empty()) resource.instances.swap(instances);
+    for (const auto& [index, more] : instances) {
+      if (more.current) put({index, "", more.current}, resource.instances, twice);
+      for (const auto& [deposed, object] : more.deposed) put({index, deposed, object}, resource.instances, twice);
     }
+    // As after a merge by hand: one of the two objects would be forgotten.
+    if (twice) cursor_.fail(fmt::format("{} is in it twice", known.instance_text(*twice)));
+  }
+
+  static void put(StoredInstance stored, std::map<InstanceKey, Instance>& instances,
+                  std::optional<InstanceKey>& twice) {
+    Instance& instance = instances.try_emplace(instances.end(), stored.key)->second;
+    ObjectPtr& place = stored.deposed.empty() ? instance.current : instance.deposed[stored.deposed];
+    if (place && !twice) twice = stored.key;
+    place = std::move(stored.object);
   }
 
   void mode(ResourceAddress& address) {
-    std::string text = cursor_.string();
+    const std::string_view text = cursor_.string_view();
     if (text != "managed" && text != "data") cursor_.fail("the mode of a resource is \"managed\" or \"data\"");
     address.mode = text == "data" ? Mode::kData : Mode::kManaged;
   }
 
   Dependencies dependencies() {
-    std::string_view text = cursor_.raw();
-    if (cursor_.failed() || text == "null") return nullptr;
-    if (last_dependencies_ && text == last_text_) return last_dependencies_;
-    auto list = std::make_shared<std::vector<const std::string*>>();
-    JsonCursor inner(text);
-    inner.begin_array();
-    while (inner.next_element()) list->push_back(state_.pool->intern(inner.string()));
-    if (inner.failed()) cursor_.fail("dependencies are a list of strings");
-    list->shrink_to_fit();
-    last_text_ = text;
-    last_dependencies_ = std::move(list);
+    if (cursor_.null()) return nullptr;
+    if (cursor_.skip_same(last_text_)) return last_dependencies_;
+    const std::string_view text = cursor_.rest();
+    std::vector<const std::string*> list;
+    if (cursor_.peek() != '[') cursor_.fail("dependencies are a list of strings");
+    cursor_.begin_array();
+    while (cursor_.next_element()) {
+      if (cursor_.peek() != '"') cursor_.fail("dependencies are a list of strings");
+      list.push_back(state_.pool->intern(cursor_.string_view()));
+    }
+    last_text_ = text.substr(0, text.size() - cursor_.rest().size());
+    last_dependencies_ = std::make_shared<std::vector<const std::string*>>(list.begin(), list.end());
     return last_dependencies_;
   }
 
@@ -362,14 +378,20 @@ bool same_resource(const Resource& left, const Resource& right) {
 
 }  // namespace
 
-std::string ResourceAddress::text() const {
-  std::string out = module;
-  if (!out.empty()) out += '.';
-  out += mode_prefix(mode);
-  out += type;
-  out += '.';
-  out += name;
-  return out;
+std::strong_ordering ResourceAddress::operator<=>(const ResourceAddress& other) const {
+  if (module != other.module) return module <=> other.module;
+  if (mode != other.mode) return mode <=> other.mode;
+  const int order = type.compare(other.type);
+  return (order != 0 ? order : name.compare(other.name)) <=> 0;
+}
+
+std::string ResourceAddress::instance_text(const InstanceKey& key) const {
+  return concatenated({module, module.empty() ? "" : ".", mode_prefix(mode), type, ".", name, key_text(key)});
+}
+
+const std::string* StringPool::intern(std::string_view text) {
+  const auto found = strings_.find(text);
+  return &*(found != strings_.end() ? found : strings_.emplace(text).first);
 }
 
 const Instance* State::find(const ResourceAddress& address, const InstanceKey& key) const {

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <variant>
 #include <vector>
 
@@ -32,10 +33,11 @@ struct ResourceAddress {
   std::string type;
   std::string name;
 
-  auto operator<=>(const ResourceAddress&) const = default;
+  bool operator==(const ResourceAddress&) const = default;
+  std::strong_ordering operator<=>(const ResourceAddress& other) const;
   // module.a.data.aws_ami.main
-  std::string text() const;
-  std::string instance_text(const InstanceKey& key) const { return text() + key_text(key); }
+  std::string text() const { return instance_text({}); }
+  std::string instance_text(const InstanceKey& key) const;
 };
 
 // Resources that an object depends on, as configuration addresses ("module.a.aws_vpc.main"), sorted; shared by the
@@ -96,10 +98,13 @@ struct CheckResult {
 // Strings kept once, at fixed places.
 class StringPool {
  public:
-  const std::string* intern(std::string_view text) { return &*strings_.emplace(text).first; }
+  const std::string* intern(std::string_view text);
 
  private:
-  std::set<std::string, std::less<>> strings_;
+  struct Hash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  std::unordered_set<std::string, Hash, std::equal_to<>> strings_;
 };
 
 struct State {

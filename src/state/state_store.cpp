@@ -166,16 +166,19 @@ Task<Checked<std::optional<std::string>>> LocalStateStore::read() {
   } else if (!text.error().not_found()) {
     result.diagnostics = file_error("Error loading state", text.error(), "The state file was left as it is.");
   }
-  last_read_ = result.value;
+  was_found_ = result.value.has_value();
   co_return result;
 }
 
 Task<Diagnostics> LocalStateStore::write(std::string text) {
-  bool backup = !backed_up_ && options_.backup_path != "-" && last_read_ && *last_read_ != text;
-  if (backup) {
-    Status<FileError> kept = files_.write_atomic(options_.backup_path, *last_read_, 0600);
+  if (!backed_up_ && options_.backup_path != "-" && was_found_) {
+    const Result<std::string, FileError> before = files_.read(options_.path);
+    Status<FileError> kept;
+    if (!before.ok() && !before.error().not_found()) kept = Failure(before.error());
+    const bool differs = before.ok() && *before != text;
+    if (differs) kept = files_.write_atomic(options_.backup_path, *before, 0600);
     if (!kept.ok()) co_return file_error("Failed to write state backup", kept.error(), "The state was not changed.");
-    backed_up_ = true;
+    backed_up_ = differs;
   }
   make_folder(files_, options_.write_path);
   Status<FileError> written = files_.write_atomic(options_.write_path, text, 0600);

@@ -136,7 +136,7 @@ class LocalStateStore final : public StateStore {
   Identity identity_;
   Options options_;
   JournalFile journal_;
-  std::optional<std::string> last_read_;
+  bool was_found_ = false;  // by read()
   bool backed_up_ = false;
   bool made_empty_ = false;  // the lock made the file: it goes again if nothing is written
   std::unique_ptr<FileLock> lock_;

@@ -133,7 +133,7 @@ void encode_to(std::string& out, const Value& value, const Type& type) {
 
 Type decode_type_from(JsonCursor& cursor) {
   if (cursor.peek() == '"') {
-    std::string name = cursor.string();
+    const std::string_view name = cursor.string_view();
     if (name == "string") return Type::string();
     if (name == "number") return Type::number();
     if (name == "bool") return Type::boolean();
@@ -174,7 +174,7 @@ Value decode_from(JsonCursor& cursor, const Type& type);
 Value decode_dynamic(JsonCursor& cursor) {
   std::string_view value;
   Type type;
-  std::string key;
+  std::string_view key;
   cursor.begin_object();
   while (cursor.next_key(key)) {
     if (key == "value")
@@ -208,24 +208,26 @@ Value decode_primitive(JsonCursor& cursor, const Type& type) {
 }
 
 Value decode_object(JsonCursor& cursor, const Type& type) {
+  const std::vector<Type::Attribute>& attributes = type.attributes();
   std::vector<Value> members;
-  std::vector<bool> seen(type.attributes().size());
-  members.reserve(seen.size());
-  for (const Type::Attribute& attribute : type.attributes()) members.push_back(Value::null(attribute.type));
-  std::string key;
+  members.reserve(attributes.size());
+  for (const Type::Attribute& attribute : attributes) members.push_back(Value::null(attribute.type));
+  std::string_view key;
+  size_t next = 0;  // they are written in the type's order
   cursor.begin_object();
   while (cursor.next_key(key)) {
-    int index = type.attribute_index(key);
-    if (index < 0)
-      cursor.skip();
-    else
-      members[static_cast<size_t>(index)] = decode_from(cursor, type.attributes()[static_cast<size_t>(index)].type);
+    if (next == attributes.size() || attributes[next].name != key) {
+      const int index = type.attribute_index(key);
+      if (index < 0) {
+        cursor.skip();
+        continue;
+      }
+      next = static_cast<size_t>(index);
+    }
+    members[next] = decode_from(cursor, attributes[next].type);
+    ++next;
   }
-  if (cursor.failed()) return Value();
-  if (!type.has_dynamic()) return Value::object(type, std::move(members));
-  std::vector<Value::Member> named;
-  for (size_t i = 0; i < members.size(); ++i) named.emplace_back(type.attributes()[i].name, std::move(members[i]));
-  return Value::object(std::move(named));
+  return cursor.failed() ? Value() : Value::object_like(type, std::move(members));
 }
 
 Value decode_from(JsonCursor& cursor, const Type& type) {

@@ -173,7 +173,7 @@ class Down {
     if (diagnostics.has_errors()) co_return diagnostics;
     Diagnostics opened = co_await session.open();
     diagnostics.append(std::move(opened));
-    if (diagnostics.has_errors() || !cluster::let_buckets_be_emptied(session.state(), protections))
+    if (diagnostics.has_errors() || !cluster::let_buckets_be_emptied(session.edit(), protections))
       co_return diagnostics;
     Diagnostics saved = co_await session.save();
     diagnostics.append(std::move(saved));

@@ -33,7 +33,7 @@ class StateEdit {
 
   // Locks and reads. False after an error was shown.
   bool open();
-  state::State& state() { return session_->state(); }
+  state::State& state() { return session_->edit(); }
   // Writes the state. The one before is kept beside it under the name Terraform gives it
   // (terraform.tfstate.SECONDS.backup). False after an error was shown.
   bool save();

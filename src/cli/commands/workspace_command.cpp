@@ -63,7 +63,7 @@ class Workspaces {
     if (text && !diagnostics.has_errors()) {
       Checked<state::State> given = state::parse_state(*text, "-state");
       diagnostics.append(std::move(given.diagnostics));
-      session.state() = std::move(given.value);
+      session.edit() = std::move(given.value);
     }
     if (!diagnostics.has_errors()) diagnostics.append(context_.loop.run(session.save()));
     context_.show(diagnostics);

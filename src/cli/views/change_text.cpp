@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -176,9 +177,7 @@ class Writer {
   }
 
  private:
-  std::string paint(std::string_view tags_and_text) const {
-    return color_ ? colorize(tags_and_text, true) : colorize(tags_and_text, false);
-  }
+  std::string paint(std::string_view tags_and_text) const { return colorize(tags_and_text, color_); }
   std::string arrow() const { return paint("[yellow]->[reset]"); }
   std::string null_text() const { return paint("[dark_gray]null[reset]"); }
   std::string forces_text(bool forces) const {
@@ -210,6 +209,7 @@ class Writer {
   void attributes(const Display* before, const Display* after, Change change, int level,
                   const std::vector<ReplacePath>& replaces) {
     std::vector<std::pair<std::string_view, Pair>> shown;
+    if (after != nullptr) shown.reserve(after->members.size());
     size_t width = 0;
     size_t left_out = 0;
     merge_members(before, after, [&](const std::string& name, const Display* old_value, const Display* new_value) {
@@ -349,7 +349,7 @@ class Writer {
     const bool is_sensitive =
         (pair.before != nullptr && pair.before->is_sensitive) || (pair.after != nullptr && pair.after->is_sensitive);
     if (is_sensitive) {
-      out_ += "(sensitive value)" + null_end + end;
+      out_.append("(sensitive value)").append(null_end).append(end);
       return;
     }
     switch (pair.change) {
@@ -391,18 +391,18 @@ class Writer {
   // `null_end` always at the end.
   void whole(const Display& value, Change sign, int level, const std::string& end, const std::string& null_end = "") {
     if (value.is_sensitive) {
-      out_ += "(sensitive value)" + null_end + end;
+      out_.append("(sensitive value)").append(null_end).append(end);
       return;
     }
     switch (value.kind) {
       case Kind::kNull:
-        out_ += null_text() + null_end + end;
+        out_.append(null_text()).append(null_end).append(end);
         return;
       case Kind::kUnknown:
-        out_ += "(known after apply)" + null_end + end;
+        out_.append("(known after apply)").append(null_end).append(end);
         return;
       case Kind::kLiteral:
-        out_ += value.text + null_end + end;
+        out_.append(value.text).append(null_end).append(end);
         return;
       case Kind::kString:
         whole_string(value.text, sign, level, end, null_end);
@@ -410,7 +410,7 @@ class Writer {
       case Kind::kList:
       case Kind::kSet:
         if (value.elements.empty()) {
-          out_ += "[]" + null_end + end;
+          out_.append("[]").append(null_end).append(end);
           return;
         }
         out_ += "[" + end + "\n";
@@ -442,7 +442,7 @@ class Writer {
       width = std::max(width, shown.back().first.size());
     }
     if (shown.empty()) {
-      out_ += "{}" + null_end + end;
+      out_.append("{}").append(null_end).append(end);
       return;
     }
     out_ += "{" + end + "\n";
@@ -468,7 +468,7 @@ class Writer {
       out_ += "jsonencode(";
       if (json->elements.empty() && json->members.empty()) {
         whole(*json, sign, level, "");
-        out_ += ")" + null_end + end;
+        out_.append(")").append(null_end).append(end);
         return;
       }
       out_ += end + "\n";
@@ -487,7 +487,7 @@ class Writer {
       close(level, "EOT");
       out_ += null_end;
     } else {
-      out_ += cli::quoted(text) + null_end + end;
+      out_.append(cli::quoted(text)).append(null_end).append(end);
     }
   }
 
@@ -634,6 +634,7 @@ Change change_between(const Display* before, const Display* after) {
 std::string block_change_text(const Display* before, const Display* after, Change change, int level,
                               const std::vector<ReplacePath>& replaces, const ChangeStyle& style) {
   std::string out;
+  out.reserve(256);
   Writer(out, style.color).block(before, after, change, level, replaces);
   return out;
 }
@@ -644,23 +645,21 @@ std::string members_change_text(const Display& before, const Display& after, con
   return out;
 }
 
-std::string change_sign(Change change, bool color) {
-  switch (change) {
-    case Change::kNone:
-      return " ";
-    case Change::kCreate:
-      return colorize("[green]+[reset]", color);
-    case Change::kUpdate:
-      return colorize("[yellow]~[reset]", color);
-    case Change::kDelete:
-      return colorize("[red]-[reset]", color);
-  }
-  return " ";
+const std::string& change_sign(Change change, bool color) {
+  const auto signs = [](bool colored) {
+    return std::array<std::string, 4>{" ", colorize("[green]+[reset]", colored), colorize("[yellow]~[reset]", colored),
+                                      colorize("[red]-[reset]", colored)};
+  };
+  static const std::array<std::string, 4> kPlain = signs(false), kColored = signs(true);  // by Change
+  return (color ? kColored : kPlain)[static_cast<size_t>(change)];
 }
 
 std::string quoted(std::string_view text) {
   std::string out = "\"";
-  for (size_t at = 0; at < text.size(); ++at) {
+  size_t at = 0;
+  while (at < text.size() && text[at] >= ' ' && text[at] <= '~' && text[at] != '"' && text[at] != '\\') ++at;
+  out.append(text.data(), at);
+  for (; at < text.size(); ++at) {
     const auto byte = static_cast<unsigned char>(text[at]);
     const auto next = [&](size_t ahead) {
       return at + ahead < text.size() ? static_cast<unsigned char>(text[at + ahead]) : 0U;
@@ -687,7 +686,8 @@ std::string quoted(std::string_view text) {
       out += text[at];
     }
   }
-  return out + "\"";
+  out += '"';
+  return out;
 }
 
 bool is_plain_name(std::string_view text) {

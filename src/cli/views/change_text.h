@@ -32,7 +32,7 @@ std::string block_change_text(const Display* before, const Display* after, Chang
 std::string members_change_text(const Display& before, const Display& after, const ChangeStyle& style);
 
 // `+`, `~`, `-` in their colours, or a space.
-std::string change_sign(Change change, bool color);
+const std::string& change_sign(Change change, bool color);
 
 // In double quotes with escapes for quotes, backslashes and what can't be seen.
 std::string quoted(std::string_view text);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <set>
+#include "base/text.h"
 #include "cli/terminal.h"
 #include "diag/render.h"
 
@@ -74,7 +75,7 @@ std::string heading(const ChangeView& change, bool color) {
   const std::string_view reset = color ? "\x1b[0m" : "";
   const std::string_view bold_red = color ? "\x1b[1m\x1b[31m" : "";
   const std::string deposed = change.deposed.empty() ? "" : fmt::format(" (deposed object {})", change.deposed);
-  const std::string address = fmt::format("{}  # {}{}{}", bold, change.address, deposed, reset);
+  const std::string address = concatenated({bold, "  # ", change.address, deposed, reset});
   std::string text;
   switch (change.action) {
     case Action::kNoOp:
@@ -86,7 +87,7 @@ std::string heading(const ChangeView& change, bool color) {
       }
       break;
     case Action::kCreate:
-      text = fmt::format("{} will be created\n", address);
+      text = concatenated({address, " will be created\n"});
       break;
     case Action::kRead:
       text = fmt::format("{} will be read during apply\n", address);
@@ -136,7 +137,7 @@ std::string heading(const ChangeView& change, bool color) {
 }
 
 std::string resource_header(const ChangeView& change) {
-  return fmt::format("{} \"{}\" \"{}\" {{\n", change.is_data ? "data" : "resource", change.type, change.name);
+  return concatenated({change.is_data ? "data \"" : "resource \"", change.type, "\" \"", change.name, "\" {\n"});
 }
 
 std::string legend(const std::set<Action>& shown, bool color) {
@@ -274,10 +275,10 @@ std::string change_text(const ChangeView& change, bool color) {
   const Display* before = is_null(change.before) ? nullptr : &change.before;
   const Display* after = is_null(change.after) ? nullptr : &change.after;
   if (change.action == Action::kForget) after = before;
-  return fmt::format("{}{} {}{}    }}\n", heading(change, color), action_sign(change.action, color),
-                     resource_header(change),
-                     block_change_text(change.action == Action::kRead ? nullptr : before, after,
-                                       body_change(change.action), 1, change.replace_paths, {color}));
+  const std::string body = block_change_text(change.action == Action::kRead ? nullptr : before, after,
+                                             body_change(change.action), 1, change.replace_paths, {color});
+  return concatenated(
+      {heading(change, color), action_sign(change.action, color), " ", resource_header(change), body, "    }\n"});
 }
 
 bool is_shown(const ChangeView& change) {
@@ -361,7 +362,7 @@ void write_plan_text(const PlanView& view, const ChangeViews& changes, bool colo
                          : "\nterrace will perform the following actions:\n";
     constexpr std::size_t kPiece = 65'536;
     changes(true, [&](const ChangeView& change) {
-      if (is_shown(change)) text += "\n" + change_text(change, color);
+      if (is_shown(change)) text.append("\n").append(change_text(change, color));
       if (text.size() >= kPiece) write(std::exchange(text, {}));
     });
     text += color ? "\n\x1b[1mPlan:\x1b[0m " : "\nPlan: ";

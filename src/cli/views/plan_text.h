@@ -46,7 +46,7 @@ struct PlanView {
 // line, as Terraform's.
 std::string plan_text(const PlanView& view, bool color, int width);
 // The same in pieces, for a plan that is too large to hold as text. `changes` stands for those of the view: it calls
-// `each` with one after the other, without their values unless they are asked for.
+// `each` with one after the other, without their names and values unless they are asked for.
 using ChangeViews = std::function<void(bool with_values, const std::function<void(const ChangeView&)>& each)>;
 using TextSink = std::function<void(const std::string&)>;
 void write_plan_text(const PlanView& view, const ChangeViews& changes, bool color, int width, const TextSink& write);

@@ -132,6 +132,7 @@ Display display_of(const Value& value, const schema::Block& block) {
     return display;
   }
   display.kind = Display::Kind::kBlock;
+  display.members.reserve(block.attributes.size());
   for (const schema::Attribute& attribute : block.attributes) {
     Display member = plain(value.attribute(attribute.name), !attribute.type.is_dynamic());
     member.is_sensitive = member.is_sensitive || attribute.sensitive;
@@ -173,7 +174,8 @@ ChangeViews change_views(const plan::Plan& plan, schema::ProviderRegistry& provi
     for (const plan::ResourceChange& change : plan.changes) {
       if (is_left_alone(change)) continue;
       const plan::PlannedResource& resource = plan.resource_of(change);
-      ChangeView one = viewer.view(resource, change.key);
+      ChangeView one = with_values ? viewer.view(resource, change.key) : ChangeView();
+      one.is_data = resource.address.mode == state::Mode::kData;
       one.deposed = change.deposed;
       one.importing_id = change.importing_id;
       one.action = change.action;

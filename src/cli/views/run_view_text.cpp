@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
@@ -69,7 +70,8 @@ class TextView final : public RunView, plan::PlanObserver {
 
  private:
   void refresh_started(const std::string& address, const std::string& id) override {
-    context_.print(fmt::format("{}: Refreshing state...{}\n", address, id.empty() ? "" : fmt::format(" [id={}]", id)));
+    context_.print(id.empty() ? address + ": Refreshing state...\n"
+                              : concatenated({address, ": Refreshing state... [id=", id, "]\n"}));
   }
   void import_started(const std::string& address, const std::string& id) override {
     context_.print(fmt::format("{}: Preparing import... [id={}]\n", address, id));

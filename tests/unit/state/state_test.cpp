@@ -71,6 +71,25 @@ TEST(State, ForgetsNoObjectOfAFileThatWasMergedByHand) {
   EXPECT_NE(merged(1, 1).diagnostics.items()[0].detail.find("t.n[1] is in it twice"), std::string::npos);
 }
 
+TEST(State, ReadsEscapesAndSpacesWhereverTheyAre) {
+  const std::string object = R"({"attributes": { "a b" :
+      [ "\" \\", 1 ] }, "depend\u0065ncies": )";
+  const auto read = [&](const std::string& first, const std::string& second) {
+    return parse_state(R"({"version":4,"resources":[{"instances":[)" + object + first + R"(,"index_key":"\n"},)" +
+                           object + second + R"(}],"mode":"m\u0061naged","type":"t","name":"n","provider":"p"}]})",
+                       "s");
+  };
+  const Checked<State> state = read(R"([ "t.\u0061" ])", R"([ "t.\u0061" , "t.b"])");
+  ASSERT_FALSE(state.diagnostics.has_errors());
+  const Instance* keyed = state.value.find({"", Mode::kManaged, "t", "n"}, "\n");
+  ASSERT_NE(keyed, nullptr);
+  EXPECT_EQ(keyed->current->attributes, R"({"a b":["\" \\",1]})");
+  EXPECT_EQ(*keyed->current->dependencies->at(0), "t.a");
+  EXPECT_EQ(state.value.find({"", Mode::kManaged, "t", "n"}, {})->current->dependencies->size(), 2u);
+  for (const char* wrong : {"[1]", "{}", R"(["a\x"])", R"(["a\u00"])", "[\"\t\"]", R"(["a"]])"})
+    EXPECT_TRUE(read(R"(["a"])", wrong).diagnostics.has_errors()) << wrong;
+}
+
 TEST(State, AddressesReadAsTerraformWritesThem) {
   ResourceAddress address{"module.a[0]", Mode::kData, "aws_ami", "x"};
   EXPECT_EQ(address.instance_text(InstanceKey(std::string("k\"${1}"))), "module.a[0].data.aws_ami.x[\"k\\\"$${1}\"]");

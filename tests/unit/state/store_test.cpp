@@ -41,7 +41,7 @@ TEST(Session, WritesOnceWithASerialOneHigherAndNotWithoutAChange) {
   World world;
   StateSession session(world.store, world.files, world.loop, world.random);
   ASSERT_FALSE(world.loop.run(session.open()).has_errors());
-  session.state().at(kAddress, {}, "provider[\"p\"]").current = object("1");
+  session.edit().at(kAddress, {}, "provider[\"p\"]").current = object("1");
   ASSERT_FALSE(world.loop.run(session.save()).has_errors());
   EXPECT_EQ(session.state().serial, 1);
   EXPECT_EQ(world.files.mode("terraform.tfstate"), 0600u);
@@ -55,7 +55,7 @@ TEST(Session, WritesOnceWithASerialOneHigherAndNotWithoutAChange) {
   StateSession next(after.store, after.files, after.loop, after.random);
   ASSERT_FALSE(after.loop.run(next.open()).has_errors());
   EXPECT_EQ(next.state().lineage, session.state().lineage);
-  next.state().at(kAddress, {}, "provider[\"p\"]").current = object("2");
+  next.edit().at(kAddress, {}, "provider[\"p\"]").current = object("2");
   ASSERT_FALSE(after.loop.run(next.save()).has_errors());
   EXPECT_EQ(next.state().serial, 2);
   EXPECT_EQ(after.files.text("terraform.tfstate.backup"), world.files.text("terraform.tfstate"));
@@ -73,10 +73,10 @@ TEST(Session, WhatNothingCanReadIsNeverPutOverAState) {
   World world;
   StateSession session(world.store, world.files, world.loop, world.random);
   ASSERT_FALSE(world.loop.run(session.open()).has_errors());
-  session.state().at(kAddress, {}, "provider[\"p\"]").current = object("1");
+  session.edit().at(kAddress, {}, "provider[\"p\"]").current = object("1");
   ASSERT_FALSE(world.loop.run(session.save()).has_errors());
   const std::string good = world.files.text("terraform.tfstate");
-  session.state().outputs["bits"] = Output{"-Inf", "\"number\"", false};
+  session.edit().outputs["bits"] = Output{"-Inf", "\"number\"", false};
   EXPECT_TRUE(world.loop.run(session.save()).has_errors());
   EXPECT_EQ(world.files.text("terraform.tfstate"), good);
   EXPECT_TRUE(world.files.has("errored.tfstate"));
@@ -127,7 +127,7 @@ TEST(Session, AFullDiskLeavesErroredTfstateOrPrints) {
   StateSession session(world.store, world.files, world.loop, world.random, "elsewhere/errored.tfstate",
                        [&printed](const std::string& text) { printed = text; });
   ASSERT_FALSE(world.loop.run(session.open()).has_errors());
-  session.state().at(kAddress, {}, "provider[\"p\"]").current = object("1");
+  session.edit().at(kAddress, {}, "provider[\"p\"]").current = object("1");
   world.files.fill_disk("terraform.tfstate");
   EXPECT_TRUE(world.loop.run(session.save()).has_errors());
   EXPECT_NE(world.files.text("elsewhere/errored.tfstate").find("\"id\": \"1\""), std::string::npos);
