@@ -9,7 +9,8 @@ its first byte to its answer, and the run's own events say which object it was f
 an object comes after those it depends on, by the states; a stack after those whose outputs it reads. Calls for one object that are
 under way together count as long as the longest. What is timed then makes everything at once, each time on a new AWS: the median counts.
 
-It also measures `terrace plan all` with nothing to change. --timeline lists the calls of the median run, and when none was under way."""
+It also measures `terrace plan all` with nothing to change, with and without -minimal-refresh.
+--timeline lists the calls of the median run, and when none was under way."""
 import argparse
 import contextlib
 import datetime
@@ -35,13 +36,18 @@ class Cloud:
         self.moto.slow_down(delay)
 
     def run(self, *arguments):
-        started = time.time()
+        started, busy = time.time(), self.busy()
         process = self.cluster.terrace.start(*arguments)
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
         if os.waitstatus_to_exitcode(status) != 0:
             sys.exit(f"terrace {' '.join(arguments)} failed:\n{output}")
-        return Run(output, started, time.time(), usage, sorted(self.moto.calls()))
+        return Run(output, started, time.time(), usage, sorted(self.moto.calls()), self.busy() - busy)
+
+    def busy(self):
+        """Processor seconds of the emulated AWS so far. Nearly all of them are spent on one thread."""
+        user, system = pathlib.Path(f"/proc/{self.moto.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
     def close(self):
         self.cluster.close()
@@ -49,12 +55,13 @@ class Cloud:
 
 
 class Run:
-    def __init__(self, output, started, ended, usage, calls):
-        self.output, self.started, self.calls = output, started, calls
+    def __init__(self, output, started, ended, usage, calls, emulator):
+        self.output, self.started, self.calls, self.emulator = output, started, calls, emulator
         self.seconds, self.memory, self.processor = ended - started, usage.ru_maxrss / 1024, usage.ru_utime + usage.ru_stime
 
     def __str__(self):
-        return f"{len(self.calls)} requests, {self.seconds:.2f} s, {self.processor:.2f} s of a processor, {self.memory:.0f} MiB"
+        return (f"{len(self.calls)} requests, {self.seconds:.2f} s, {self.processor:.2f} s of a processor, {self.memory:.0f} MiB; "
+                f"the emulator took {self.emulator:.2f} s of a processor")
 
     def timeline(self):
         last = self.started
@@ -167,10 +174,12 @@ def main():
         runs.append(cloud.run("up", "-auto-approve", "all"))
         print(f"up all: {runs[-1]}", flush=True)
         unchanged = cloud.run("plan", "-detailed-exitcode", "all")
+        minimal = cloud.run("plan", "-detailed-exitcode", "-minimal-refresh", "all")
         cloud.close()
     median = sorted(runs, key=lambda run: run.seconds)[len(runs) // 2]
     print(f"up all takes {median.seconds / seconds:.2f} times the critical path")
     print(f"plan all, no changes: {unchanged}")
+    print(f"the same with -minimal-refresh: {minimal}")
     if options.timeline:
         print("\n".join(median.timeline()))
 

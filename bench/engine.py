@@ -4,12 +4,15 @@
 usage: engine.py TERRACE [--sizes 1000,10000] [--shapes separate,chains,count,for_each,chain] [--steps plan,apply,...] [--stock-limit SECONDS] [--alone]
 
 Each figure is one whole process: processor seconds and peak resident MiB, as GNU time reports them. A rival that runs longer than the limit is
-stopped, and what it had used by then is shown after ">". Rivals plan on the state that terrace wrote."""
+stopped, and what it had used by then is shown after ">". Rivals plan on the state that terrace wrote. A plan of terrace is too short to even out
+the machine's changing speed, so its figure is the mean of runs before and after the rivals'."""
 import argparse
+import functools
 import os
 import pathlib
 import resource
 import shutil
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -19,6 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "
 import referee  # noqa: E402
 
 CHAINS = 100
+RUNS = 5
 
 
 def separate(count):
@@ -85,11 +89,17 @@ def run(terrace, rivals, shape, size, options):
         (own / "main.tf").write_text(SHAPES[shape](size))
         for step, arguments in STEPS:
             wanted = step in options.steps.split(",")
+            ours = functools.partial(measure, [terrace, *arguments], own, 0)
+            if not wanted:
+                ours()
+                continue
+            before, after = (0, 1) if step == "apply" else (RUNS, RUNS)
+            figures = [ours() for _ in range(before)]
             theirs = [measure([program, *arguments], shutil.copytree(own, f"{folder}/{name} {step}"), options.stock_limit)
-                      for name, program in rivals.items() if wanted]
-            ours = measure([terrace, *arguments], own, 0)
-            if wanted:
-                print(f"{shape:<10}{size:>7}  {step:<14}{cell(ours):>14}" + "".join(f"{cell(each, ours):>32}" for each in theirs), flush=True)
+                      for name, program in rivals.items()]
+            figures += [ours() for _ in range(after)]
+            mean = [statistics.mean(column) for column in zip(*figures)]
+            print(f"{shape:<10}{size:>7}  {step:<14}{cell(mean):>14}" + "".join(f"{cell(each, mean):>32}" for each in theirs), flush=True)
 
 
 def main():

@@ -248,7 +248,7 @@ Task<void> Planner::plan_instance(Draft& draft) {
   const schema::TypeSchema& type = draft.type;
   ResourceChange& change = draft.change;
   find_prior(draft);
-  // Else it is there and could not be read, which was said: nobody may think that it would be made again.
+  // An object that could not be read has its error already. Nobody may think that it would be made again.
   bool ok = draft.before || !draft.stored || !draft.stored->current;
   if (ok && !draft.before && wanted(unit, draft.name)) {
     Checked<Value> id = desired_.import_id(unit, instance);

@@ -175,7 +175,7 @@ Task<Diagnostics> LocalStateStore::write(std::string text) {
     const Result<std::string, FileError> before = files_.read(options_.path);
     Status<FileError> kept;
     if (!before.ok() && !before.error().not_found()) kept = Failure(before.error());
-    const bool differs = before.ok() && *before != text;
+    const bool differs = before.ok() && !before->empty() && *before != text;
     if (differs) kept = files_.write_atomic(options_.backup_path, *before, 0600);
     if (!kept.ok()) co_return file_error("Failed to write state backup", kept.error(), "The state was not changed.");
     backed_up_ = differs;

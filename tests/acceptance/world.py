@@ -32,9 +32,9 @@ class Moto:
     def __init__(self, host="127.0.0.1", of=None):
         self.host = host
         made = json.loads(ask(of.port if of else self.empty(), f"/worlds?{host}", of.host if of else "127.0.0.1"))
-        self.port = made["port"]
+        self.port, self.pid = made["port"], made["pid"]
         self.endpoint = f"http://{host}:{self.port}"
-        self.process = os.pidfd_open(made["pid"])
+        self.process = os.pidfd_open(self.pid)
         if not of:
             ask(self.port, f"/hold?{pathlib.Path(sys.argv[0]).stem}", host)
 
