@@ -36,6 +36,9 @@ OPERATIONS = {
     "efs": """
         DescribeTags
     """,
+    "freetier": """
+        GetAccountPlanState
+    """,
     "iam": """
         AttachGroupPolicy DetachGroupPolicy GetGroup ListAccountAliases ListEntitiesForPolicy ListInstanceProfileTags
         ListInstanceProfiles ListRoleTags ListRoles ListServerCertificates ListUsers UpdateRoleDescription

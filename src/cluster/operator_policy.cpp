@@ -12,19 +12,19 @@ namespace terrace::cluster {
 
 namespace {
 
-// What the commands on a cluster send by themselves: nodes, image, keys, certs, config, roll, session, etcd, machines,
-// rds-passwords, backend, doctor; and every run where states are in S3.
-constexpr const char* kCommandOperations =
-    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities "
+// What the commands on a cluster send by themselves, and every run where states are in S3. The first list changes
+// nothing and reveals no secret.
+constexpr const char* kCommandReads =
+    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities ec2:DescribeAvailabilityZones "
+    "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
+    "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput s3:GetObject "
+    "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
+    "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
+constexpr const char* kCommandChanges =
     "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup ec2:DeleteKeyPair "
-    "ec2:DescribeAvailabilityZones ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes "
-    "ec2:DescribeInstances ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs "
-    "ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:GetObject s3:GetObjectVersion "
-    "s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 s3:PutBucketEncryption s3:PutBucketPolicy "
+    "ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption s3:PutBucketPolicy "
     "s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock secretsmanager:GetSecretValue "
-    "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DeleteParameter "
-    "ssm:DescribeParameters ssm:GetParameter "
-    "ssm:PutParameter";
+    "ssm:DeleteParameter ssm:GetParameter ssm:PutParameter";
 
 // What every run sends before anything else.
 constexpr const char* kIdentity = "sts:GetCallerIdentity";
@@ -46,8 +46,8 @@ void add(const std::vector<std::string>& operations, std::set<aws::Permission>& 
 }
 
 // The only secrets that a command reads are the passwords that RDS keeps.
-void add_commands(std::set<aws::Permission>& permissions) {
-  for (const std::string& operation : aws::operations_in(kCommandOperations)) {
+void add_commands(const char* operations, std::set<aws::Permission>& permissions) {
+  for (const std::string& operation : aws::operations_in(operations)) {
     for (aws::Permission& permission : aws::permissions_of(operation)) {
       if (permission.service == "secretsmanager") permission.through = "rds";
       permissions.insert(std::move(permission));
@@ -140,7 +140,13 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
   const Tables tables;
   std::set<aws::Permission> permissions;
   add({kIdentity}, permissions);
-  if (powers == Powers::kEverything) add_commands(permissions);
+  add_commands(kCommandReads, permissions);
+  if (powers == Powers::kEverything) {
+    add_commands(kCommandChanges, permissions);
+  } else {
+    // The cluster's objects in S3 are encrypted with S3's own keys.
+    std::erase_if(permissions, [](const aws::Permission& each) { return each.service == "kms"; });
+  }
   std::set<std::string> seen;
   for (const std::string& name : names) {
     for (const auto& [directory, module] : stacks.at(name).configuration->modules) {

@@ -176,7 +176,7 @@ class PermissionsTest(unittest.TestCase):
         sent = {each for each in sent if each[0] != "dynamodb"}  # locks of states that others set up; a cluster has none there
         self.assertGreater(len(sent), 10)
         code = (SRC / "cluster" / "operator_policy.cpp").read_text()
-        said = re.search(r"kCommandOperations =((?:\s*" + LITERAL + r")+);", code).group(1).replace('"', " ")
+        said = " ".join(re.findall(r"kCommand(?:Reads|Changes) =((?:\s*" + LITERAL + r")+);", code)).replace('"', " ")
         self.assertEqual(sorted(":".join(each) for each in sent), sorted(said.split()))
 
 
