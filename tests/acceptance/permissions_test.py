@@ -6,7 +6,7 @@ import re
 import tempfile
 import unittest
 
-import strict_policies
+from emulator import strict_policies
 import world
 
 import cluster

@@ -8,7 +8,6 @@ import json
 import os
 import pathlib
 import pty
-import re
 import select
 import signal
 import ssl
@@ -16,6 +15,8 @@ import subprocess
 import sys
 import threading
 import urllib.parse
+
+from emulator.request import Request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
@@ -41,9 +42,8 @@ class Moto:
     @classmethod
     def empty(cls):
         if cls.first is None:
-            program = pathlib.Path(__file__).with_name("moto_worlds.py")
             environment = dict(os.environ, MOTO_AMIS_PATH=str(AMIS), MOTO_ACM_VALIDATION_WAIT="1")  # seconds until a certificate is issued
-            process = subprocess.Popen([sys.executable, program, "127.0.0.1"], env=environment,
+            process = subprocess.Popen([sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1"], cwd=ROOT, env=environment,
                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
             atexit.register(process.wait)
             atexit.register(process.kill)
@@ -94,30 +94,6 @@ def ask(port, path, host):
         response = connection.getresponse()
         assert response.status == 200
         return response.read()
-
-
-class Request:
-    """What the proxy noted of one request: service and operation, as far as the wire shows them."""
-
-    def __init__(self, method, path, headers, body):
-        self.method, self.path, self.headers = method, path, headers
-        scope = re.search(r"Credential=[^/]+/\d+/([^/]+)/([^/]+)/", headers.get("Authorization", ""))
-        self.region, self.service = scope.groups() if scope else ("?", "?")
-        target = headers.get("X-Amz-Target", "")
-        self.body = body
-        form = "x-www-form-urlencoded" in headers.get("Content-Type", "")
-        said = body.decode("latin-1") if form else path.partition("?")[2]
-        self.parameters = urllib.parse.parse_qs(said, keep_blank_values=True)
-        action = self.parameters.get("Action")
-        self.operation = target.split(".")[-1] if target else action[0] if action else f"{method} {self._shape()}"
-
-    def _shape(self):
-        path, _, query = self.path.partition("?")
-        keys = sorted(urllib.parse.parse_qs(query, keep_blank_values=True))
-        return ("bucket" if path.strip("/").count("/") == 0 else "object") + ("?" + "&".join(keys) if keys else "")
-
-    def __repr__(self):
-        return f"{self.service}:{self.operation}"
 
 
 class Proxy:

@@ -5,10 +5,11 @@ import ipaddress
 import json
 import re
 
-from answers import objects
 from moto import backends
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.ec2.models.instance_types import INSTANCE_TYPES
+
+from .calls import objects
 
 GLOBAL = ("iam", "route53", "s3")
 

@@ -3,7 +3,7 @@ everything that was made until then. So a test gets an empty AWS without waiting
 try again and again. POST /objects counts what there is, of every kind; POST /delay?SECONDS has every answer come that much later, and
 POST /calls tells what was asked since the last time. Every world ends with the process that started the first.
 
-usage: moto_worlds.py HOST (prints the port of the first world)"""
+usage: python -m emulator.moto_worlds HOST (prints the port of the first world)"""
 import collections
 import copy
 import functools
@@ -15,9 +15,6 @@ import sys
 import threading
 import time
 
-import moto_more
-import moto_provider
-import strict
 from moto import backends
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.core import responses
@@ -28,7 +25,9 @@ from moto.moto_server.werkzeug_app import (
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 from werkzeug.test import Client
-from world import Request
+
+from . import moto_more, moto_provider, strict
+from .request import Request
 
 REGION = "us-west-2"
 # One question for each service that most tests use, by the name that signatures have for it. It is asked before the first copy is

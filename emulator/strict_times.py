@@ -6,9 +6,9 @@ import json
 import re
 import time
 
-from answers import objects
-from strict_conditions import launched, template_data, values
-from strict_models import Refused
+from .calls import objects
+from .strict_conditions import launched, template_data, values
+from .strict_models import Refused
 
 EC2 = "https://docs.aws.amazon.com/AWSEC2/latest/APIReference/"
 EC2_LATER = "https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html"

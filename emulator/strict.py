@@ -5,13 +5,11 @@ import collections
 import io
 import ipaddress
 
-import strict_models
-import strict_policies
-import strict_rules
-import strict_times
-from answers import Call
 from moto.core.serialize import get_serializer_class
 from moto.core.utils import get_service_model
+
+from . import strict_models, strict_policies, strict_rules, strict_times
+from .calls import Call
 
 # Operations that keep the network of an address: 10.20.0.1/16 is 10.20.0.0/16 from then on. "We modify the specified CIDR block to its
 # canonical form", https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateVpc.html
@@ -34,7 +32,7 @@ class Strict:
         self.holds, self.checked, self.refused, self.tokens = False, 0, collections.Counter(), {}
 
     def __call__(self, environ, start_response, request):
-        """The answer to `request`, which is the one of `environ` in the words of world.py."""
+        """The answer to `request`, which is the one of `environ` in the words of request.py."""
         if not self.holds or request.service == "?":  # that is moto's own pages
             return self.moto(environ, start_response)
         call = Call(request)

@@ -5,9 +5,9 @@ import dataclasses
 import re
 import typing
 
-import strict_conditions as on
-import strict_times
-from strict_conditions import (
+from . import strict_conditions as on
+from . import strict_times
+from .strict_conditions import (
     longer,
     many,
     not_in,
@@ -17,7 +17,7 @@ from strict_conditions import (
     twice,
     unlike,
 )
-from strict_models import Refused
+from .strict_models import Refused
 
 EC2 = "https://docs.aws.amazon.com/AWSEC2/latest/APIReference/"
 EC2_ERRORS = EC2 + "errors-overview.html"

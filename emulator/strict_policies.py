@@ -8,8 +8,9 @@ import re
 
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.iam import access_control
-from strict_conditions import aws, listed
-from strict_models import Refused
+
+from .strict_conditions import aws, listed
+from .strict_models import Refused
 
 PREFIXES = {"efs": "elasticfilesystem", "elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing"}
 

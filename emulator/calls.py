@@ -1,0 +1,87 @@
+"""Requests and responses in the names of AWS's API models, which botocore ships."""
+import functools
+import re
+import urllib.parse
+
+import botocore.parsers
+import botocore.serialize
+import botocore.session
+from moto.core.parse import PROTOCOL_PARSERS
+from moto.core.serialize import get_serializer_class
+from moto.core.utils import get_service_model
+from werkzeug.datastructures import MultiDict
+
+# Services by the names that requests are signed for, and versions where two share a name.
+SERVICES = {"elasticfilesystem": "efs", "monitoring": "cloudwatch"}
+VERSIONS = {"2012-06-01": "elb", "2015-12-01": "elbv2"}
+
+
+class Call:
+    """A request in the API's words: service, operation, and `asked`, what it says."""
+
+    def __init__(self, request):
+        version = request.parameters.get("Version", [""])[0]
+        self.service = VERSIONS.get(version) or SERVICES.get(request.service, request.service)
+        self.operation, self.asked = request.operation, {}
+        model = get_service_model(self.service)
+        self.protocol = model.protocol if model.protocol.startswith("rest") else "json" if request.body[:1] == b"{" else \
+            "ec2" if self.service == "ec2" else "query"
+        place = {}
+        if self.protocol.startswith("rest"):
+            self.operation, place = rest_operation(self.service, request.method, request.path)
+        if self.operation not in model.operation_names:
+            return
+        self.model = model.operation_model(self.operation)
+        values = MultiDict([(name, value) for name, all in request.parameters.items() for value in all])
+        is_file = self.protocol == "rest-xml" and request.body[:1] != b"<"
+        self.asked = PROTOCOL_PARSERS[self.protocol](self.model).parse({
+            "method": request.method, "values": values, "headers": request.headers, "body": b"" if is_file else request.body,
+            "url_path": request.path, "url_params": place})
+
+    def encode(self, asked):
+        """The body of a request that asks this instead."""
+        model = botocore.session.get_session().get_service_model(self.service)
+        body = botocore.serialize.create_serializer(self.protocol, False).serialize_to_request(asked, model.operation_model(self.operation))["body"]
+        return urllib.parse.urlencode(body).encode() if isinstance(body, dict) else body
+
+    def read(self, content):
+        parser = botocore.parsers.create_parser(self.protocol)
+        answer = parser.parse({"status_code": 200, "headers": {}, "body": content}, self.model.output_shape)
+        answer.pop("ResponseMetadata", None)
+        return answer
+
+    def write(self, answer):
+        return get_serializer_class(self.service, self.protocol)(self.model).serialize(answer)["body"].encode()
+
+
+@functools.cache
+def rest_operations(service):
+    """Method, pattern of the path, words of the query, name; the most particular first."""
+    model = get_service_model(service)
+    found = []
+    for name in model.operation_names:
+        http = model.operation_model(name).http
+        if name in ("CopyObject", "UploadPartCopy") or model.operation_model(name).deprecated:
+            continue  # the path is another operation's, too
+        path, _, query = http["requestUri"].partition("?")
+        pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>[^/]+)", re.sub(r"\\{(\w+)\\\+\\}", r"(?P<\1>.+)", re.escape(path.rstrip("/"))))
+        found.append((http["method"], pattern, set(query.split("&")) - {""}, name))
+    return sorted(found, key=lambda each: (-len(each[2]), -len(each[1])))
+
+
+def rest_operation(service, method, path):
+    path, _, query = path.partition("?")
+    words = {each.removesuffix("=") for each in query.split("&")}
+    for verb, pattern, needed, name in rest_operations(service):
+        match = re.fullmatch(pattern, path.rstrip("/"))
+        if verb == method and match and needed <= words:
+            return name, match.groupdict()
+    return "", {}
+
+
+def objects(answer, path):
+    """The objects of an answer at "Reservations.Instances", through lists."""
+    found = [answer]
+    for name in path.split(".") if path else []:
+        found = [one for each in found if name in each for one in (each[name] if isinstance(each[name], list) else [each[name]])]
+    return found

@@ -1,0 +1,28 @@
+"""An HTTP request to AWS. It needs no package beyond Python's own."""
+import re
+import urllib.parse
+from typing import Any
+
+
+class Request:
+    """One request: service and operation, as far as the wire shows them."""
+
+    def __init__(self, method: str, path: str, headers: Any, body: bytes) -> None:
+        self.method, self.path, self.headers = method, path, headers
+        scope = re.search(r"Credential=[^/]+/\d+/([^/]+)/([^/]+)/", headers.get("Authorization", ""))
+        self.region, self.service = scope.groups() if scope else ("?", "?")
+        target = headers.get("X-Amz-Target", "")
+        self.body = body
+        form = "x-www-form-urlencoded" in headers.get("Content-Type", "")
+        said = body.decode("latin-1") if form else path.partition("?")[2]
+        self.parameters = urllib.parse.parse_qs(said, keep_blank_values=True)
+        action = self.parameters.get("Action")
+        self.operation = target.split(".")[-1] if target else action[0] if action else f"{method} {self._shape()}"
+
+    def _shape(self) -> str:
+        path, _, query = self.path.partition("?")
+        keys = sorted(urllib.parse.parse_qs(query, keep_blank_values=True))
+        return ("bucket" if path.strip("/").count("/") == 0 else "object") + ("?" + "&".join(keys) if keys else "")
+
+    def __repr__(self) -> str:
+        return f"{self.service}:{self.operation}"
