@@ -91,7 +91,7 @@ terrace_library(json_format plan)
 terrace_library(tftest apply)
 terrace_library(modules config static::archive)
 terrace_library(plugins schema state pki modules providers)
-terrace_library(cluster stacks aws pki)
+terrace_library(cluster stacks node aws pki)
 file(GLOB_RECURSE platform_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/platform/*)
 list(FILTER platform_files EXCLUDE REGEX "/\\.terraform|\\.tfstate") # what a run inside platform/ leaves behind
 list(FILTER platform_files EXCLUDE REGEX "/platform/shared/[^/]*$") # these come in through the links to them

@@ -21,6 +21,8 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr Duration kQuickResponse = std::chrono::seconds(5);  // the Date of a slower one is too old to compare clocks
+
 bool is_skew_code(std::string_view code) {
   return code == "RequestTimeTooSkewed" || code == "RequestExpired" || code == "InvalidSignatureException" ||
          code == "SignatureDoesNotMatch" || code == "SignatureExpired" || code == "AuthFailure";
@@ -93,6 +95,7 @@ struct Client::Impl {
   std::map<std::string, RetryQuota, std::less<>> quotas{};  // by service
   Duration route53_turn = Duration::min() / 2;              // monotonic; of its last request, less what goes at once
   Duration skew{0};                                         // AWS's clock less ours
+  Duration clock_offset{0};                                 // the same as last seen, also where signatures pass
   std::map<std::string, Endpoint> endpoints{};              // by service, region and what the call adds
   // The last large object that was sent: each group of nodes gets the same agent.
   struct {
@@ -350,24 +353,28 @@ struct Client::Impl {
     } else {
       call.response = std::move(answer).value();
       result = read_answer(call);
+      if (elapsed < kQuickResponse) clock_offset = offset_in(*call.response).value_or(clock_offset);
     }
     log_answer(call, *result, elapsed);
     tell_observer(call, *result, elapsed);
     co_return std::move(*result);
   }
 
+  std::optional<Duration> offset_in(const HttpResponse& response) const {
+    const std::string* date = find_header(response.headers, "Date");
+    const std::optional<Duration> theirs = date == nullptr ? std::nullopt : parse_timestamp(*date);
+    return theirs ? std::optional(*theirs - loop.clock().wall()) : std::nullopt;
+  }
+
   // Errors that are mended at once rather than waited out: our clock, the bucket's region, expired credentials.
   bool mend(Call& call, const ApiError& failed) {
     if (is_skew_code(failed.code) && !call.unskewed) {
-      const std::string* date = find_header(call.response->headers, "Date");
-      std::optional<Duration> theirs = date == nullptr ? std::nullopt : parse_timestamp(*date);
       constexpr Duration kTolerated = std::chrono::minutes(4);
-      if (theirs) {
-        Duration found = *theirs - loop.clock().wall();
-        Duration change = found - skew;
+      if (const std::optional<Duration> found = offset_in(*call.response)) {
+        Duration change = *found - skew;
         if (change > kTolerated || change < -kTolerated) {
           call.unskewed = true;
-          skew = found;
+          skew = *found;
           return true;
         }
       }
@@ -469,6 +476,9 @@ Task<ApiResult> Client::call_all(std::string service, std::string operation, Jso
   return impl_->run_all(std::move(service), std::move(operation), std::move(params), std::move(options));
 }
 
+Duration Client::clock_offset() const {
+  return impl_->clock_offset;
+}
 const ClientConfig& Client::config() const {
   return impl_->config;
 }

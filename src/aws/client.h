@@ -115,6 +115,8 @@ class Client {
   Task<ApiResult> call_all(std::string service, std::string operation, nlohmann::json params);
   Task<ApiResult> call_all(std::string service, std::string operation, nlohmann::json params, CallOptions options);
 
+  // AWS's clock less this machine's, by the Date header of the last quick response; 0 before the first.
+  Duration clock_offset() const;
   const ClientConfig& config() const;
   const Partitions& partitions() const;
   Models& models() const;

@@ -28,7 +28,7 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       forwarder_(
           effects.loop, effects.network, certificate_.paths(), [this] { return members_.addresses(); }, log_),
       registration_(
-          effects.loop, etcd_, [this] { return members_.endpoints(); }, machine_of(settings), log_),
+          effects.loop, etcd_, client, [this] { return members_.endpoints(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return members_.endpoints(); }, nullptr, certificate_.paths(), *this}),
       reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,

@@ -50,7 +50,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       duties_(LeaderDuties::Parts{effects.loop, effects.clock, agent_, etcd_, store_, snapshots_, signer_, log_,
                                   settings.flannel}),
       registration_(
-          effects.loop, etcd_, [this] { return own_endpoint(); }, machine_of(settings), log_),
+          effects.loop, etcd_, client, [this] { return own_endpoint(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return own_endpoint(); }, &group_, certificate_.paths(), *this}),
       reboot_lock_(

@@ -15,10 +15,13 @@ using Json = nlohmann::json;
 constexpr int kLeaseSeconds = 60;
 constexpr Duration kRenewal = std::chrono::seconds(15);
 constexpr Duration kLeaseRetry = std::chrono::seconds(2);
+constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for a monitor that polls each minute
 
 Json machine_json(const Machine& machine) {
   Json json{{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}};
   write_standing(machine.swarm, &json);
+  if (machine.restarted) json["restarted"] = true;
+  if (machine.clock_ahead_s != 0) json["clock_ahead_seconds"] = machine.clock_ahead_s;
   return json;
 }
 
@@ -26,6 +29,9 @@ Machine machine_of(const Json& json) {
   Machine machine{need_text(json, "id"), need_text(json, "address"), {}, read_standing(json)};
   for (const auto& [key, value] : object_at(json, "metadata").items())
     if (value.is_string()) machine.metadata[key] = value;
+  machine.restarted = flag_at(json, "restarted");
+  if (const auto ahead = json.find("clock_ahead_seconds"); ahead != json.end() && ahead->is_number_integer())
+    machine.clock_ahead_s = ahead->get<int32_t>();
   return machine;
 }
 
@@ -90,7 +96,23 @@ Task<Status<std::string>> Registration::write(std::string endpoint) {
   co_return written;
 }
 
+// Updates what only the node itself can see. An outage that is shorter than the lease leaves no other trace.
+Task<Status<std::string>> Registration::observe_self(std::string endpoint) {
+  if (!restarted_until_) {
+    const std::string key = kMachinePrefix + me_.id;
+    const Result<std::vector<KeyValue>, std::string> found = co_await etcd_.list(endpoint, key);
+    if (!found.ok()) co_return Failure{found.error()};
+    const bool was_there = std::any_of(found->begin(), found->end(), [&](const auto& each) { return each.key == key; });
+    restarted_until_ = loop_.clock().monotonic() + (was_there ? kRestartShown : Duration{0});
+  }
+  me_.restarted = loop_.clock().monotonic() < *restarted_until_;
+  me_.clock_ahead_s = -std::chrono::seconds(std::chrono::round<std::chrono::minutes>(aws_.clock_offset())).count();
+  co_return Status<std::string>();
+}
+
 Task<Status<std::string>> Registration::renew(std::string endpoint) {
+  const Status<std::string> observed = co_await observe_self(endpoint);
+  if (!observed.ok()) co_return observed;
   if (lease_ != 0) {
     const Result<bool, std::string> alive = co_await etcd_.keep_alive(endpoint, lease_);
     if (!alive.ok()) co_return Failure{alive.error()};

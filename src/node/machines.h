@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "aws/client.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "node/etcd_client.h"
@@ -21,6 +22,8 @@ struct Machine {
   // env, platform, provider, region, role, zone; containers where the node is to run some: "joining", then "active"
   std::map<std::string, std::string> metadata;
   SwarmStanding swarm = {};
+  bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
+  int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
   bool operator==(const Machine&) const = default;
 };
 
@@ -37,9 +40,10 @@ Result<std::vector<Machine>, std::string> parse_machines(const std::string& text
 // Keeps this node in the registry.
 class Registration {
  public:
-  // `endpoints` gives where etcd may be asked now.
-  Registration(Loop& loop, EtcdClient& etcd, std::function<std::vector<std::string>()> endpoints, Machine me, Log& log)
-      : loop_(loop), etcd_(etcd), endpoints_(std::move(endpoints)), me_(std::move(me)), log_(log) {}
+  // `endpoints` gives where etcd may be asked now. `aws` tells how far this node's clock is off.
+  Registration(Loop& loop, EtcdClient& etcd, const aws::Client& aws,
+               std::function<std::vector<std::string>()> endpoints, Machine me, Log& log)
+      : loop_(loop), etcd_(etcd), aws_(aws), endpoints_(std::move(endpoints)), me_(std::move(me)), log_(log) {}
   Task<void> keep();
   bool registered() const { return lease_ != 0; }
   // Adds what this node says of its containers, at once where it is registered.
@@ -48,12 +52,15 @@ class Registration {
  private:
   Task<Status<std::string>> renew(std::string endpoint);
   Task<Status<std::string>> write(std::string endpoint);
+  Task<Status<std::string>> observe_self(std::string endpoint);
 
   Loop& loop_;
   EtcdClient& etcd_;
+  const aws::Client& aws_;
   std::function<std::vector<std::string>()> endpoints_;
   Machine me_;
   Log& log_;
+  std::optional<Duration> restarted_until_;  // monotonic; not set until etcd was asked for an earlier registration
   uint64_t lease_ = 0;
   std::string written_;  // under that lease
 };
