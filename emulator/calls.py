@@ -12,7 +12,7 @@ from moto.core.utils import get_service_model
 from werkzeug.datastructures import MultiDict
 
 # Services by the names that requests are signed for, and versions where two share a name.
-SERVICES = {"elasticfilesystem": "efs", "monitoring": "cloudwatch"}
+SERVICES = {"elasticfilesystem": "efs", "monitoring": "cloudwatch", "servicequotas": "service-quotas"}
 VERSIONS = {"2012-06-01": "elb", "2015-12-01": "elbv2"}
 
 

@@ -17,11 +17,7 @@ from moto.route53.responses import Route53
 from moto.s3.responses import S3Response
 from moto.utilities.utils import md5_hash
 
-
-def around(owner, name):
-    """The decorated function takes the method's place, and gets the method as its first argument."""
-    method = getattr(owner, name)
-    return lambda function: setattr(owner, name, lambda *arguments, **named: function(method, *arguments, **named))
+from .patching import around
 
 
 def correct_services():

@@ -1,19 +1,20 @@
 """moto's server as a process that can be copied: POST /worlds?HOST forks it, and the copy answers on a port of its own with
 everything that was made until then. So a test gets an empty AWS without waiting for Python to load it, and a half-made one to
 try again and again. POST /objects counts what there is, of every kind; POST /delay?SECONDS has every answer come that much later, and
-POST /calls tells what was asked since the last time. Every world ends with the process that started the first.
-
-usage: python -m emulator.moto_worlds HOST (prints the port of the first world)"""
+POST /calls tells what was asked since the last time; controls.py has more. Every world ends with the process that started the first,
+whose port it prints."""
+import argparse
 import collections
 import copy
 import functools
 import io
 import json
 import os
+import pathlib
 import signal
-import sys
 import threading
 import time
+import urllib.parse
 
 from moto import backends
 from moto.autoscaling.models import FakeAutoScalingGroup
@@ -26,10 +27,13 @@ from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 from werkzeug.test import Client
 
-from . import moto_more, moto_provider, strict
+from . import launches, moto_certificates, moto_more, moto_provider, strict
+from .account import Account
+from .controls import Controls
 from .request import Request
 
 REGION = "us-west-2"
+CALLS_KEPT = 200_000
 # One question for each service that most tests use, by the name that signatures have for it. It is asked before the first copy is
 # made: the first answer of a service takes up to a second.
 FIRST = {
@@ -55,12 +59,13 @@ class Handler(WSGIRequestHandler):
 class World(ThreadedWSGIServer):
     """One request at a time reaches moto, so that no other thread is inside of it while the process is copied."""
 
-    def __init__(self, host, moto, owner):
-        super().__init__(host, 0, self.answer, Handler)
-        self.moto, self.owner, self.one = moto, owner, threading.Lock()
-        self.delay, self.calls = 0, []
+    def __init__(self, host, moto, controls, owner, port=0):
+        super().__init__(host, port, self.answer, Handler)
+        self.moto, self.controls, self.owner, self.one = moto, controls, owner, threading.Lock()
+        self.delay, self.calls = 0, collections.deque(maxlen=CALLS_KEPT)
         self.own = {"/worlds": self.copy, "/objects": lambda _: objects(moto.moto.app_instances), "/delay": self.slow_down, "/calls": self.told,
-                    "/hold": moto.hold, "/strict": moto.told, "/second": moto.set_second, "/provider": self.serve_provider}
+                    "/hold": moto.hold, "/strict": moto.told, "/second": moto.set_second, "/provider": self.serve_provider,
+                    **controls.by_path()}
 
     def answer(self, environ, start_response):
         begun = time.time()
@@ -69,11 +74,15 @@ class World(ThreadedWSGIServer):
         request, read = request_of(environ), time.time()
         with self.one:
             waited = time.time() - read
-            own = self.own.get(environ["PATH_INFO"])
+            own = request.service == "?" and self.own.get(environ["PATH_INFO"])  # a signed request means a bucket
             if own:
                 start_response("200 OK", [("Content-Type", "application/json")])
-                return [json.dumps(own(environ["QUERY_STRING"])).encode()]
-            answer = list(self.moto(environ, start_response, request))
+                answer = [json.dumps(own(request.body.decode() or urllib.parse.unquote(environ["QUERY_STRING"]))).encode()]
+            else:
+                answer = list(self.moto(environ, start_response, request))
+            self.controls.after_request()
+        if own:
+            return answer
         time.sleep(max(0, self.delay - waited))  # as late as if nobody else had asked
         self.calls.append((begun, time.time(), repr(request)))
         return answer
@@ -86,8 +95,8 @@ class World(ThreadedWSGIServer):
         self.delay = float(seconds)
 
     def told(self, _):
-        calls, self.calls = self.calls, []
-        return calls
+        calls, self.calls = self.calls, collections.deque(maxlen=CALLS_KEPT)
+        return list(calls)
 
     def copy(self, host):
         """Gives the copy's port and process id. In the copy it never returns."""
@@ -99,7 +108,7 @@ class World(ThreadedWSGIServer):
                 return {"port": int(port.read()), "pid": pid}
         try:
             release_sockets()
-            world = World(host, self.moto, self.owner)
+            world = World(host, self.moto, self.controls, self.owner)
             os.write(writer, str(world.port).encode())
             os.close(writer)
             world.serve_forever()
@@ -184,6 +193,12 @@ def ask(client, service, question):
 
 
 def main():
+    parser = argparse.ArgumentParser(description="The emulated AWS.")
+    parser.add_argument("host")
+    parser.add_argument("--port", type=int, default=0, help="by default a free one")
+    parser.add_argument("--nodes", type=pathlib.Path, help="NODES/INSTANCE/log is the console of an instance")
+    parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
+    options = parser.parse_args()
     remember()
     keep_policies()
     moto_more.add_placement_groups()
@@ -196,12 +211,22 @@ def main():
     moto_more.name_secrets_by_seed()
     moto_more.name_root_disks()
     moto_more.end_with_groups()
+    moto_certificates.keep_server_certificates()
+    moto_certificates.keep_instance_protocols()
+    moto_certificates.validate_by_records()
+    launches.keep_desired_capacity()
+    launches.launch_from_versions()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     moto = DomainDispatcherApplication(create_backend_app)
+    checked = strict.Strict(moto, Account())
+    controls = Controls(checked.account, checked.late, options.nodes)  # before the first request: it adds operations
     client = Client(moto)
     for service, question in FIRST.items():
         ask(client, service, question)
-    world = World(sys.argv[1], strict.Strict(moto), os.getppid())
+    world = World(options.host, checked, controls, os.getppid(), options.port)
+    for control in options.control:
+        path, _, argument = control.partition("?")
+        world.own[path](argument)
     print(world.port, flush=True)
     world.serve_forever()
 

@@ -1,6 +1,6 @@
 """An AWS that refuses what AWS refuses: this stands before moto, which accepts most of it. Each request is held to AWS's models of its
-services (strict_models.py), to what AWS's documents say of them (strict_rules.py), to the policies of who asks (strict_policies.py), and,
-where a test wants it, to the time that AWS takes (strict_times.py)."""
+services (strict_models.py), to what AWS's documents say of them (strict_rules.py), to the policies of who asks (strict_policies.py), to
+what the account may do (account.py), and, where a test wants it, to the time that AWS takes (strict_times.py, late_answers.py)."""
 import collections
 import io
 import ipaddress
@@ -10,6 +10,7 @@ from moto.core.utils import get_service_model
 
 from . import strict_models, strict_policies, strict_rules, strict_times
 from .calls import Call
+from .late_answers import LateAnswers
 
 # Operations that keep the network of an address: 10.20.0.1/16 is 10.20.0.0/16 from then on. "We modify the specified CIDR block to its
 # canonical form", https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateVpc.html
@@ -21,14 +22,15 @@ NOT_HELD = {
 }
 
 # Where AWS's models do not say it.
-STATUS = {"AccessDenied": 403, "UnauthorizedOperation": 403, "InvalidBucketState": 409, "RequestLimitExceeded": 503}
+STATUS = {"AccessDenied": 403, "UnauthorizedOperation": 403, "InvalidBucketState": 409, "RequestLimitExceeded": 503,
+          "DryRunOperation": 412, "NoSuchBucket": 404, "NoSuchBucketPolicy": 404}
 
 
 class Strict:
     """The layer of one world. `moto` is a WSGI application."""
 
-    def __init__(self, moto):
-        self.moto, self.times = moto, strict_times.Times()
+    def __init__(self, moto, account):
+        self.moto, self.account, self.times, self.late = moto, account, strict_times.Times(), LateAnswers()
         self.holds, self.checked, self.refused, self.tokens = False, 0, collections.Counter(), {}
 
     def __call__(self, environ, start_response, request):
@@ -52,6 +54,11 @@ class Strict:
             strict_rules.check(call)
             if self.times.second:
                 self.times.check(call)
+            if self.late.enabled:
+                self.late.check(call)
+            self.account.check(call, request)
+            if call.service == "ec2" and call.asked.get("DryRun"):  # moto carries some of these out
+                raise strict_models.Refused("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
             status, headers, content = self.carried_out(call, environ, request)
         except strict_models.Refused as error:
             self.refused[f"{call.service}:{call.operation} {error.code}"] += 1
@@ -64,6 +71,8 @@ class Strict:
     def carried_out(self, call, environ, request):
         """moto's answer; the one that there was to a request that is sent again with its token.
         https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-idempotency.html"""
+        if (own := self.account.answer(call)) is not None:
+            return "200 OK", [("Content-Type", "application/x-amz-json-1.1")], call.write(own)
         token = call.asked.get("ClientToken") if call.service == "ec2" else None
         if token and (call.operation, token) in self.tokens:
             asked, answer = self.tokens[call.operation, token]
@@ -76,9 +85,14 @@ class Strict:
         begun = []
         content = b"".join(self.moto(environ, lambda status, headers, *_: begun.extend((status, headers))))
         status, headers = begun
-        if status.startswith("2") and self.times.second:
-            content = self.times.answer(call, content)
-            headers = [(name, value) for name, value in headers if name.lower() != "content-length"]
+        if status.startswith("2"):
+            as_moto = content
+            if self.times.second:
+                content = self.times.answer(call, content)
+            if self.late.enabled:
+                content = self.late.answer(call, content)
+            if content is not as_moto:
+                headers = [(name, value) for name, value in headers if name.lower() != "content-length"]
         if token and status.startswith("2"):
             self.tokens[call.operation, token] = call.asked, (status, headers, content)
         return status, headers, content

@@ -12,7 +12,7 @@ from moto.iam import access_control
 from .strict_conditions import aws, listed
 from .strict_models import Refused
 
-PREFIXES = {"efs": "elasticfilesystem", "elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing"}
+PREFIXES = {"efs": "elasticfilesystem", "elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}
 
 # What S3 calls otherwise than its API.
 OF_S3 = {
@@ -97,6 +97,8 @@ def beside(call):
         yield "iam:PassRole", said["MonitoringRoleArn"], passed("monitoring.rds")
     if name == "efs:CreateMountTarget":
         yield from ((f"ec2:{action}", "*", {}) for action in ("DescribeSubnets", "DescribeNetworkInterfaces", "CreateNetworkInterface"))
+    if name == "efs:DescribeMountTargetSecurityGroups":
+        yield "ec2:DescribeNetworkInterfaceAttribute", "*", {}
     if name == "efs:DeleteMountTarget":
         yield "ec2:DeleteNetworkInterface", "*", {}
     if name == "route53:CreateHostedZone" and said.get("VPC"):
@@ -173,9 +175,21 @@ def check(call, request):
     policies, variables = who.collect_policies(), {"aws:userid": user_id(call, who)}
     for action, resource, context in needed(call):
         if not allowed(policies, action, resource, context, variables):
-            raise Refused(CODES.get(call.protocol, "AccessDeniedException"), f"{who.arn} is not authorized to perform: {action} on resource: {resource}")
+            raise denied(call, who, action, resource)
     if call.service == "s3" and call.operation in ("GetObject", "HeadObject") and not may_know(call, policies, variables):
         raise Refused("AccessDenied", "Access Denied")
+
+
+def require(call, request, action, resource, context):
+    """Raises AWS's refusal unless the caller may also do this."""
+    who = identity(call, request)
+    if who and not allowed(who.collect_policies(), action, resource, context, {"aws:userid": user_id(call, who)}):
+        raise denied(call, who, action, resource)
+
+
+def denied(call, who, action, resource):
+    return Refused(CODES.get(call.protocol, "AccessDeniedException"),
+                   f"{who.arn} is not authorized to perform: {action} on resource: {resource}")
 
 
 def user_id(call, who):

@@ -4,14 +4,11 @@ same AWS as one that nobody killed, and then want nothing.
 
 usage: adopt_test.py [TYPE...]"""
 import concurrent.futures
-import contextlib
 import json
 import os
 import pathlib
-import re
 import sys
 import tempfile
-import time
 import unittest
 
 import moments
@@ -19,9 +16,7 @@ import world
 
 FIXTURES = world.ROOT / "tests" / "fixtures" / "types"
 
-# What the emulated AWS gets wrong (tests/README.md): answers as AWS would have them, and what is not to be compared.
-MENDED = {"aws_iam_server_certificate": lambda _, content:
-          re.sub(rb"2010-05-08T[^Z]*Z", time.strftime("%FT%TZ", time.gmtime()).encode(), content)}
+# What the emulated AWS gets wrong (tests/README.md), and what is therefore not compared.
 UNCOMPARED = {"aws_s3_bucket_logging": ("s3 Fake", "utilities ")}  # each request writes an object, at once
 
 
@@ -37,11 +32,8 @@ def is_being_made(files, kind):
 def adopt(kind):
     """What goes wrong with a type, and how often its creation was killed."""
     def again(moment, terrace):
-        with contextlib.closing(world.Proxy(moment.moto.endpoint)) as proxy:
-            proxy.rewrite = MENDED.get(kind)
-            terrace.environment["AWS_ENDPOINT_URL"] = proxy.endpoint
-            terrace("apply", "-auto-approve")
         terrace.environment["AWS_ENDPOINT_URL"] = moment.moto.endpoint
+        terrace("apply", "-auto-approve")
         found = moment.moto.objects()
         different = {name: (whole.get(name), found.get(name)) for name in whole.keys() | found.keys()
                      if whole.get(name) != found.get(name) and not name.startswith(UNCOMPARED.get(kind, "-"))}

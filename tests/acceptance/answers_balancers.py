@@ -245,8 +245,7 @@ CASES = {
             ssl_certificate_id = local.certificate
           }""", {"CreateLoadBalancer": {"Listeners": [{"Protocol": "ssl", "InstanceProtocol": "tcp", "SSLCertificateId": "@certificate"}]}})],
         rules={"DescribeLoadBalancers": lambda _, __, answer: [
-            (balancer.update(CanonicalHostedZoneNameID="Z1H1FL5HABSF5"), each["Listener"].update(InstanceProtocol="TCP"))
-            for balancer in answer["LoadBalancerDescriptions"] for each in balancer["ListenerDescriptions"]]},
+            balancer.update(CanonicalHostedZoneNameID="Z1H1FL5HABSF5") for balancer in answer["LoadBalancerDescriptions"]]},
         shows={"zone_id": "Z1H1FL5HABSF5"}),
     "a classic balancer has instances and writes down who came": Case(
         "aws_elb", body='name_prefix = "log-"\ninternal = true\nsubnets = [local.subnet_a]\nlistener {\nlb_port = 80\nlb_protocol = "http"\ninstance_port = 80\ninstance_protocol = "http"\n}',

@@ -740,7 +740,7 @@ CASES = {
                 {"StartInstanceRefresh": {"Preferences": {"AutoRollback": True},
                                           "DesiredConfiguration": {"LaunchTemplate": {"LaunchTemplateId": "@other_template",
                                               "LaunchTemplateName": None}}}})],
-        lacking="StartInstanceRefresh", not_told=("instance_refresh",)),
+        not_told=("instance_refresh",)),
     "a rule lets another group in": Case(
         "aws_vpc_security_group_ingress_rule", body="security_group_id = local.group",
         steps=[('referenced_security_group_id = local.group\nip_protocol = "tcp"\nfrom_port = 80\nto_port = 80\ndescription = "web"', {}),

@@ -457,12 +457,7 @@ CASES = {
         steps=[('tags = { Team = "build" }', {"UploadServerCertificate": {"Path": "/", "Tags": [{"Key": "Team", "Value": "build"}]}}),
                ('path = "/cloudfront/"\ntags = { Site = "www" }',
                 {"UpdateServerCertificate": {"ServerCertificateName": "site", "NewPath": "/cloudfront/"},
-                 "TagServerCertificate": {"Tags": [{"Key": "Site", "Value": "www"}]}, "UntagServerCertificate": {"TagKeys": ["Team"]}})],
-        lacking="UpdateServerCertificate TagServerCertificate UntagServerCertificate",
-        rules={"UploadServerCertificate": keeps("Path", "Tags"), "UpdateServerCertificate": lambda mind, asked, _: mind.update(Path=asked["NewPath"]),
-               "TagServerCertificate UntagServerCertificate": tagged,
-               "GetServerCertificate": lambda mind, _, answer: (tells("ServerCertificate", "Tags")(mind, _, answer), answer["ServerCertificate"][
-                   "ServerCertificateMetadata"].update(Path=mind["Path"]))}),
+                 "TagServerCertificate": {"Tags": [{"Key": "Site", "Value": "www"}]}, "UntagServerCertificate": {"TagKeys": ["Team"]}})]),
     "a file system lets some in": Case(
         "aws_efs_file_system_policy", body="file_system_id = aws_efs_file_system.main.id", beside='resource "aws_efs_file_system" "main" {\n}',
         steps=[(f"policy = {json.dumps(mounting('ClientMount'))}", {"PutFileSystemPolicy": {"BypassPolicyLockoutSafetyCheck": False}}),

@@ -31,17 +31,6 @@ def wait_for(what, condition, seconds=60):
         threading.Event().wait(0.05)
 
 
-def mended(request, content):
-    """What moto says of load balancers and their certificates, as AWS has it (tests/README.md)."""
-    if request.operation == "DescribeLoadBalancers":
-        return re.sub(rb"<InstanceProtocol>HTTPS<", b"<InstanceProtocol>HTTP<", content, flags=re.IGNORECASE)
-    if request.operation == "GetServerCertificate":
-        stack = "elb-ci" if b"harbor-ci-" in content else "elb-dockerhub"
-        tags = "".join(f"<member><Key>{key}</Key><Value>{value}</Value></member>" for key, value in (("Cluster", "harbor"), ("Stack", stack)))
-        return re.sub(rb"<ServerCertificate>", f"<ServerCertificate><Tags>{tags}</Tags>".encode(), content)
-    return content
-
-
 def setUpModule():
     """One AWS, behind a proxy that mends some of moto's answers, and a cluster that is up."""
     global moto, proxy, made
@@ -49,7 +38,6 @@ def setUpModule():
     unittest.addModuleCleanup(moto.close)
     proxy = world.Proxy(moto.endpoint)
     unittest.addModuleCleanup(proxy.close)
-    proxy.rewrite = mended
     made = cluster.Cluster(proxy.endpoint, "etcd_size = 3\nworker_size = { min = 3, desired = 3, max = 4 }\n" + cluster.EVERYTHING,
                            (*cluster.FIVE, "route53", "elb-ci", "elb-dockerhub", "rds", "cloudtrail"))
     unittest.addModuleCleanup(made.close)

@@ -1,6 +1,7 @@
 """The small AWS that acceptance tests run against: moto_server as a process of its own, a proxy that counts and disturbs
 what passes, and an inventory taken with boto3, which is not our client."""
 import atexit
+import base64
 import contextlib
 import http.client
 import http.server
@@ -42,7 +43,7 @@ class Moto:
     @classmethod
     def empty(cls):
         if cls.first is None:
-            environment = dict(os.environ, MOTO_AMIS_PATH=str(AMIS), MOTO_ACM_VALIDATION_WAIT="1")  # seconds until a certificate is issued
+            environment = dict(os.environ, MOTO_AMIS_PATH=str(AMIS))
             process = subprocess.Popen([sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1"], cwd=ROOT, env=environment,
                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
             atexit.register(process.wait)
@@ -78,6 +79,35 @@ class Moto:
         """From now on it also answers what only hashicorp/aws asks (moto_provider.py)."""
         ask(self.port, "/provider", self.host)
 
+    def new_account(self, free_plan=False, pending_verification=False):
+        """From now on the account is one that was opened today (account.py), with late answers."""
+        options = ["free-plan"] * free_plan + ["pending-verification"] * pending_verification
+        ask(self.port, "/new-account?" + "&".join(options), self.host)
+
+    def verify_account(self):
+        """Ends a pending verification."""
+        ask(self.port, "/verify-account", self.host)
+
+    def late_answers(self, on=True):
+        """The first call of each operation that names a young object gets "not found" (late_answers.py)."""
+        ask(self.port, f"/late-answers?{'on' if on else 'off'}", self.host)
+
+    def settle(self):
+        """All objects that exist now are old."""
+        ask(self.port, "/settle", self.host)
+
+    def refuse_load_balancers(self, on=True):
+        """CreateLoadBalancer fails with OperationNotPermitted."""
+        ask(self.port, f"/refuse-load-balancers?{'on' if on else 'off'}", self.host)
+
+    def fail_launches(self, text):
+        """Every launch of a group fails with this StatusMessage, until it is None."""
+        ask(self.port, "/fail-launches", self.host, (text or "").encode())
+
+    def set_console(self, instance_id, output):
+        """GetConsoleOutput returns these bytes."""
+        ask(self.port, "/console", self.host, instance_id.encode() + b"=" + base64.b64encode(output))
+
     def reset(self):
         ask(self.port, "/moto-api/reset", self.host)
 
@@ -87,10 +117,10 @@ class Moto:
         os.close(self.process)
 
 
-def ask(port, path, host):
+def ask(port, path, host, body=None):
     connection = http.client.HTTPConnection(host, port)
     with contextlib.closing(connection):
-        connection.request("POST", path)
+        connection.request("POST", path, body)
         response = connection.getresponse()
         assert response.status == 200
         return response.read()
@@ -210,7 +240,7 @@ def inventory(endpoint):
     groups = pages(ec2, "describe_security_groups", "SecurityGroups")
     born_with = {g["GroupId"] for g in groups if g["GroupName"] == "default"}  # every VPC has one, with rules
     buckets = [b["Name"] for b in s3.list_buckets()["Buckets"]]
-    roles = [r["RoleName"] for r in pages(iam, "list_roles", "Roles")]
+    roles = [r["RoleName"] for r in pages(iam, "list_roles", "Roles") if not r["Path"].startswith("/aws-service-role/")]
     return {
         "aws_vpc": {v["VpcId"] for v in pages(ec2, "describe_vpcs", "Vpcs")},
         "aws_internet_gateway": {g["InternetGatewayId"] for g in pages(ec2, "describe_internet_gateways", "InternetGateways")},

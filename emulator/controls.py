@@ -1,0 +1,44 @@
+"""The controls with which a test, or a user of the lab, changes how the emulated AWS behaves. Each is an unsigned
+POST with its argument in the query or the body. tests/README.md lists them."""
+import base64
+import pathlib
+from collections.abc import Callable
+
+from .account import Account
+from .consoles import Consoles
+from .instance_refreshes import InstanceRefreshes
+from .late_answers import LateAnswers
+from .launches import Launches
+
+
+class Controls:
+    def __init__(self, account: Account, late: LateAnswers, nodes: pathlib.Path | None) -> None:
+        self.account, self.late = account, late
+        self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
+        self.launches.install()
+        self.refreshes.install()
+        self.consoles.install()
+
+    def by_path(self) -> dict[str, Callable[[str], None]]:
+        return {
+            "/new-account": self.new_account,
+            "/verify-account": lambda _: setattr(self.account, "pending_verification", False),
+            "/refuse-load-balancers": lambda state: setattr(self.account, "refuses_load_balancers", state != "off"),
+            "/late-answers": lambda state: setattr(self.late, "enabled", state != "off"),
+            "/settle": lambda _: self.late.young.clear(),
+            "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),
+            "/console": self.set_console,
+        }
+
+    def new_account(self, options: str) -> None:
+        self.account.make_new("free-plan" in options.split("&"), "pending-verification" in options.split("&"))
+        self.late.enabled = True
+
+    def set_console(self, argument: str) -> None:
+        instance, _, output = argument.partition("=")
+        self.consoles.written[instance] = base64.b64decode(output)
+
+    def after_request(self) -> None:
+        """Auto Scaling reacts to what a request or a control has changed."""
+        self.launches.retry()
+        self.refreshes.advance()

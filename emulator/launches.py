@@ -1,0 +1,166 @@
+"""Launches of Auto Scaling groups: their activities, failures and retries, and the template version that they use.
+
+No clock drives a group. One that lacks instances launches them as soon as EC2 would accept them. While EC2 refuses,
+it records another failed activity after every few DescribeAutoScalingGroups requests. A new account's first launch
+fails whatever EC2 says; its retry comes after those requests, or when a client has read the failed activity."""
+import collections
+import dataclasses
+import datetime
+import json
+import uuid
+from collections.abc import Callable
+from typing import Any
+
+from moto.autoscaling.models import FakeAutoScalingGroup, InstanceState, autoscaling_backends
+from moto.autoscaling.responses import AutoScalingResponse
+from moto.core.responses import ActionResult
+from moto.ec2.models.launch_templates import LaunchTemplate
+from moto.ec2.utils import parse_user_data
+
+from .account import Account
+from .patching import around, operation_of
+
+POLLS_BETWEEN_RETRIES = 5
+ACTIVITIES_KEPT = 100
+NO_ROLE_YET = "Authentication Failure. Launching EC2 instance failed."
+
+
+def exists(group: Any) -> bool:
+    return autoscaling_backends[group.account_id][group.region].autoscaling_groups.get(group.name) is group
+
+
+def instance_type_of(group: Any) -> str:
+    overrides = (group.mixed_instances_policy or {}).get("LaunchTemplate", {}).get("Overrides") or [{}]
+    return str(overrides[0].get("InstanceType") or group.instance_type)
+
+
+def template_of(group: Any) -> dict[str, str] | None:
+    """The launch template that the group launches from now, with the number of its version."""
+    template = group.ec2_launch_template
+    if not template:
+        return None
+    return {"LaunchTemplateId": template.id, "LaunchTemplateName": template.name,
+            "Version": str(template.get_version(group.launch_template_version).number)}
+
+
+@dataclasses.dataclass
+class Retry:
+    polls_left: int = POLLS_BETWEEN_RETRIES
+    waits_for_role: bool = False
+
+
+class Launches:
+    def __init__(self, account: Account) -> None:
+        self.account = account
+        self.failure: str | None = None  # every launch fails with this message
+        self.retries: dict[Any, Retry] = {}  # by group
+        self.activities: dict[Any, collections.deque[dict[str, Any]]] = collections.defaultdict(
+            lambda: collections.deque(maxlen=ACTIVITIES_KEPT))  # by group, newest first
+
+    def refusal(self, group: Any, count: int) -> str | None:
+        """The StatusMessage of a launch of `count` instances that fails."""
+        if self.failure:
+            return self.failure
+        found = self.account.launch_refusal(group.ec2_backend, instance_type_of(group), count)
+        return found and (f"Could not launch On-Demand Instances. {found[0]} - {found[1]} "
+                          "Launching EC2 instance failed.")
+
+    def record(self, group: Any, description: str, failure: str | None = None) -> None:
+        now = datetime.datetime.now(datetime.UTC)
+        self.activities[group].appendleft({
+            "ActivityId": str(uuid.uuid4()), "AutoScalingGroupName": group.name, "AutoScalingGroupARN": group.arn,
+            "Description": description, "StartTime": now, "EndTime": now, "Progress": 100,
+            "Cause": f"At {now:%FT%TZ} an instance was started in response to a difference between desired and "
+                     "actual capacity.",
+            "Details": json.dumps({"Availability Zone": group.availability_zones[0]}),
+            "StatusCode": "Failed" if failure else "Successful", "StatusMessage": failure})
+
+    def launch(self, group: Any, count: int, start: Callable[[int], None]) -> None:
+        """Starts as many of `count` instances as EC2 accepts."""
+        retry = self.retries.pop(group, None)
+        if retry and retry.waits_for_role and retry.polls_left > 0:
+            self.retries[group] = retry
+            return
+        allowed, failure = count, None
+        while allowed and (found := self.refusal(group, allowed)):
+            allowed, failure = allowed - 1, found
+        if allowed and self.account.first_launch_fails:
+            allowed, failure, self.account.first_launch_fails = 0, NO_ROLE_YET, False
+        if allowed:
+            start(allowed)
+            for state in group.instance_states[-allowed:]:
+                self.record(group, f"Launching a new EC2 instance: {state.instance_id}")
+        if failure:
+            self.record(group, f"Launching a new EC2 instance.  Status Reason: {failure}", failure)
+            self.retries[group] = Retry(waits_for_role=failure is NO_ROLE_YET)
+
+    def retry(self) -> None:
+        """Runs after each request: groups that lack instances try again if it is their turn."""
+        for group, retry in list(self.retries.items()):
+            if not exists(group):
+                del self.retries[group]
+            elif retry.polls_left <= 0 or not (retry.waits_for_role or self.refusal(group, 1)):
+                del self.retries[group]
+                group.set_desired_capacity(group.desired_capacity)
+
+    def install(self) -> None:
+        @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
+        def if_ec2_accepts(replace: Any, group: Any, count: int, tags: dict[str, str]) -> None:
+            self.launch(group, count, lambda allowed: replace(group, allowed, tags))
+
+        @around(AutoScalingResponse, "describe_auto_scaling_groups")
+        def counted(describe: Any, response: Any) -> Any:
+            for retry in self.retries.values():
+                retry.polls_left -= 1
+            return describe(response)
+
+        @operation_of(AutoScalingResponse)
+        def describe_scaling_activities(response: Any) -> Any:
+            name, ids = response._get_param("AutoScalingGroupName"), response._get_param("ActivityIds")
+            groups = response.autoscaling_backend.describe_auto_scaling_groups([name] if name else [])
+            for group in groups:
+                if group in self.retries and self.retries[group].waits_for_role:
+                    self.retries[group].polls_left = 0
+            found = [each for group in groups for each in self.activities[group]
+                     if not ids or each["ActivityId"] in ids]
+            found.sort(key=lambda each: each["StartTime"], reverse=True)
+            first = int(response._get_param("NextToken") or 0)
+            end = first + (response._get_int_param("MaxRecords") or ACTIVITIES_KEPT)
+            return ActionResult({"Activities": found[first:end], "NextToken": str(end) if end < len(found) else None})
+
+
+def keep_desired_capacity() -> None:
+    """New bounds move the desired capacity only if it is outside of them. moto compares them with the instances."""
+    @around(FakeAutoScalingGroup, "update")
+    def within_bounds(update: Any, group: Any, **said: Any) -> None:
+        if said["desired_capacity"] is None and (said["min_size"], said["max_size"]) != (None, None):
+            least = group.min_size if said["min_size"] is None else said["min_size"]
+            most = group.max_size if said["max_size"] is None else said["max_size"]
+            said["desired_capacity"] = min(max(group.desired_capacity, least), most)
+        update(group, **said)
+
+
+def launch_from_versions() -> None:
+    """A group launches from the version that it names, and each instance keeps that version. moto takes disks and
+    tags from the default version, and fails on the user data of any version but the first."""
+    @around(LaunchTemplate, "create_version")
+    def with_user_data(create: Any, template: Any, data: dict[str, Any], description: str) -> Any:
+        if type(data.get("UserData")) is str:
+            data["UserData"] = parse_user_data(data["UserData"])
+        return create(template, data, description)
+
+    @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
+    def from_named_version(replace: Any, group: Any, count: int, tags: dict[str, str]) -> None:
+        template, before = group.ec2_launch_template, len(group.instance_states)
+        used = template_of(group)
+        if not used:
+            replace(group, count, tags)
+            return
+        default, template.default_version_number = template.default_version_number, int(used["Version"])
+        try:
+            replace(group, count, tags)
+        finally:
+            template.default_version_number = default
+        for state in group.instance_states[before:]:
+            state.launch_template = used
+    InstanceState.launch_template = None
