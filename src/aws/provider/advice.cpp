@@ -2,23 +2,78 @@
 
 #include <fnmatch.h>
 
-#include <sstream>
+#include <algorithm>
 
 #include "aws/provider/permissions.h"
+#include "base/text.h"
 
 namespace terrace::aws {
 
 namespace {
 
 struct Advice {
-  const char* codes;  // patterns as a shell's, with spaces between them
-  const char* words;  // {permission} stands for the action that IAM has to allow
+  const char* codes;             // patterns as a shell's, with spaces between them
+  const char* words;             // {permission} stands for the action that IAM has to allow
+  const char* operations = "*";  // patterns as well
+  const char* message = "";      // a part of AWS's message, in lower case
 };
+
+// What AWS refuses both in a call and in a group's launch.
+constexpr const char* kVcpuQuota =
+    "The account's quota of vCPUs in this region is too low. Request a higher value for \"Running On-Demand Standard "
+    "instances\" in the AWS console under Service Quotas, Amazon EC2.";
+constexpr const char* kFreePlanType =
+    "The account is on AWS's Free plan, which launches only a few instance types. Choose one of them, such as t3.micro "
+    "or t3.small; in a cluster, set etcd_instance_type, worker_instance_type or admiral_instance_type in "
+    "cluster.tfvars.";
+constexpr const char* kPendingVerification =
+    "AWS is still verifying the account for this region, which takes from minutes to a day. Run the same command again "
+    "when AWS's email says that it is done.";
+constexpr const char* kBlockedAccount =
+    "AWS has blocked the account. Open a case with AWS Support to have it verified.";
+constexpr const char* kNoCapacity =
+    "AWS has no free capacity for this instance type in that zone. Try again later, or choose another type in "
+    "cluster.tfvars.";
+constexpr const char* kWithdrawnImage =
+    "This image does not exist in this region. In a cluster, run \"terrace up\" again: it replaces a withdrawn image "
+    "with the newest one of the channel.";
+constexpr const char* kMarketplaceImage =
+    "The image is from AWS Marketplace, and the account has not accepted its terms. Subscribe to it in the AWS "
+    "console.";
+
+constexpr const char* kNameTaken =
+    "Something with this name already exists and is not in this state. It was created manually, by another cluster of "
+    "the same name, or from another copy of this directory. Import it with \"terrace import ADDRESS ID\" in the "
+    "stack's folder, delete it, or choose another name.";
+constexpr const char* kRemovingOperations = "Delete* Terminate* Detach* Disassociate* Deregister* Release* Remove*";
 
 // The first row that fits counts. The codes are those of "Error codes for the Amazon EC2 API", of "Error responses" in
 // the S3 API reference, and of the errors that each operation's page names.
 constexpr Advice kAdvice[] = {
+    // What a new account may not do yet.
+    {"FreeTierRestrictionError",
+     "The account is on AWS's Free plan, which keeps a database's backups for one day at most. Set "
+     "backup_retention_period = 1; in a cluster, rds_backup_days = 1 in cluster.tfvars.",
+     "*", "backup"},
+    {"FreeTierRestrictionError",
+     "The account is on AWS's Free plan, which allows only a few small databases. In a cluster, set rds_instance_class "
+     "= \"db.t3.micro\" and rds_backup_days = 1 in cluster.tfvars. For more, upgrade the account's plan.",
+     "*DB*"},
+    {"FreeTierRestrictionError", "AWS's Free plan does not allow this. Upgrade the account's plan in the AWS console."},
+    {"*", kFreePlanType, "*", "not eligible for free tier"},
+    {"VcpuLimitExceeded", kVcpuQuota},
+    {"*", kVcpuQuota, "*", "vcpu limit"},
+    {"PendingVerification", kPendingVerification},
+    {"Blocked", kBlockedAccount},
+    {"OperationNotPermitted*",
+     "AWS does not let this account create load balancers yet. Open a case with AWS Support and ask it to enable them; "
+     "then run the same command again.",
+     "CreateLoadBalancer"},
+    {"OptInRequired", kMarketplaceImage, "*", "marketplace"},
+
     // Permissions and credentials.
+    {"AuthFailure", "The account may not use this image. Choose another one, or ask its owner to share it.", "*",
+     "not authorized for image"},
     {"UnauthorizedOperation AccessDenied AccessDeniedException AuthorizationError* NotAuthorized* *NotAuthorizedFault",
      "The credentials lack the permission {permission}, or a policy denies it. \"terrace permissions all\" prints the "
      "minimal policy for an operator: attach it to your user or role. If it is attached already, check the "
@@ -34,7 +89,7 @@ constexpr Advice kAdvice[] = {
      "environment or ~/.aws/credentials, and run \"date\"."},
     {"RequestTimeTooSkewed RequestInTheFuture",
      "This machine's clock is wrong. Set it, and run the same command again."},
-    {"OptInRequired SubscriptionRequiredException PendingVerification Blocked",
+    {"OptInRequired SubscriptionRequiredException",
      "The account may not use this service or region yet. Enable it in the AWS console; AWS verifies new accounts, "
      "which takes up to a day."},
 
@@ -42,22 +97,27 @@ constexpr Advice kAdvice[] = {
     {"RequestLimitExceeded Throttling* *ThrottlingException TooManyRequests* SlowDown PriorRequestNotComplete",
      "Too many requests were sent to AWS at the same time. Run the same command again; add -parallelism=2 if that does "
      "not help."},
+    {"LimitExceeded", "The policies are larger than IAM allows, and this limit can't be raised. Shorten or split them.",
+     "PutRolePolicy PutUserPolicy PutGroupPolicy CreatePolicy CreatePolicyVersion", "size"},
     {"*LimitExceeded* *QuotaExceeded* TooManyBuckets TooManyLoadBalancers TooManyHostedZones TooManyTargetGroups "
      "MaximumNumberOf* MaxSpotInstanceCountExceeded",
      "The account has reached its quota. Delete what is not needed, or request a higher quota in the AWS console under "
      "Service Quotas. Then run the same command again: it continues from here."},
     {"InsufficientInstanceCapacity InsufficientHostCapacity InsufficientDBInstanceCapacity* SpotMaxPriceTooLow",
-     "AWS has no free capacity for this instance type in that zone. Try again later, or choose another type in "
-     "cluster.tfvars."},
+     kNoCapacity},
 
     // Names.
     {"BucketAlreadyExists",
      "Bucket names are unique across all AWS accounts, and another account has this one. Choose another name; in a "
      "cluster, another cluster_name."},
+    {"*SnapshotAlreadyExists*",
+     "A snapshot has the name of the database's final snapshot. Delete that snapshot if nobody needs it, or set "
+     "another "
+     "final_snapshot_identifier and apply. Then run the same command again.",
+     "Delete*"},
     {"*AlreadyExist* *.Duplicate Duplicate* BucketAlreadyOwnedByYou ResourceExistsException *NameAlreadyInUse*",
-     "Something with this name already exists and is not in this state. It was created manually, by another cluster of "
-     "the same name, or from another copy of this directory. Import it with \"terrace import ADDRESS ID\" in the "
-     "stack's folder, delete it, or choose another name."},
+     kNameTaken},
+    {"ResourceInUseException", kNameTaken, "CreateTable"},
 
     // What cannot go yet.
     {"BucketNotEmpty",
@@ -75,19 +135,61 @@ constexpr Advice kAdvice[] = {
      "Detach or delete that in IAM first, then run the same command again."},
     {"*InUse *InUse.* *InUseException *InUseFault",
      "Something still uses it. If that belongs to another stack, destroy that stack first. If it was created manually, "
-     "delete it manually. Then run the same command again."},
+     "delete it manually. Then run the same command again.",
+     kRemovingOperations},
+    {"*InUse *InUse.*",
+     "Another object already has the address, priority or volume that this one asks for. Choose another one, or free "
+     "it."},
     {"OperationNotPermitted",
      "It is protected. Remove the protection where it was set: in the configuration, or by hand in the "
-     "AWS console."},
+     "AWS console.",
+     "Delete* Terminate* Stop*"},
 
     // What is gone, and what never was.
-    {"InvalidAMIID.* InvalidAMIName.*",
-     "This image does not exist in this region. In a cluster, run \"terrace up\" again: it replaces a withdrawn image "
-     "with the newest one of the channel."},
+    {"InvalidAMIID.* InvalidAMIName.*", kWithdrawnImage},
     {"*NotFound* NoSuch* *DoesNotExist*",
      "An object that this one needs was deleted, manually or by another run. \"terrace plan\" without -only shows what "
      "is missing, and \"terrace up\" creates it again."},
 };
+
+struct LaunchAdvice {
+  const char* message;  // a pattern for the whole message in lower case
+  const char* words;
+};
+
+// The first row that fits counts. The messages are those of "Troubleshoot Amazon EC2 Auto Scaling".
+constexpr LaunchAdvice kLaunchAdvice[] = {
+    {"*vcpu limit*", kVcpuQuota},
+    {"*vcpulimitexceeded*", kVcpuQuota},
+    {"*free tier*", kFreePlanType},
+    {"*pending*verification*", kPendingVerification},
+    {"*being validated*", kPendingVerification},
+    {"*being verified*", kPendingVerification},
+    {"*account is currently blocked*", kBlockedAccount},
+    {"*do not have sufficient*capacity*", kNoCapacity},
+    {"*no spot capacity*", kNoCapacity},
+    {"*not supported in your requested availability zone*",
+     "One zone does not offer this instance type, and the group tries the others. If no node comes, choose another "
+     "type "
+     "in cluster.tfvars."},
+    {"*max spot instance count*",
+     "The account's quota of Spot Instances in this region is too low. Request a higher one in the AWS console under "
+     "Service Quotas, Amazon EC2."},
+    {"*image id*does not exist*", kWithdrawnImage},
+    {"*marketplace*", kMarketplaceImage},
+    {"*not enough free addresses*", "The subnet has no free address. Lower the number of nodes."},
+    {"*authentication failure*",
+     "This is usual for an account's first group: AWS is still creating Auto Scaling's service-linked role. Wait a "
+     "minute for the group's next launch."},
+    {"*invalid iam instance profile*",
+     "EC2 does not know the instance profile. If it is new, wait a minute for the group's next launch; otherwise "
+     "\"terrace up\" creates it again."},
+};
+
+bool matches_any(const char* patterns, const std::string& text) {
+  return std::ranges::any_of(
+      split(patterns, ' '), [&](const std::string& pattern) { return fnmatch(pattern.c_str(), text.c_str(), 0) == 0; });
+}
 
 // The action that AWS's message names ("... is not authorized to perform: iam:PassRole on resource ..."), or the one of
 // the operation.
@@ -106,16 +208,23 @@ std::string permission_of(const ApiError& error) {
 
 std::string advice(const ApiError& error) {
   if (error.kind != ApiError::Kind::kService) return "";
+  const std::string message = ascii_lower(error.message);
   for (const Advice& row : kAdvice) {
-    std::istringstream codes(row.codes);
-    for (std::string pattern; codes >> pattern;) {
-      if (fnmatch(pattern.c_str(), error.code.c_str(), 0) != 0) continue;
-      std::string words = row.words;
-      constexpr std::string_view kPermission = "{permission}";
-      const std::size_t at = words.find(kPermission);
-      if (at != std::string::npos) words.replace(at, kPermission.size(), permission_of(error));
-      return words;
-    }
+    if (!matches_any(row.codes, error.code) || !matches_any(row.operations, error.operation)) continue;
+    if (message.find(row.message) == std::string::npos) continue;
+    std::string words = row.words;
+    constexpr std::string_view kPermission = "{permission}";
+    const std::size_t at = words.find(kPermission);
+    if (at != std::string::npos) words.replace(at, kPermission.size(), permission_of(error));
+    return words;
+  }
+  return "";
+}
+
+std::string launch_advice(std::string_view status_message) {
+  const std::string message = ascii_lower(status_message);
+  for (const LaunchAdvice& row : kLaunchAdvice) {
+    if (fnmatch(row.message, message.c_str(), 0) == 0) return row.words;
   }
   return "";
 }

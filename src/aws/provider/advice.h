@@ -1,8 +1,9 @@
-// What an operator does about an error of AWS's: one table from its code to what it means here and how to mend it.
-// Whatever shows an ApiError to a person puts this beside it.
+// What an operator does about an error of AWS's: one table from its code and operation to what it means here and how
+// to fix it. Whatever shows an ApiError to a person puts this beside it.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "aws/codec.h"
 
@@ -12,5 +13,7 @@ namespace terrace::aws {
 std::string advice(const ApiError& error);
 // The error's description, and in a paragraph of its own the advice.
 std::string with_advice(const ApiError& error);
+// The advice for the StatusMessage of an Auto Scaling group's failed launch, which has no code; empty if there is none.
+std::string launch_advice(std::string_view status_message);
 
 }  // namespace terrace::aws
