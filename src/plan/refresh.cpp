@@ -228,7 +228,10 @@ Task<void> Planner::refresh_one(uint32_t unit, StoredResource& stored, Place pla
       plan_.drift.push_back(std::move(drift));
     }
     if (gone) {
-      slot.reset();
+      if (place.deposed.empty())
+        instance.current.reset();
+      else
+        instance.deposed.erase(place.deposed);
       co_return;
     }
     // A provider that keeps nothing private leaves what another one stored there.
@@ -271,7 +274,8 @@ Task<void> Planner::refresh_of_provider(std::string provider_address) {
     const schema::TypeSchema* type = run_.providers_.type_schema(source, address.mode, address.type);
     for (const auto& [key, instance] : stored->second.instances) {
       if (instance.current) group.add(refresh_one(unit, *stored, Place{address, key, ""}, provider, type));
-      for (const auto& [deposed, object] : instance.deposed)
+      // A copy: a read that ends at once erases the object that is gone.
+      for (const auto& [deposed, object] : std::map(instance.deposed))
         group.add(refresh_one(unit, *stored, Place{address, key, deposed}, provider, type));
       if (++count % kAtOnce != 0) continue;
       NextTurn turn{{}, loop_};
