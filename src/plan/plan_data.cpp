@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -29,7 +30,8 @@ Diagnostics check_failed(Desired& desired, uint32_t unit, const DesiredInstance&
   return warnings;
 }
 
-bool Planner::has_pending(uint32_t unit) const {
+std::set<std::string> Planner::pending_modules(uint32_t unit) const {
+  std::set<std::string> modules;
   // Relays are seen through.
   std::vector<uint32_t> waiting = desired_.resources()[unit].meta->explicit_needs;
   std::set<uint32_t> seen;
@@ -39,10 +41,11 @@ bool Planner::has_pending(uint32_t unit) const {
     if (!seen.insert(need).second) continue;
     if (units_[need].relay) waiting.insert(waiting.end(), units_[need].needs.begin(), units_[need].needs.end());
     for (uint32_t index : changes_of_[need]) {
-      if (plan_.changes[index].action != Action::kNoOp) return true;
+      const ResourceChange& change = plan_.changes[index];
+      if (change.action != Action::kNoOp) modules.insert(plan_.resource_of(change).address.module);
     }
   }
-  return false;
+  return modules;
 }
 
 void Planner::drop_stored(uint32_t unit) {
@@ -51,14 +54,32 @@ void Planner::drop_stored(uint32_t unit) {
     resources.erase(resources.find(stored->first));
 }
 
+void Planner::keep_stored(uint32_t unit, const Place& place, schema::Provider* provider,
+                          const schema::TypeSchema& type) {
+  const state::Instance* instance = session_.state().find(place.address, place.key);
+  Prior known;
+  if (!instance || !instance->current || !decode(place, instance->current, provider, type, known)) return;
+  plan_.prior_state.at(place.address, place.key, provider_of(unit)).current = instance->current;
+  values_.set(unit, type, place.address.module, place.key,
+              schema::mark_sensitive(type.block, lang::mark_paths(known.value, known.marks)));
+}
+
 Task<void> Planner::plan_data(uint32_t unit, const Expansion& expansion, schema::Provider* provider,
                               const schema::TypeSchema* type) {
   const DesiredResource& desired = desired_.resources()[unit];
   drop_stored(unit);
-  bool pending = has_pending(unit);
+  const std::set<std::string> changing = pending_modules(unit);
   TaskGroup group(loop_);
   for (const DesiredInstance& instance : expansion.instances) {
     ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
+    if (plan_.is_partial() && !wanted(unit, address.instance_text(instance.key))) {
+      keep_stored(unit, Place{address, instance.key, ""}, provider, *type);
+      continue;
+    }
+    const bool pending =
+        changing.contains(address.module) || std::ranges::any_of(changing, [&](const std::string& module) {
+          return !in_sibling_instances(module, address.module);
+        });
     uint32_t resource = planned_resource(unit, address, provider_of(unit));
     group.add(read_instance(unit, resource, instance, pending, provider, *type));
   }

@@ -156,7 +156,8 @@ void Planner::check_stored(uint32_t unit) {
 Task<void> Planner::open_unit(uint32_t unit, bool follows_failure) {
   failed_[unit] = follows_failure;
   // A destroy needs them for providers alone, whatever its targets are.
-  if (follows_failure || (options_.mode != Mode::kDestroy && (!active_[unit] || has_pending(unit)))) co_return;
+  if (follows_failure || (options_.mode != Mode::kDestroy && (!active_[unit] || !pending_modules(unit).empty())))
+    co_return;
   Task<Diagnostics> opening = run_.ephemerals_.open(unit, values_);
   Diagnostics said = co_await opening;
   failed_[unit] = said.has_errors();

@@ -19,6 +19,13 @@ namespace terrace::plan {
 // Does the target name the instance, its resource, or a module around it?
 bool target_matches(std::string_view target, std::string_view address);
 
+// Are the two module instances in different instances of one module call, as module.a[0] and module.a[1].module.b are?
+// Then nothing in one depends directly on anything in the other.
+bool in_sibling_instances(std::string_view module, std::string_view other);
+
+// By unit, the module instances in which it is selected, each with all instances below it; "" stands for all.
+using Scopes = std::map<uint32_t, std::set<std::string>>;
+
 // An object of the state as its type's value, without marks.
 struct Prior {
   state::ObjectPtr object;
@@ -69,6 +76,7 @@ class Planner {
   // A -replace without the instance key that its resource has names no instance.
   void warn_of_incomplete_replaces(uint32_t unit, const Expansion& expansion);
   void choose_targets();
+  void choose_needs(std::vector<uint32_t> targeted);
   void choose_excludes();
   bool is_excluded(const std::string& address) const;
   bool wanted(uint32_t unit, const std::string& instance_address) const;
@@ -97,6 +105,8 @@ class Planner {
                            schema::Provider* provider, const schema::TypeSchema& type);
   // What data sources said last time leaves the state that the plan starts from.
   void drop_stored(uint32_t unit);
+  // Puts back what a data source said in an instance that -target or -exclude leave out.
+  void keep_stored(uint32_t unit, const Place& place, schema::Provider* provider, const schema::TypeSchema& type);
   void values_from_state(uint32_t unit);
   // In a run that only refreshes, rules that do not hold for what is there are warnings.
   void check_stored(uint32_t unit);
@@ -115,7 +125,8 @@ class Planner {
   // Does `destroy = false` let the unit's objects stay when they leave the state?
   bool forgotten(uint32_t unit) const;
   void check_removals();
-  bool has_pending(uint32_t unit) const;
+  // The module instances with planned changes of what the unit has to wait for.
+  std::set<std::string> pending_modules(uint32_t unit) const;
   void plan_outputs();
   void sort_changes();
   uint32_t planned_resource(uint32_t unit, const state::ResourceAddress& address, const std::string& provider);
@@ -139,6 +150,8 @@ class Planner {
   std::vector<Removal> removals_;
   Units units_;
   std::vector<bool> active_;                       // by unit; all without targets
+  Scopes with_targets_;                            // what the targets take with them
+  Scopes with_excludes_;                           // what is left out with the excluded
   std::vector<bool> failed_;                       // by unit
   std::vector<std::vector<uint32_t>> changes_of_;  // by unit: Plan::changes
   // Plan::resources: by unit in the root module, by unit and module instance in others.

@@ -23,8 +23,6 @@ struct Unit {
   bool in_check = false;   // DesiredResource::in_check
   bool relay = false;      // DesiredResource::relay
   bool create_before_destroy = false;
-  bool targeted = false;
-  bool needed_by_target = false;
   uint32_t config_needs = 0;         // how many of the needs the walk waits for
   std::vector<uint32_t> needs;       // by the configuration; by the state where it is not in the configuration
   std::vector<uint32_t> dependents;  // the other way round
