@@ -85,6 +85,8 @@ terrace_embed(aws terrace::aws::model_files ${PROJECT_BINARY_DIR}/models ${model
 terrace_library(backends state aws)
 terrace_library(node aws diag pki static::nghttp2)
 terrace_library(lab node aws)
+file(GLOB emulator_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/emulator/*.py)
+terrace_embed(lab terrace::lab::emulator_files ${PROJECT_SOURCE_DIR}/emulator ${emulator_files})
 terrace_library(providers schema state pki)
 terrace_library(stacks plan apply)
 terrace_library(json_format plan)

@@ -27,7 +27,7 @@ from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 from werkzeug.test import Client
 
-from . import launches, moto_certificates, moto_more, moto_provider, strict
+from . import launches, moto_certificates, moto_more, moto_provider, shared_network, strict
 from .account import Account
 from .controls import Controls
 from .request import Request
@@ -196,7 +196,7 @@ def main():
     parser = argparse.ArgumentParser(description="The emulated AWS.")
     parser.add_argument("host")
     parser.add_argument("--port", type=int, default=0, help="by default a free one")
-    parser.add_argument("--nodes", type=pathlib.Path, help="NODES/INSTANCE/log is the console of an instance")
+    parser.add_argument("--nodes", type=pathlib.Path, help="the lab's folder of nodes: NODES/INSTANCE/log is a console")
     parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
     options = parser.parse_args()
     remember()
@@ -216,6 +216,8 @@ def main():
     moto_certificates.validate_by_records()
     launches.keep_desired_capacity()
     launches.launch_from_versions()
+    if options.nodes:
+        shared_network.keep_addresses_unique()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     moto = DomainDispatcherApplication(create_backend_app)
     checked = strict.Strict(moto, Account())

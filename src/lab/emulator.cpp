@@ -18,37 +18,35 @@ std::string image(int number) {
                      number);
 }
 
-// Python runs this before moto, which can't launch from a later version of a launch template that has user data,
-// forgets which version an instance was launched from, and gives every lifecycle hook a role.
-constexpr const char* kCorrection = R"(from moto.autoscaling.models import InstanceState, LifecycleHook
-from moto.ec2.models.launch_templates import LaunchTemplateVersion
-LaunchTemplateVersion.user_data = property(lambda version: version.data.get("UserData"))
-LifecycleHook.role_arn = LifecycleHook.notification_target_arn = property(lambda hook: None, lambda hook, value: None)
-start, template = InstanceState.__init__, InstanceState.launch_template.fget
-def remember(state, *arguments, **more):
-    start(state, *arguments, **more)
-    state.launched_from = template(state)
-InstanceState.__init__, InstanceState.launch_template = remember, property(lambda state: state.launched_from)
-)";
-
 }  // namespace
 
 Status<FileError> prepare_emulator(FileSystem& files, const std::string& directory) {
-  const Status<FileError> written =
-      files.write_atomic(directory + "/images.json", fmt::format("[{}, {}]\n", image(0), image(1)));
-  return written.ok() ? files.write_atomic(directory + "/sitecustomize.py", kCorrection) : written;
+  const std::string package = directory + "/emulator";
+  Status<FileError> done = files.make_directories(package);
+  for (const EmbeddedFile& file : emulator_files()) {
+    if (done.ok()) done = files.write_atomic(join_path(package, std::string(file.path)), file.content);
+  }
+  if (!done.ok()) return done;
+  return files.write_atomic(directory + "/images.json", fmt::format("[{}, {}]\n", image(0), image(1)));
 }
 
-std::vector<std::string> emulator_command(const std::string& directory) {
-  return {"env",
-          "MOTO_AMIS_PATH=" + directory + "/images.json",
-          "PYTHONPATH=" + directory,
-          "PYTHONDONTWRITEBYTECODE=1",
-          "moto_server",
-          "-H",
-          "0.0.0.0",
-          "-p",
-          "4566"};
+std::vector<std::string> emulator_command(const std::string& directory, const EmulatorOptions& options) {
+  std::vector<std::string> command = {"env",
+                                      "MOTO_AMIS_PATH=" + directory + "/images.json",
+                                      "PYTHONPATH=" + directory,
+                                      "PYTHONDONTWRITEBYTECODE=1",
+                                      options.python,
+                                      "-m",
+                                      "emulator.moto_worlds",
+                                      "0.0.0.0",
+                                      "--port=4566",
+                                      "--nodes=" + directory + "/nodes",
+                                      "--control=/hold"};
+  if (options.new_account) {
+    command.push_back(fmt::format("--control=/new-account?{}&{}", options.free_plan ? "free-plan" : "",
+                                  options.pending_verification ? "pending-verification" : ""));
+  }
+  return command;
 }
 
 std::string api_variable_of_nodes() {

@@ -12,10 +12,8 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/session.h"
-#include "base/encoding.h"
 #include "base/json_fields.h"
-#include "lab/emulator.h"
-#include "lab/node.h"
+#include "lab/launch.h"
 #include "lab/wires.h"
 #include "node/journal.h"
 #include "node/no_processes.h"
@@ -41,9 +39,8 @@ constexpr const char* kAutoscaling = "autoscaling";
 struct Group {
   std::string name;
   std::string role;
-  std::string template_id;
-  std::string template_version;
   std::map<std::string, std::string> lifecycles;  // by instance
+  std::map<std::string, Json> templates;          // by instance: the version that it was launched from
 };
 
 Group group_of(const Json& described) {
@@ -52,12 +49,10 @@ Group group_of(const Json& described) {
   for (const Json& tag : list_at(described, "Tags")) {
     if (text_at(tag, "Key") == "Role") group.role = text_at(tag, "Value");
   }
-  if (described.contains("LaunchTemplate")) {
-    group.template_id = text_at(described["LaunchTemplate"], "LaunchTemplateId");
-    group.template_version = text_at(described["LaunchTemplate"], "Version");
-  }
-  for (const Json& each : list_at(described, "Instances"))
+  for (const Json& each : list_at(described, "Instances")) {
     group.lifecycles[text_at(each, "InstanceId")] = text_at(each, "LifecycleState");
+    group.templates[text_at(each, "InstanceId")] = object_at(each, "LaunchTemplate");
+  }
   return group;
 }
 
@@ -111,7 +106,7 @@ struct Hub::Impl {
         log_(effects.clock, "lab"),
         aws_log_(effects.clock, "aws", LogLevel::kWarn),
         wires_(effects.loop),
-        api_(effects.loop, emulator_command(options_.directory)),
+        api_(effects.loop, emulator_command(options_.directory, options_.emulator)),
         controls_(effects.loop, effects.network, [this](const node::PageRequest& request) { return answer(request); }),
         stop_(effects.loop) {}
 
@@ -191,7 +186,7 @@ struct Hub::Impl {
     }
     const bool answers = co_await api_answers();
     if (!answers) {
-      give_up("moto_server does not answer");
+      give_up("the emulated AWS does not answer");
       co_return;
     }
     aws::SessionSettings settings;
@@ -297,6 +292,12 @@ struct Hub::Impl {
     if (group == nullptr || instance.address.empty()) co_return;
     instance.group = group->name;
     instance.role = group->role;
+    Json launch_template = group->templates.at(instance.id);
+    const Status<std::string> read = co_await read_launch(session_->client(), std::move(launch_template), &instance);
+    if (!read.ok()) {  // the next poll tries again
+      say_once("the launch of " + instance.id + ": " + read.error());
+      co_return;
+    }
     // AWS gives a free address to whoever comes next, an emulated one may never give it again.
     if (const auto left = left_addresses_.find(instance.group); left != left_addresses_.end()) {
       instance.address = left->second;
@@ -305,12 +306,11 @@ struct Hub::Impl {
     instance.image = text_at(described, "ImageId");
     instance.type = text_at(described, "InstanceType");
     if (described.contains("Placement")) instance.zone = text_at(described["Placement"], "AvailabilityZone");
-    co_await read_template(*group, &instance);
     std::string id = instance.id;
     std::string name = fmt::format("{}-{}", instance.role, ++made_[instance.role]);
     tell(fmt::format("{} is launched: {} at {}", name, id, instance.address));
     auto node = std::make_unique<Node>(effects_, wires_, std::move(instance), name, options_.directory + "/nodes/" + id,
-                                       options_.terraced, options_.path, options_.containers);
+                                       options_.nodes);
     const Status<std::string> started = node->start(account_, session_->region());
     if (!started.ok()) {
       tell(name + " cannot be made: " + started.error());
@@ -318,21 +318,6 @@ struct Hub::Impl {
       co_return;
     }
     nodes_[id].node = std::move(node);
-  }
-
-  // User-data and profile are its template's.
-  Task<void> read_template(const Group& group, Instance* instance) {
-    if (group.template_id.empty()) co_return;
-    std::string version = group.template_version.empty() ? "$Default" : group.template_version;
-    Json params{{"LaunchTemplateId", group.template_id}, {"Versions", Json::array({version})}};
-    const std::string service = "ec2";
-    const std::string operation = "DescribeLaunchTemplateVersions";
-    const aws::ApiResult described = co_await session_->client().call(service, operation, std::move(params));
-    const Json& versions = described.ok() ? list_at(*described, "LaunchTemplateVersions") : list_at(Json::object(), "");
-    if (versions.empty() || !versions.front().contains("LaunchTemplateData")) co_return;
-    const Json& data = versions.front()["LaunchTemplateData"];
-    instance->user_data = base64_decode(text_at(data, "UserData")).value_or("");
-    if (data.contains("IamInstanceProfile")) instance->profile = text_at(data["IamInstanceProfile"], "Name");
   }
 
   // Nodes whose groups list them no more, and those that a group is about to end.
@@ -345,7 +330,9 @@ struct Hub::Impl {
         if (group->lifecycles.at(id).starts_with("Terminating")) node.tell_of_its_end();
         continue;
       }
-      if (kept.leaves_address) {
+      if (!groups_.contains(node.instance().group)) {  // AWS deletes a group when its instances have ended
+        over.push_back(id);
+      } else if (kept.leaves_address) {
         left_addresses_.emplace(node.instance().group, node.instance().address);
         over.push_back(id);
       } else if (!kept.leaves_until) {
@@ -431,7 +418,8 @@ struct Hub::Impl {
   std::vector<Kept*> of_role(const std::string& role) {
     std::vector<Kept*> found;
     for (auto& [id, kept] : nodes_) {
-      if (role == "all" || kept.node->instance().role == role) found.push_back(&kept);
+      if (role == "all" || kept.node->instance().role == role || kept.node->instance().group == role)
+        found.push_back(&kept);
     }
     return found;
   }
@@ -440,6 +428,10 @@ struct Hub::Impl {
   std::vector<Kept*> meant_by(const std::string& word) {
     if (word == "leader" || word == "follower" || word == "majority") {
       std::vector<Kept*> members = of_role("etcd");
+      const auto in_other_cluster = [&](const Kept* each) {
+        return each->node->instance().group != members.front()->node->instance().group;
+      };
+      if (std::ranges::any_of(members, in_other_cluster)) return {};
       std::stable_partition(members.begin(), members.end(), [](const Kept* each) { return leads(*each->node); });
       if (members.empty() || (word != "majority" && !leads(*members.front()->node))) return {};
       if (word == "leader") return {members.front()};
@@ -485,9 +477,10 @@ struct Hub::Impl {
       }
       const std::vector<Kept*> meant = meant_by(word);
       if (meant.empty())
-        return refusal(fmt::format(
-            "\"{}\" matches no node. Use one of {}, a role, \"leader\", \"follower\", \"majority\" or \"all\".", word,
-            names_of_all()));
+        return refusal(
+            fmt::format("\"{}\" matches no node. Use one of {}, a role, a group or \"all\"; in a lab with one cluster "
+                        "also \"leader\", \"follower\" or \"majority\".",
+                        word, names_of_all()));
       for (Kept* each : meant) {
         if (std::find(nodes.begin(), nodes.end(), each) == nodes.end()) nodes.push_back(each);
       }
@@ -571,10 +564,11 @@ struct Hub::Impl {
 
   Json status() {
     Json nodes = Json::array();
-    uint64_t highest = 0;
+    std::map<std::string, uint64_t> highest;  // by group
     for (auto& [id, kept] : nodes_) {
+      uint64_t& index = highest[kept.node->instance().group];
       if (kept.node->health() && kept.node->health()->contains("etcd"))
-        highest = std::max(highest, number_at((*kept.node->health())["etcd"], "index"));
+        index = std::max(index, number_at((*kept.node->health())["etcd"], "index"));
     }
     for (auto& [id, kept] : nodes_) {
       Node& node = *kept.node;
@@ -598,7 +592,7 @@ struct Hub::Impl {
                    {"health", node.health() ? *node.health() : Json()}};
       if (node.health() && node.health()->contains("etcd") && (*node.health())["etcd"].contains("index")) {
         const uint64_t index = (*node.health())["etcd"]["index"];
-        each["lag"] = highest - index;
+        each["lag"] = highest[instance.group] - index;
       }
       nodes.push_back(std::move(each));
     }

@@ -5,6 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "lab/emulator.h"
+#include "lab/node.h"
 #include "node/program.h"
 
 namespace terrace::lab {
@@ -14,10 +16,9 @@ inline constexpr const char* kApiUrl = "http://127.0.0.1:4566";
 inline constexpr const char* kControlAddress = "127.0.0.1:9900";
 
 struct HubOptions {
-  std::string directory;    // the lab's
-  std::string terraced;     // the agent's program
-  std::string path;         // PATH of what it starts
-  bool containers = false;  // each node has a Docker Engine
+  std::string directory;  // the lab's
+  NodeOptions nodes;
+  EmulatorOptions emulator;
 };
 
 // The lab's own record, which `terrace lab` writes when it has started the hub.
@@ -25,8 +26,8 @@ std::string record_path(const std::string& directory);
 
 // Controls, all on kControlAddress: GET /status and /events?since=N; POST /kill, /boot, /reboot, /wipe, /clock, /cut,
 // /heal, /replace with ?nodes=A,B (kill with &stay=1, clock with &ahead=SECONDS, replace with &same-address=1). A node
-// is meant by its name, its id, its role, "leader", "follower", "majority" or "all"; "api" can be cut and healed, too.
-// They answer with JSON, or with status 400 and what is wrong.
+// is meant by its name, its id, its role, its group, "leader", "follower", "majority" or "all"; "api" can be cut and
+// healed, too. They answer with JSON, or with status 400 and what is wrong.
 class Hub {
  public:
   Hub(const node::ProgramEffects& effects, HubOptions options);

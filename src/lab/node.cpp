@@ -59,6 +59,19 @@ while :; do
 done &
 )";
 
+// Loads the lab's images before the agent starts, and so before the node gets tasks. They stay until the disk is wiped.
+constexpr const char* kPreload = R"(
+if [ ! -e "$ROOT/var/lib/docker/preloaded" ]; then
+  export DOCKER_HOST=unix:///run/docker.sock
+  until docker version > /dev/null 2>&1; do sleep 0.2; done
+  for archive in "$PRELOAD"/*; do
+    docker load --quiet --input "$archive" || echo "lab: cannot load the images of $archive"
+  done
+  unset DOCKER_HOST
+  touch "$ROOT/var/lib/docker/preloaded"
+fi
+)";
+
 // All that a node of the lab can ask of systemd: a reboot, with which what is under /run goes.
 constexpr const char* kSystemctl = R"(#!/bin/sh
 [ "$1" = reboot ] || exit 1
@@ -93,15 +106,13 @@ void forget_containers(const std::string& instance) {
 }
 
 Node::Node(const node::ProgramEffects& effects, Wires& wires, Instance instance, std::string name, std::string folder,
-           std::string terraced, std::string path, bool containers)
+           NodeOptions options)
     : effects_(effects),
       wires_(wires),
       instance_(std::move(instance)),
       name_(std::move(name)),
       folder_(std::move(folder)),
-      terraced_(std::move(terraced)),
-      path_(std::move(path)),
-      containers_(containers),
+      options_(std::move(options)),
       metadata_(effects.loop, effects.network, effects.random) {}
 
 Node::~Node() {
@@ -129,19 +140,13 @@ Status<std::string> Node::start(const std::string& account, const std::string& r
   metadata_.set("meta-data/placement/region", region);
   metadata_.set("meta-data/autoscaling/target-lifecycle-state", "InService");
   if (!instance_.user_data.empty()) metadata_.set("user-data", instance_.user_data);
-  if (!instance_.profile.empty()) {
-    // The lab's API takes any credentials: these differ by instance, so that its log tells who asked.
-    std::string key = effects_.random.uuid();
-    std::erase(key, '-');
-    for (char& each : key) each = static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
-    const Json credentials = {{"Code", "Success"},
-                              {"Type", "AWS-HMAC"},
-                              {"AccessKeyId", "ASIA" + key.substr(0, 16)},
-                              {"SecretAccessKey", effects_.random.uuid()},
-                              {"Token", effects_.random.uuid()},
-                              {"Expiration", "2099-01-01T00:00:00Z"}};
-    metadata_.set("meta-data/iam/security-credentials/", instance_.profile);
-    metadata_.set("meta-data/iam/security-credentials/" + instance_.profile, credentials.dump(2));
+  if (const std::optional<RoleCredentials>& role = instance_.credentials) {
+    // The emulated AWS lets no session expire.
+    const Json credentials = {{"Code", "Success"},        {"Type", "AWS-HMAC"},
+                              {"AccessKeyId", role->key}, {"SecretAccessKey", role->secret},
+                              {"Token", role->token},     {"Expiration", "2099-01-01T00:00:00Z"}};
+    metadata_.set("meta-data/iam/security-credentials/", role->role);
+    metadata_.set("meta-data/iam/security-credentials/" + role->role, credentials.dump(2));
   }
   const Status<std::string> served = metadata_.start(Wires::path_of(instance_.id));
   if (!served.ok()) return served;
@@ -158,8 +163,8 @@ Status<std::string> Node::write_tools(const std::string& folder) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead_).count();
     const std::string terrace = std::filesystem::read_symlink("/proc/self/exe", error).string();
     // The agent finds these tools, and among them an etcd with the same clock, which is found behind them.
-    tools["terraced"] = fmt::format(kWithClock, folder + ":" + path_, terrace, seconds, terraced_);
-    tools["etcd"] = fmt::format(kWithClock, path_, terrace, seconds, "etcd");
+    tools["terraced"] = fmt::format(kWithClock, folder + ":" + options_.path, terrace, seconds, options_.terraced);
+    tools["etcd"] = fmt::format(kWithClock, options_.path, terrace, seconds, "etcd");
   }
   for (const auto& [name, text] : tools) {
     const Status<FileError> written = effects_.files.write_atomic(join_path(folder, name), text, 0755);
@@ -176,11 +181,17 @@ Status<std::string> Node::boot() {
   const std::string tools = folder_ + "/bin";
   const Status<std::string> written = write_tools(tools);
   if (!written.ok()) return written;
-  const std::string terraced = ahead_ == Duration(0) ? terraced_ : tools + "/terraced";
+  const std::string terraced = ahead_ == Duration(0) ? options_.terraced : tools + "/terraced";
   Contained contained;
-  contained.arguments = {"/bin/sh", "-c", containers_ ? std::string(kDocker) + kInit : kInit};
-  contained.environment = {"PATH=" + tools + ":" + path_, "TERRACED=" + terraced, "ROOT=" + disk(),
-                           api_variable_of_nodes(), std::string("CGROUP=") + kControlGroups + instance_.id};
+  contained.arguments = {
+      "/bin/sh", "-c",
+      fmt::format("{}{}{}", options_.containers ? kDocker : "", options_.preload.empty() ? "" : kPreload, kInit)};
+  contained.environment = {"PATH=" + tools + ":" + options_.path,
+                           "TERRACED=" + terraced,
+                           "ROOT=" + disk(),
+                           api_variable_of_nodes(),
+                           std::string("CGROUP=") + kControlGroups + instance_.id,
+                           "PRELOAD=" + options_.preload};
   contained.directory = folder_;
   contained.log = log();
   contained.network = Wires::path_of(instance_.id);

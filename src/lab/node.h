@@ -15,6 +15,21 @@
 
 namespace terrace::lab {
 
+// What all nodes of a lab have in common.
+struct NodeOptions {
+  std::string terraced;     // the agent's program
+  std::string path;         // PATH of their processes
+  bool containers = false;  // each node has a Docker Engine
+  std::string preload;      // a folder of image archives, which each engine loads at its first start
+};
+
+struct RoleCredentials {
+  std::string role;
+  std::string key;
+  std::string secret;
+  std::string token;
+};
+
 // What the API says of it.
 struct Instance {
   std::string id;
@@ -24,7 +39,7 @@ struct Instance {
   std::string zone;
   std::string image;
   std::string type;
-  std::string profile;    // of IAM; empty for none
+  std::optional<RoleCredentials> credentials;
   std::string user_data;  // as IMDS gives it: decoded
 };
 
@@ -33,10 +48,9 @@ void forget_containers(const std::string& instance);
 
 class Node {
  public:
-  // `name` is the lab's own, "etcd-1". `folder` is made; `terraced` and `path` are the program and PATH of its
-  // processes. With `containers` Docker is one of them.
+  // `name` is the lab's own, "etcd-1". `folder` is made.
   Node(const node::ProgramEffects& effects, Wires& wires, Instance instance, std::string name, std::string folder,
-       std::string terraced, std::string path, bool containers);
+       NodeOptions options);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -77,9 +91,7 @@ class Node {
   Instance instance_;
   std::string name_;
   std::string folder_;
-  std::string terraced_;
-  std::string path_;
-  bool containers_;
+  NodeOptions options_;
   MetadataService metadata_;
   Duration ahead_{0};
   pid_t pid_ = 0;

@@ -1,16 +1,22 @@
 """The swarm of a lab with real Docker Engines: formed by the nodes themselves, with an application that goes on answering while the
 swarm's leader loses its power. The rest of the cases is in swarms.py, which ./terrace-dev lab-test runs."""
+import pathlib
+import tempfile
+
 import lab
 import swarm
 
 
 class Containers(lab.LabCase):
     def test_an_application_answers_while_the_leader_is_away(self):
-        one = swarm.Swarm("-size=3", "-workers=1")
+        with tempfile.TemporaryDirectory(prefix="lab-") as folder:
+            one = swarm.Swarm("-size=3", "-workers=1", f"-preload={swarm.save_image(pathlib.Path(folder, 'web.tar'), 1)}")
         self.addCleanup(one.close)
         # `lab up` has waited for all of it.
         states = one.containers()
         self.assertEqual(sorted((each["manager"], each["node"] != "") for each in states.values()), [(False, True)] + [(True, True)] * 3)
+        for node in states:
+            self.assertEqual(one.docker(node, "images", "--format={{.Repository}}:{{.Tag}}"), "web:1\n")
         before = one.identity()
         one.deploy("web", 1)
         one.ask()

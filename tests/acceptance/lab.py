@@ -13,7 +13,7 @@ import unittest
 
 import nodes
 
-TERRACE = os.environ.get("TERRACE", "build/dev/terrace")
+TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
 CLIENT = pathlib.Path(__file__).with_name("lab_client.py")
 
 
@@ -28,6 +28,7 @@ class Lab:
     def __init__(self, *options):
         self.folder = tempfile.TemporaryDirectory(prefix="lab-")
         self.directory = pathlib.Path(self.folder.name, "lab")
+        self.cwd = pathlib.Path(self.folder.name)  # where `exec` runs in an empty lab
         self.client = None
         self.number = 0
         try:
@@ -39,11 +40,16 @@ class Lab:
 
     def run(self, verb, *words, expect=0, **variables):
         done = subprocess.run([TERRACE, "lab", verb, f"-dir={self.directory}", *words], env=environment() | variables, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=600)
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=600, cwd=self.cwd)
         if done.returncode != expect:
             raise AssertionError(f"terrace lab {verb} {' '.join(words)}: exit code {done.returncode}, expected {expect}\n"
                                  f"{done.stdout}\n{self.logs()}")
         return done.stdout
+
+    def control(self, path):
+        """Turns a control of the emulated AWS (tests/README.md): "/verify-account"."""
+        post = "import sys, urllib.request as r; print(r.urlopen('http://127.0.0.1:4566' + sys.argv[1], b'').read().decode())"
+        return json.loads(self.run("exec", sys.executable, "-c", post, path))
 
     def logs(self):
         texts = [f"== {path}\n" + "\n".join([line for line in path.read_text(errors="replace").splitlines() if "part=" in line][-25:])

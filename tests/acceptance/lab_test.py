@@ -1,7 +1,9 @@
 """`terrace lab`, and real etcd in it through what happens to clusters: formed, its leader killed, a disk lost, grown and shrunk, while
 a client writes without pause. The rest of the cases is in labs.py, which ./terrace-dev lab-test runs."""
+import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import time
@@ -88,6 +90,47 @@ class Cases(lab.LabCase):
         labs[0].run("down")
         self.assertEqual([each["state"] for each in labs[1].nodes().values()], ["well"])
 
+    def test_an_empty_lab_runs_the_nodes_of_any_cluster(self) -> None:
+        one = lab.Lab("-empty")
+        self.addCleanup(one.close)
+        self.assertEqual(one.all_nodes(), {})
+        self.assertIn("no cluster of its own", one.run("scale", "3", expect=1))
+        for name in ("north", "south"):  # with the same addresses for their VPCs
+            one.run("exec", "terrace", "new", name, "-region", "us-west-2", "-allow-ssh-cidr", "192.0.2.1/32")
+            values = one.cwd / name / "cluster.tfvars"
+            values.write_text(re.sub(r"(?m)^container_network .*", "buckets_force_destroy = true", values.read_text()))
+            one.run("exec", "terrace", f"-chdir={name}", "up", "-auto-approve", "etcd")
+        one.until("both clusters work", lambda status: [each["state"] for each in status["nodes"]] == ["well"] * 2)
+        north, south = one.nodes().values()
+        self.assertNotEqual(north["address"], south["address"])
+        self.assertIn("matches no node", one.run("kill", "leader", expect=1))
+
+        console = one.run("exec", "aws", "ec2", "get-console-output", "--instance-id", north["id"], "--query", "Output")
+        self.assertIn(json.loads(console), pathlib.Path(north["log"]).read_text())
+        self.assertIn("part=", console)
+        as_node = ("exec", "-node=etcd-1", "env", "-u", "AWS_ACCESS_KEY_ID", "-u", "AWS_SECRET_ACCESS_KEY", "-u",
+                   "AWS_EC2_METADATA_DISABLED")
+        self.assertRegex(one.run(*as_node, "aws", "iam", "create-user", "--user-name", "u", expect=255),
+                         f"assumed-role/north-etcd/{north['id']} is not authorized")
+
+        one.run("exec", "terrace", "-chdir=north", "down", "-auto-approve", "etcd")
+        one.until("only the other cluster's node is left",
+                  lambda status: [(each["id"], each["state"]) for each in status["nodes"]] == [(south["id"], "well")])
+
+    def test_a_new_account_holds_users_to_their_policies(self) -> None:
+        one = lab.Lab("-empty", "-free-plan", "-pending-verification")
+        self.addCleanup(one.close)
+        one.control("/late-answers?off")
+        launch = ("exec", "aws", "ec2", "run-instances", "--image-id", "ami-0123456789abcdef0", "--instance-type", "t3.large")
+        self.assertIn("PendingVerification", one.run(*launch, expect=255))
+        one.control("/verify-account")
+        self.assertIn("not eligible for Free Tier", one.run(*launch, expect=255))
+        one.run("exec", "aws", "iam", "create-user", "--user-name", "nobody")
+        key = json.loads(one.run("exec", "aws", "iam", "create-access-key", "--user-name", "nobody"))["AccessKey"]
+        one.run("exec", "terrace", "new", "north", "-region", "us-west-2", "-allow-ssh-cidr", "192.0.2.1/32")
+        said = one.run("exec", "env", f"AWS_ACCESS_KEY_ID={key['AccessKeyId']}", "terrace", "-chdir=north", "plan", "vpc", expect=1)
+        self.assertIn("UnauthorizedOperation", said)
+
     def test_what_is_wrong_is_said(self):
         def fails(*words, directory="/nonexistent/lab"):
             done = subprocess.run([lab.TERRACE, "lab", words[0], f"-dir={directory}", *words[1:]], env=lab.environment(),
@@ -96,6 +139,11 @@ class Cases(lab.LabCase):
             return " ".join(done.stderr.split())
         self.assertIn("-size must be 1, 3, 5, 7 or 9", fails("up", "-size=4"))
         self.assertIn("-workers must be from 0 to 20", fails("up", "-workers=21"))
+        self.assertIn("do not work with -empty", fails("up", "-empty", "-size=1"))
+        self.assertIn("too large for a new account", fails("up", "-free-plan"))
+        self.assertIn("-pending-verification needs -empty", fails("up", "-pending-verification"))
+        self.assertIn("-preload needs -containers", fails("up", f"-preload={__file__}"))
+        self.assertIn("Cannot read the image archive", fails("up", "-containers", "-preload=/nonexistent/images.tar"))
         self.assertIn("No lab is running", fails("status"))
         self.assertIn("No lab is running", fails("kill", "leader"))
         self.assertIn("Node missing", fails("kill"))

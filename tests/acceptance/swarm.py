@@ -1,4 +1,6 @@
 """A lab whose nodes run Docker Engines, with a service on them and a client that asks it all the while."""
+import hashlib
+import io
 import json
 import os
 import pathlib
@@ -6,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tarfile
 
 import lab
 import nodes
@@ -48,6 +51,27 @@ while True:
         print(said, flush=True)
         time.sleep(0.2)
 """
+
+
+def tar_of(files: dict[str, bytes]) -> bytes:
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w") as archive:
+        for name, data in files.items():
+            member = tarfile.TarInfo(name)
+            member.size, member.mode = len(data), 0o755
+            archive.addfile(member, io.BytesIO(data))
+    return content.getvalue()
+
+
+def save_image(path: pathlib.Path, version: int) -> pathlib.Path:
+    """Writes the image web:VERSION as `docker save` would, for `lab up -preload`."""
+    layer = tar_of({"bin/httpd": pathlib.Path("/bin/busybox").read_bytes(), "etc/answer": f"version {version}\n".encode()})
+    config = {"architecture": "amd64", "os": "linux", "config": {},
+              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
+    manifest = [{"Config": "config.json", "RepoTags": [f"web:{version}"], "Layers": ["layer.tar"]}]
+    path.write_bytes(tar_of({"layer.tar": layer, "config.json": json.dumps(config).encode(),
+                             "manifest.json": json.dumps(manifest).encode()}))
+    return path
 
 
 class Swarm(lab.Lab):

@@ -42,13 +42,16 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   lab::HubOptions options;
   Flags flags("lab hub [options]", "The lab's own process, which \"terrace lab up\" starts.");
   flags.text("dir", &options.directory, "DIR", "The lab's directory.");
-  flags.text("terraced", &options.terraced, "FILE", "The agent.");
-  flags.boolean("containers", &options.containers, "Each node has a Docker Engine.");
+  flags.text("terraced", &options.nodes.terraced, "FILE", "The agent.");
+  flags.boolean("containers", &options.nodes.containers, "Each node has a Docker Engine.");
+  flags.text("preload", &options.nodes.preload, "DIR", "Image archives that each engine loads.");
+  flags.text("python", &options.emulator.python, "FILE", "A Python that has moto.");
+  with_account_options(flags, &options.emulator);
   if (auto code = context.parse(flags, arguments)) return *code;
   if (::getpid() != 1)
     return context.fail("This is not a lab's namespace",
                         "\"terrace lab up\" creates one, and runs this command in it.");
-  options.path = context.environment.get("PATH");
+  options.nodes.path = context.environment.get("PATH");
   lab::Hub hub({context.clock, context.files, context.random, context.loop, context.network}, std::move(options));
   return hub.run();
 }
@@ -149,6 +152,15 @@ int heal_subcommand(Context& context, const Arguments& arguments) {
   return act(context, arguments, "heal", "Reconnects nodes, by default everything that was cut.", {}, false);
 }
 
+// False after an error was shown.
+bool enter_own_cluster(Context& context, Lab& lab) {
+  if (!lab.enter()) return false;
+  return lab.has_cluster() ||
+         context.refuse(
+             "This lab has no cluster of its own",
+             "It was started with -empty. Run terrace in your cluster's directory, through \"terrace lab exec\".");
+}
+
 // Runs terrace inside, in the cluster's directory.
 int inner(Context& context, Lab& lab, std::vector<std::string> words) {
   words.insert(words.begin(), own_program());
@@ -173,7 +185,7 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
   if (role == "worker" && size > kMostLabWorkers)
     return context.fail("Invalid number of workers", fmt::format("From 0 to {}.", kMostLabWorkers));
   Lab lab(context, directory);
-  if (!lab.enter()) return 1;
+  if (!enter_own_cluster(context, lab)) return 1;
   const std::string path = lab.cluster() + "/cluster.tfvars";
   const Result<std::string, FileError> values = context.files.read(path);
   if (!values.ok()) return context.fail("The lab's cluster", values.error().message);
@@ -197,7 +209,7 @@ int roll_subcommand(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > 1) return context.fail("Too many arguments", "Usage: terrace lab roll [ROLE].");
   Lab lab(context, directory);
-  if (!lab.enter()) return 1;
+  if (!enter_own_cluster(context, lab)) return 1;
   return inner(context, lab, {"roll", "-all", "-auto-approve", rest.empty() ? "etcd" : rest[0]});
 }
 
@@ -207,7 +219,7 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
   Flags flags(
       "lab exec [options] COMMAND [ARGUMENT...]",
       "Runs a command inside the lab, in its cluster's directory and with its API in the place of AWS: \"terrace lab "
-      "exec terrace status\".");
+      "exec terrace status\". In a lab that was started with -empty, it runs in the current directory.");
   flags.passes_on();
   with_lab_directory(flags, &directory);
   flags.text("node", &node, "NODE",

@@ -10,7 +10,6 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "lab/emulator.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
 #include "lab/node.h"
@@ -101,6 +100,10 @@ std::string Lab::cluster() const {
   return directory_ + "/lab";
 }
 
+bool Lab::has_cluster() const {
+  return context_.files.exists(cluster());
+}
+
 bool Lab::exists() const {
   return context_.files.exists(lab::record_path(directory_));
 }
@@ -146,10 +149,13 @@ Result<Json, std::string> Lab::control(const std::string& method, const std::str
 
 Result<int, std::string> Lab::run(const std::vector<std::string>& arguments, const std::string& network,
                                   std::string directory, const std::string& docker) {
-  if (directory.empty()) directory = cluster();
+  std::error_code error;
+  if (directory.empty()) directory = has_cluster() ? cluster() : std::filesystem::current_path(error).string();
+  if (error) return Failure{"the current directory: " + error.message()};
   std::vector<std::string> environment = lab_environment(context_);
   for (std::string& variable : environment) {
     if (!network.empty() && variable.starts_with("AWS_ENDPOINT_URL=")) variable = lab::api_variable_of_nodes();
+    if (variable.starts_with("PATH=")) variable = "PATH=" + programs() + ":" + context_.environment.get("PATH");
   }
   if (!docker.empty()) environment.push_back("DOCKER_HOST=" + docker);
   return lab::run_inside(hub(), network, directory, arguments, environment);
@@ -175,6 +181,15 @@ bool Lab::clear() {
 Flags& with_lab_directory(Flags& flags, std::string* directory) {
   *directory = kDirectory;
   return flags.text("dir", directory, "DIR", "The lab's directory. Defaults to terrace-lab.");
+}
+
+void with_account_options(Flags& flags, lab::EmulatorOptions* options) {
+  flags.boolean("new-account", &options->new_account,
+                "Emulate an AWS account that was opened today: a quota of 5 vCPUs, no service-linked roles, a first "
+                "launch that fails, and late answers.");
+  flags.boolean("free-plan", &options->free_plan, "A new account on AWS's Free plan.");
+  flags.boolean("pending-verification", &options->pending_verification,
+                "A new account that can't launch instances until it is verified.");
 }
 
 }  // namespace terrace::cli

@@ -10,6 +10,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/flags.h"
+#include "lab/emulator.h"
 
 namespace terrace::cli {
 
@@ -22,6 +23,10 @@ class Lab {
 
   const std::string& directory() const { return directory_; }
   std::string cluster() const;
+  // False for a lab that was started with -empty.
+  bool has_cluster() const;
+  // First on the PATH of programs that run inside; it holds a link to terrace.
+  std::string programs() const { return directory_ + "/bin"; }
   std::string log() const { return directory_ + "/lab.log"; }
   bool exists() const;
   // The hub's process; 0 where it has ended.
@@ -30,8 +35,8 @@ class Lab {
   bool enter();
   // Turns one of the hub's controls. The error says why nothing was done.
   Result<nlohmann::json, std::string> control(const std::string& method, const std::string& path);
-  // Runs a program inside, by default in the cluster's directory. `docker`: the engine that it finds, where there is
-  // one.
+  // Runs a program inside, by default in the cluster's directory, or without one in the current directory.
+  // `docker`: the engine that it finds, where there is one.
   Result<int, std::string> run(const std::vector<std::string>& arguments, const std::string& network = {},
                                std::string directory = {}, const std::string& docker = {});
   // Ends the hub, and with it everything inside; then removes the directory.
@@ -44,6 +49,8 @@ class Lab {
 
 // The option -dir, whose default this sets.
 Flags& with_lab_directory(Flags& flags, std::string* directory);
+// The options -new-account, -free-plan and -pending-verification.
+void with_account_options(Flags& flags, lab::EmulatorOptions* options);
 // False after an error was shown.
 bool is_root_for_lab(Context& context);
 // The environment of what runs inside: this one's, with the lab's API in the place of AWS.

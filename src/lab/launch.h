@@ -1,0 +1,17 @@
+// Reads from the emulated AWS what an instance was launched with.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "aws/client.h"
+#include "lab/node.h"
+
+namespace terrace::lab {
+
+// Sets the user data of `instance`, and the credentials of its role. `launch_template` is the instance's, as its group
+// lists it.
+Task<Status<std::string>> read_launch(aws::Client& client, nlohmann::json launch_template, Instance* instance);
+
+}  // namespace terrace::lab
