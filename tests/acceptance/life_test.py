@@ -90,15 +90,15 @@ class Life(unittest.TestCase):
         self.assertEqual(len(rolled), 3)
         self.assertFalse({each["InstanceId"] for each in group["Instances"]} & {each["InstanceId"] for each in rolled})
 
-        # Another channel: what is launched from now on is its image. moto launches nothing from a second version of a template
-        # (tests/README.md), so the nodes are not rolled again.
+        # Another channel: what is launched from now on is its image.
         self.set("update_channel", '"beta"')
         self.terrace("up", "-auto-approve", "all")
         self.in_step()
         version = self.group("worker")["LaunchTemplate"]["Version"]
         templates = self.client("ec2").describe_launch_template_versions(LaunchTemplateName="harbor-worker", Versions=[version])
         self.assertEqual((version, templates["LaunchTemplateVersions"][0]["LaunchTemplateData"]["ImageId"]), ("2", "ami-0f1a7ca4000000003"))
-        self.assertIn("worker", self.terrace("roll", "-dry-run", "worker"))
+        self.terrace("roll", "-auto-approve", "worker")
+        self.assertEqual([each["LaunchTemplate"]["Version"] for each in self.group("worker")["Instances"]], ["2"] * 3)
 
         self.terrace("keys", "delete", "-auto-approve")
         self.terrace("down", "-auto-approve", "all")

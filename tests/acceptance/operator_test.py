@@ -346,8 +346,8 @@ class TlsTest(Operator):
     def test_load_balancers_take_the_sites_certificate_and_each_new_one(self):
         site = self.cluster.directory / "certs/site.pem"
         self.terrace("certs", "create")
-        self.terrace("up", "-auto-approve", "elb-ci", "elb-dockerhub")
-        self.terrace("plan", "-detailed-exitcode", "elb-ci", "elb-dockerhub")
+        self.terrace("up", "-auto-approve", "all")
+        self.terrace("plan", "-detailed-exitcode", "all")
         self.assertEqual({port: each["Protocol"] for port, each in self.listeners("harbor-ci").items()}, {80: "HTTP", 443: "HTTPS"})
         self.assertEqual(list(self.listeners("harbor-dockerhub")), [443])
         for name in ("harbor-ci", "harbor-dockerhub"):

@@ -108,6 +108,24 @@ class Released(unittest.TestCase):
                     terrace("plan", "-detailed-exitcode", "all")
                     self.assertTrue(json.loads(terrace("nodes", "-json", "worker")))
 
+    def test_an_upgraded_directory_of_the_first_release_comes_up(self) -> None:
+        terrace = self.go_on(FIXTURES / "83f99f6.json.gz", None)
+        groups = world.session(terrace.environment["AWS_ENDPOINT_URL"])("autoscaling")
+
+        def worker_versions() -> tuple[str, list[str]]:
+            group, = groups.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])["AutoScalingGroups"]
+            return group["LaunchTemplate"]["Version"], [each["LaunchTemplate"]["Version"] for each in group["Instances"]]
+        terrace("upgrade", "-auto-approve")
+        terrace("up", "-auto-approve", "all")
+        terrace("plan", "-detailed-exitcode", "all")
+        with open(pathlib.Path(terrace.directory, "cluster.tfvars"), "a") as file:
+            file.write('worker_instance_type = "t3.small"\n')
+        terrace("up", "-auto-approve", "worker")
+        current, launched = worker_versions()
+        self.assertEqual((current != "1", launched), (True, ["1"]))
+        terrace("roll", "-auto-approve", "worker")
+        self.assertEqual(worker_versions(), (current, [current]))
+
 
 if __name__ == "__main__":
     if "--record" in sys.argv:

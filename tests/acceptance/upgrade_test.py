@@ -127,6 +127,13 @@ class Upgrade(unittest.TestCase):
             self.terrace("upgrade", "-auto-approve")
             self.assertEqual(contents(self.directory), after)
 
+    def test_an_untouched_directory_comes_up(self) -> None:
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        self.terrace("upgrade", "-auto-approve")
+        self.terrace("up", "-auto-approve", "all", endpoint=moto.endpoint)
+        self.terrace("plan", "-detailed-exitcode", "all", endpoint=moto.endpoint)
+
     def test_a_running_cluster_is_planned_without_a_loss(self):
         moto = world.Moto()
         self.addCleanup(moto.close)
