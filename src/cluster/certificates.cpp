@@ -414,30 +414,39 @@ std::string etcd_ca_parameter(const std::string& cluster) {
   return "/" + cluster + "/etcd/ca";
 }
 
+std::optional<CertificateWarning> warning_about(const CertificateReport& report) {
+  const std::string renew = "terrace certs renew " + report.name;
+  if (report.state == CertificateState::kExpired)
+    return {{"A certificate has expired",
+             fmt::format("{} expired on {}.", report.file, pki::moment_text(report.certificate->validity.not_after)),
+             renew}};
+  if (report.state == CertificateState::kExpiring)
+    return {{"A certificate expires soon", fmt::format("{} is valid for {} more days.", report.file, report.days_left),
+             renew}};
+  if (report.state == CertificateState::kStale)
+    return {{"A certificate is not valid for this cluster", fmt::format("{} {}.", report.file, report.why),
+             "terrace certs create"}};
+  if (report.state == CertificateState::kForeign && (report.is_ca || !report.certificate))
+    return {
+        {"A certificate is from another CA", fmt::format("{} {}. It is not changed.", report.file, report.why), ""}};
+  if (report.state == CertificateState::kForeign && report.days_left <= kForeignWarningDays)
+    return {{report.days_left < 0 ? "A certificate has expired" : "A certificate expires soon",
+             fmt::format("{} {}, and is valid until {}. It is not changed: renew it there, and put the new one "
+                         "in its place.",
+                         report.file, report.why, pki::moment_text(report.certificate->validity.not_after)),
+             ""}};
+  return std::nullopt;
+}
+
 Diagnostics warnings_about(const Certificates& certificates) {
   Diagnostics warnings;
   for (const CertificateReport& report : certificates.reports()) {
-    std::string renew = fmt::format("To renew it, run \"terrace certs renew {}\".", report.name);
-    if (report.state == CertificateState::kExpired) {
-      warnings.warning("A certificate has expired",
-                       fmt::format("{} expired on {}. {}", report.file,
-                                   pki::moment_text(report.certificate->validity.not_after), renew));
-    } else if (report.state == CertificateState::kExpiring) {
-      warnings.warning("A certificate expires soon",
-                       fmt::format("{} is valid for {} more days. {}", report.file, report.days_left, renew));
-    } else if (report.state == CertificateState::kStale) {
-      warnings.warning("A certificate is not valid for this cluster",
-                       fmt::format("{} {}. To replace it, run \"terrace certs create\".", report.file, report.why));
-    } else if (report.state == CertificateState::kForeign && (report.is_ca || !report.certificate)) {
-      warnings.warning("A certificate is from another CA",
-                       fmt::format("{} {}. It is not changed.", report.file, report.why));
-    } else if (report.state == CertificateState::kForeign && report.days_left <= kForeignWarningDays) {
-      warnings.warning(
-          report.days_left < 0 ? "A certificate has expired" : "A certificate expires soon",
-          fmt::format("{} {}, and is valid until {}. It is not changed: renew it there, and put the new one "
-                      "in its place.",
-                      report.file, report.why, pki::moment_text(report.certificate->validity.not_after)));
-    }
+    const std::optional<CertificateWarning> warning = warning_about(report);
+    if (!warning) continue;
+    const char* verb = report.state == CertificateState::kStale ? "replace" : "renew";
+    warnings.warning(warning->summary, warning->command.empty() ? warning->cause
+                                                                : fmt::format("{} To {} it, run \"{}\".",
+                                                                              warning->cause, verb, warning->command));
   }
   return warnings;
 }

@@ -129,6 +129,12 @@ class Certificates {
 };
 
 // What an operator has to do about certificates that are there: expired, expiring, or not as they should be.
+struct CertificateWarning {
+  std::string summary;
+  std::string cause;
+  std::string command;  // empty where terrace does not manage the certificate
+};
+std::optional<CertificateWarning> warning_about(const CertificateReport& report);
 Diagnostics warnings_about(const Certificates& certificates);
 
 // How a bundle that is published compares with the etcd CA in certs/.

@@ -49,7 +49,8 @@ std::optional<double> hour_of(std::string_view type) {
 
 class Calculator {
  public:
-  Calculator(const Values& values, bool has_certificate) : values_(values), has_certificate_(has_certificate) {}
+  Calculator(const Values& values, bool has_certificate, const std::vector<Group>& running)
+      : values_(values), has_certificate_(has_certificate), running_(running) {}
 
   double cost_of(const std::string& stack) {
     const bool is_private = values_.text("topology", "public") == "private";
@@ -63,6 +64,13 @@ class Calculator {
     const double nodes = stack == "etcd" ? number("etcd_size", 1) : member(stack + "_size", "desired", 1);
     const std::string disks = stack + "_disk_gib";
     const double gib = member(disks, "root", 16) + member(disks, "docker", 12) + member(disks, "data", 100);
+    for (const Group& group : running_) {
+      if (group.role != stack) continue;
+      double sum = 0;
+      for (const Node& node : group.nodes)
+        sum += kHours * (price(node.instance_type) + addresses * kAddressHour) + gib * kDiskMonth;
+      return sum;
+    }
     const double hour = price(values_.text(stack + "_instance_type", stack == "admiral" ? "t3.small" : "t3.micro"));
     return nodes * (kHours * (hour + addresses * kAddressHour) + gib * kDiskMonth);
   }
@@ -107,6 +115,7 @@ class Calculator {
 
   const Values& values_;
   bool has_certificate_;
+  const std::vector<Group>& running_;
   std::set<std::string> no_prices_;
 };
 
@@ -118,9 +127,10 @@ double Costs::total() const {
   return sum;
 }
 
-Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate) {
+Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
+                    const std::vector<Group>& running) {
   Costs costs;
-  Calculator calculator(values, has_certificate);
+  Calculator calculator(values, has_certificate, running);
   for (const std::string& name : names) {
     const double dollars = calculator.cost_of(name);
     if (dollars > 0) costs.stacks.push_back({name, dollars});

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/groups.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
@@ -24,7 +25,9 @@ struct Costs {
 
 // Of the stacks `names`, as far as they are the platform's, with the sizes that `values` give and the defaults for the
 // others. `has_certificate`: certs/ holds the site's, without which there is no balancer for the registry.
-Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate);
+// The nodes of a role in `running` are priced as they are, not as `values` have them.
+Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
+                    const std::vector<Group>& running = {});
 
 // "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic)."; empty where they cost
 // nothing that the table has.

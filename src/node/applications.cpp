@@ -40,7 +40,7 @@ std::vector<std::string> absent_nodes(const Json& nodes) {
     const std::string name = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     const bool is_lost = !manager.empty() && text_at(manager, "Reachability") != "reachable";
     if (is_lost || text_at(object_at(node, "Status"), "State") != "ready")
-      sentences.push_back(fmt::format("The {} {} is down.", manager.empty() ? "node" : "manager", name));
+      sentences.push_back(node_down_text(name, !manager.empty()));
   }
   return sentences;
 }

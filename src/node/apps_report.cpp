@@ -94,6 +94,10 @@ uint64_t AppReport::wanted() const {
   return sum;
 }
 
+std::string node_down_text(const std::string& instance, bool is_manager) {
+  return (is_manager ? "The manager " : "The node ") + instance + " is down.";
+}
+
 AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,
                     std::vector<ServiceView> services) {
   AppReport report;

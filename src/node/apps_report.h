@@ -34,6 +34,10 @@ struct AppsReport {
   std::vector<std::string> instances = {};  // on which tasks run
 };
 
+// The entry of AppsReport::problems for a node that the swarm cannot reach. Readers compare it, also with what older
+// agents wrote, so its wording is part of the report's format.
+std::string node_down_text(const std::string& instance, bool is_manager);
+
 AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,
                     std::vector<ServiceView> services);
 

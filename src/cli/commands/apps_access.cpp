@@ -6,14 +6,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "aws/timestamp.h"
 #include "cli/run/own_process.h"
+#include "cluster/health_facts.h"
 
 namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kFresh = std::chrono::minutes(2);
 constexpr int kTries = 5;  // against others who change the same
 
 }  // namespace
@@ -72,18 +71,16 @@ std::optional<node::AppReport> AppsAccess::report_of(const std::string& app) {
   return std::nullopt;
 }
 
-bool AppsAccess::is_fresh(const node::AppsReport& report) const {
-  const std::optional<Duration> published = aws::parse_timestamp(report.time);
-  return published && context_.clock.wall() - *published <= kFresh;
+bool AppsAccess::is_fresh(const node::AppsReport& report) {
+  return cluster::is_recent_report(report.time, cluster_.aws());
 }
 
 int AppsAccess::no_answer(const node::AppsReport& report, int code) const {
   std::string detail = report.time.empty() ? "No manager has reported yet. "
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const std::string& each : report.problems) detail += each + " ";
-  context_.fail(
-      "The swarm does not answer",
-      detail + "Your request is saved, and runs when a manager is back. To see the nodes, run \"terrace status\".");
+  if (has_asked_) detail += "Your request is saved, and runs when a manager is back. ";
+  context_.fail("The swarm does not answer", detail + "To see why, run \"terrace status\".");
   return code;
 }
 
@@ -127,6 +124,7 @@ std::optional<std::string> AppsAccess::ask(const std::string& app,
       fail("Sending the request", written.error());
       return std::nullopt;
     }
+    has_asked_ = *written;
     if (*written) return ring() ? std::optional<std::string>(wanted.request) : std::nullopt;
   }
   context_.fail("Failed to send the request", fmt::format("Others keep changing {}. Try again.", app));

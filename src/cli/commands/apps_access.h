@@ -27,7 +27,7 @@ class AppsAccess {
   // Of one application; says that there is none.
   std::optional<node::AppReport> report_of(const std::string& app);
   // Whether the keeper publishes still.
-  bool is_fresh(const node::AppsReport& report) const;
+  bool is_fresh(const node::AppsReport& report);
   // Says that nobody answers, and which nodes are away. Gives `code`.
   int no_answer(const node::AppsReport& report, int code) const;
 
@@ -61,6 +61,7 @@ class AppsAccess {
   Context& context_;
   ClusterAccess cluster_;
   std::optional<node::BucketStore> store_;
+  bool has_asked_ = false;  // this command has stored a request
 };
 
 // How a command follows what it asked for.

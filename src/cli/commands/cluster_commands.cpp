@@ -5,6 +5,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_run.h"
+#include "cli/run/health_wait.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/signals.h"
@@ -63,11 +64,15 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
 
 namespace {
 
-// `roles` gets those whose nodes keep what they were launched with.
-int apply_all(Context& context, const RunFlags& flags, const Arguments& names, Listing listing,
-              std::vector<std::string>& roles) {
+// What an apply leaves for the steps after it.
+struct Applied {
+  std::vector<std::string> stacks;
+  std::vector<std::string> roles_to_roll;  // their nodes keep what they were launched with
+};
+
+int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,
+              Applied& applied) {
   Signals signals(context);
-  ClusterAccess access(context);
   ClusterRun run(context, access, flags);
   if (!choose_stacks(context, access, run, flags, names)) return 1;
   if (!access.check_session_lock()) return 1;
@@ -77,7 +82,17 @@ int apply_all(Context& context, const RunFlags& flags, const Arguments& names, L
     code = 1;
   if (code == 0 && (run.has_changes() || listing == Listing::kFull)) code = run.apply(signals);
   run.close();
-  roles = run.roles_to_roll();
+  applied = {run.selected(), run.roles_to_roll()};
+  return code;
+}
+
+int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names,
+                   Listing listing, Applied& applied) {
+  int code = apply_all(context, access, flags, names, listing, applied);
+  if (!flags.roll) return code;
+  for (const std::string& role : applied.roles_to_roll) {
+    if (code == 0) code = roll_command(context, {"-auto-approve", role});
+  }
   return code;
 }
 
@@ -85,29 +100,38 @@ int apply_all(Context& context, const RunFlags& flags, const Arguments& names, L
 
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing) {
   if (flags.destroy) return take_down_stacks(context, flags, names, listing, false);
-  std::vector<std::string> roles;
-  int code = apply_all(context, flags, names, listing, roles);
-  if (!flags.roll) return code;
-  for (const std::string& role : roles) {
-    if (code == 0) code = roll_command(context, {"-auto-approve", role});
-  }
-  return code;
+  ClusterAccess access(context);
+  Applied applied;
+  return apply_and_roll(context, access, flags, names, listing, applied);
 }
 
 int up_command(Context& context, const Arguments& arguments) {
   RunFlags run;
+  bool wait = false;
+  bool no_wait = false;
+  Duration timeout = std::chrono::minutes(15);
   Flags flags(
       "up [options] [STACK...|all]",
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
-      "Independent stacks are processed in parallel. After an interruption, run the same command again to continue.");
+      "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
+      "the swarm has formed. After an interruption, run the same command again to continue.");
   run.add_to(flags, false, true);
   flags.boolean("roll", &run.roll,
                 "After the apply, replace the nodes that run with an older image, launch template or configuration, as "
                 "\"terrace roll\" does.");
+  flags.boolean("no-wait", &no_wait, "Don't wait until the cluster works. This overrides -wait.");
+  flags.boolean("wait", &wait, "Wait even if the endpoint is an emulator, where instances usually don't boot.");
+  flags.duration("timeout", &timeout, "DURATION", "How long to wait until the cluster works. Defaults to 15m.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (timeout < Duration{0}) return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
   if (!is_cluster_directory(context)) return not_a_cluster(context);
-  return apply_stacks(context, run, rest, Listing::kCompact);
+  if (run.destroy) return apply_stacks(context, run, rest, Listing::kCompact);
+  ClusterAccess access(context);
+  Applied applied;
+  const int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
+  if (code != 0 || no_wait || run.refresh_only) return code;
+  return wait_for_cluster(context, access, {applied.stacks, timeout, wait, run.json});
 }
 
 int output_stacks(Context& context, bool json, const Arguments& names) {

@@ -72,6 +72,7 @@ int providers_command(Context& context, const Arguments& arguments);
 int rds_passwords_command(Context& context, const Arguments& arguments);
 int etcd_command(Context& context, const Arguments& arguments);
 int roll_command(Context& context, const Arguments& arguments);
+int selftest_command(Context& context, const Arguments& arguments);
 int session_command(Context& context, const Arguments& arguments);
 int show_command(Context& context, const Arguments& arguments);
 int ssh_command(Context& context, const Arguments& arguments);

@@ -18,6 +18,7 @@ constexpr int kFirstPort = 49152;  // of those that nobody is given
 constexpr uint64_t kPorts = 16384;
 constexpr int kTries = 20;
 constexpr Duration kPause = std::chrono::seconds(30);  // between two looks at AWS
+constexpr Duration kTooOld = std::chrono::minutes(2);  // for a verdict to be shown as current
 constexpr Duration kTurn = std::chrono::milliseconds(250);
 
 class Dashboard {
@@ -65,6 +66,8 @@ class Dashboard {
     if (request.path != path_) return {404, "text/plain", "Not found. Use the address that terrace printed.\n"};
     if (request.method != "GET") return {405, "text/plain", "Only GET works here.\n"};
     asked_ = true;
+    if (last_ && is_current_ && context_.clock.wall() - read_at_ > kTooOld)
+      show_old("This status is from " + last_->time, "terrace is reading the cluster again.");
     return {200, "text/html; charset=utf-8", page_};
   }
 
@@ -77,23 +80,32 @@ class Dashboard {
     RunFlags flags;
     flags.lock = false;
     flags.only = !stacks_.empty();
-    std::optional<ClusterStatus> status = read_status(quiet, flags, stacks_, true);
+    std::optional<ClusterStatus> status = read_status(quiet, flags, stacks_);
     if (signals_.interrupt.requested) return;
     if (status) {
       page_ = status_page(context_, *status, PageKind::kLive);
       last_ = std::move(status);
+      read_at_ = context_.clock.wall();
+      is_current_ = true;
       return;
     }
     const std::string title = "The cluster could not be read at " + rfc3339(context_.clock.wall());
     if (last_) {
-      ClusterStatus old = *last_;
-      old.warnings.error(title, terminal.text());
-      page_ = status_page(context_, old, PageKind::kLive);
+      show_old(title, terminal.text());
     } else {
       page_ = page_text("Status", html_text(title),
                         "<section class=\"card wide problems\"><pre>" + html_text(terminal.text()) + "</pre></section>",
                         PageKind::kLive);
     }
+  }
+
+  // Keeps the last status on the page, but not its verdict.
+  void show_old(const std::string& summary, const std::string& cause) {
+    last_->verdict = {{{cluster::Problem::Level::kUnknown, cluster::HealthArea::kUpkeep, "unreadable", summary, cause,
+                        "terrace status"}},
+                      "The tables below are from " + last_->time + "."};
+    page_ = status_page(context_, *last_, PageKind::kLive);
+    is_current_ = false;
   }
 
   Task<void> sleep(Duration pause) { co_await context_.loop.sleep(pause); }
@@ -105,7 +117,9 @@ class Dashboard {
   std::string address_;
   std::string page_;
   std::optional<ClusterStatus> last_;
-  bool asked_ = false;  // for the page, since the last look
+  Duration read_at_{0};      // wall time, which also passes while a laptop sleeps
+  bool is_current_ = false;  // the page has the verdict of last_
+  bool asked_ = false;       // for the page, since the last look
   node::HttpServer server_;
 };
 
@@ -114,8 +128,9 @@ class Dashboard {
 int dashboard_command(Context& context, const Arguments& arguments) {
   int port = 0;
   Flags flags("dashboard [options] [STACK...|all]",
-              "Shows the status of the cluster in a browser on this machine: stacks, nodes, etcd, applications, "
-              "certificates and costs. The page updates itself while it is open. Makes no changes.");
+              "Shows the status of the cluster in a browser on this machine: its health and problems, etcd, "
+              "applications, nodes, stacks, costs and certificates. The page updates itself while it is open. Makes no "
+              "changes.");
   flags.integer("port", &port, "N", "The port on 127.0.0.1. Defaults to a free one.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;

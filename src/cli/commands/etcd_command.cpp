@@ -11,6 +11,7 @@
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "node/bucket_store.h"
 #include "node/cluster_report.h"
@@ -95,18 +96,51 @@ std::string members_text(Context& context, const node::ClusterReport& report) {
   return table_text(rows, context.terminal.color());
 }
 
+// The part of the cluster's verdict that is about etcd.
+cluster::Verdict etcd_verdict(EtcdAccess& access) {
+  ClusterAccess& cluster = access.cluster;
+  cluster::HealthFacts facts = access.context.loop.run(cluster::read_health_facts(
+      cluster.aws(), cluster.values(), cluster.bucket("cloudinit"), cluster::HealthDepth::kAll));
+  std::erase_if(facts.groups, [](const cluster::Group& group) { return group.role != "etcd"; });
+  facts.wants_containers = false;
+  return cluster::judge_health(facts).about(
+      {cluster::HealthArea::kEtcd, cluster::HealthArea::kNodes, cluster::HealthArea::kEtcdUpkeep});
+}
+
+int check_etcd(EtcdAccess& access, bool json) {
+  if (!access.cluster.connect()) return 1;
+  const cluster::Verdict verdict = etcd_verdict(access);
+  access.context.print(json ? nlohmann::ordered_json{{"health", verdict_json(verdict)}}.dump(2) + "\n"
+                            : verdict_text(verdict, access.context.terminal.color()));
+  return verdict.exit_code();
+}
+
+// Says why there is no report, such as that the nodes have only just started.
+int explain_missing_report(EtcdAccess& access, const std::string& error) {
+  const cluster::Verdict verdict = etcd_verdict(access);
+  if (verdict.state() != cluster::HealthState::kCritical) return access.fail("Reading the state of etcd", error);
+  const cluster::Problem& worst = verdict.problems[0];
+  return access.context.fail(worst.summary, fmt::format("{} Run \"{}\".", worst.cause, worst.command));
+}
+
 int show(Context& context, const Arguments& arguments, bool members_only) {
   bool json = false;
+  bool check = false;
   Flags flags(members_only ? "etcd members [options]" : "etcd status [options]",
               members_only
                   ? "Lists the members of etcd, as last reported by the leader."
                   : "Shows the members, the newest snapshot and the alarms of etcd, as last reported by the leader.");
   flags.boolean("json", &json, "Print the result as JSON.");
+  if (!members_only)
+    flags.boolean("check", &check,
+                  "For monitors: print only the verdict, and exit with 0 if etcd is healthy, 2 if it has a problem, or "
+                  "1 if terrace cannot tell.");
   if (auto code = context.parse(flags, arguments)) return *code;
   EtcdAccess access(context);
+  if (check) return check_etcd(access, json);
   if (!access.open()) return 1;
   const Result<node::ClusterReport, std::string> report = context.loop.run(read_report(*access.store));
-  if (!report.ok()) return access.fail("Reading the state of etcd", report.error());
+  if (!report.ok()) return explain_missing_report(access, report.error());
   if (json) {
     context.print(to_text(*report));
     return 0;
@@ -125,9 +159,7 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
       taken ? fmt::format("\nNewest snapshot {}, {} ago\n", report->newest_snapshot, age_of(context, rfc3339(*taken)))
             : std::string("\nNo snapshot yet\n"));
   for (const std::string& alarm : report->alarms) context.print("Alarm " + alarm + "\n");
-  const std::optional<Duration> published = aws::parse_timestamp(report->time);
-  if (published && context.clock.wall() - *published > kPatience)
-    context.print("\nNo newer report: etcd has lost its quorum, or its nodes cannot reach the bucket.\n");
+  context.print("\n" + verdict_text(etcd_verdict(access), context.terminal.color()));
   return 0;
 }
 

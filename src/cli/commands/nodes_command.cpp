@@ -12,6 +12,7 @@
 #include "cli/commands/nodes.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
+#include "cluster/console.h"
 
 namespace terrace::cli {
 
@@ -36,6 +37,33 @@ const cluster::Node* choose(const std::vector<cluster::Group>& groups, const std
     }
   }
   return nullptr;
+}
+
+// An instance that has left its group keeps its console for a while, so an id need not be in a group.
+int show_console(Context& context, ClusterAccess& access, std::string id, bool json) {
+  if (!id.starts_with("i-")) {
+    const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
+    if (!groups) return 1;
+    const cluster::Node* node = choose(*groups, id);
+    if (node == nullptr || id.empty())
+      return context.fail(fmt::format("There is no node \"{}\"", id),
+                          "-console takes an instance ID, an address or a role. To list them, run \"terrace nodes\".");
+    id = node->id;
+  }
+  const Result<std::string, aws::ApiError> console = context.loop.run(cluster::read_console(access.aws(), id));
+  if (!console && console.error().code.starts_with("InvalidInstanceID."))
+    return context.fail(fmt::format("There is no node \"{}\"", id),
+                        fmt::format("EC2 has no such instance in {}. To list the nodes, run \"terrace nodes\".",
+                                    access.values().region));
+  if (!console) return access.fail("Reading the console of " + id, console.error());
+  if (json) {
+    context.print(nlohmann::ordered_json{{"id", id}, {"output", *console}}.dump(2) + "\n");
+  } else if (console->empty()) {
+    context.terminal.print_error(fmt::format("EC2 has no console output of {} yet. Try again in a minute.\n", id));
+  } else {
+    context.print(*console + (console->ends_with('\n') ? "" : "\n"));
+  }
+  return 0;
 }
 
 }  // namespace
@@ -76,12 +104,19 @@ int no_nodes(Context& context, ClusterAccess& access, const std::string& role) {
 int nodes_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("nodes [options] [ROLE]", "Lists the cluster's nodes, or those of one role.");
+  std::optional<std::string> console;
+  flags.call(
+      "console", [&](std::string id) { console = std::move(id); }, "ID",
+      "Print the console output of this instance instead, without control characters. It shows why a node "
+      "does not boot.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() > 1) return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE].");
+  if (rest.size() > (console ? 0 : 1))
+    return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE | -console ID].");
   ClusterAccess access(context);
   if (!access.connect()) return 1;
+  if (console) return show_console(context, access, *console, json);
   std::string role = rest.empty() ? "" : rest[0];
   std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, role);
   if (!groups) return 1;

@@ -2,16 +2,19 @@
 // more at a time than may be missing. Where the first new node does not work, the role goes back.
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "aws/provider/advice.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/roll_look.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
+#include "cluster/activities.h"
 #include "cluster/launches.h"
 #include "cluster/roll.h"
 
@@ -246,9 +249,45 @@ class Roll {
     return 0;
   }
 
+  // Prints each new reason why the group cannot launch the nodes that it lacks.
+  void show_failed_launches() {
+    launch_failure_.clear();
+    const auto staying =
+        std::count_if(view_.group.nodes.begin(), view_.group.nodes.end(),
+                      [](const cluster::Node& node) { return !node.lifecycle.starts_with("Terminat"); });
+    if (staying >= view_.group.desired) return;
+    const Result<std::vector<cluster::ScalingActivity>, aws::ApiError> activities =
+        context_.loop.run(cluster::read_activities(access_.aws(), view_.group.name));
+    if (!activities) return;  // they only explain the wait
+    for (const cluster::ScalingActivity& each : cluster::failed_launches(*activities)) {
+      if (launch_failure_.empty()) launch_failure_ = each.message;
+      if (shown_failures_.insert(each.message).second)
+        say({{"type", "launch_failed"}, {"reason", each.message}}, "  a launch failed: " + visible(each.message));
+    }
+  }
+
+  // No new node has come. A group that was grown for it gets its size back, which terminates nothing.
+  int fail_to_launch(Duration waited) {
+    const bool was_grown = note_.usual && std::ssize(view_.group.nodes) <= *view_.size;
+    if (was_grown) {
+      if (!resize({*view_.size, note_.usual->max})) return 1;
+      note_.usual = note_.grown = std::nullopt;
+      if (!look_.write_note(note_)) return 1;
+    }
+    const std::string advice = aws::launch_advice(launch_failure_);
+    return context_.fail(
+        fmt::format("{} could not launch a new node within {}", view_.group.name, time_text(waited)),
+        fmt::format("{}\n\n{}{}", launch_failure_, advice.empty() ? "" : advice + "\n\n",
+                    was_grown ? fmt::format("The group has its usual size again. If the account has no room for an "
+                                            "extra node, terminate each old node first: terrace roll -max-surge=0 {}{}",
+                                            options_.all ? "-all " : "", role_)
+                              : "The group keeps trying. Run the same command again when it has its nodes."));
+  }
+
   // After a long wait: nothing, where the roll goes on after going back; else the exit code.
   std::optional<int> give_up(const std::string& why, Duration waited) {
     const std::vector<std::string> waiting = cluster::new_nodes(view_, false);
+    if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch(waited);
     const bool none_works = !waiting.empty() && cluster::new_nodes(view_, true).empty();
     // With fewer voters than a quorum, a member that is ended may be the one that etcd needs.
     const bool is_safe = !view_.voters || static_cast<int64_t>(view_.voters->size()) > *view_.size / 2;
@@ -294,6 +333,7 @@ class Roll {
           progress = context_.clock.monotonic();
           pause = kFirstLook;
         }
+        show_failed_launches();
         const bool is_first = cluster::new_nodes(view_, true).empty();
         const Duration patience = options_.timeout.value_or(is_first ? kFirstPatience : kPatience);
         if (context_.clock.monotonic() - progress > patience) {
@@ -351,6 +391,8 @@ class Roll {
   cluster::RollNote note_;
   std::optional<cluster::Launch> before_;  // of the nodes that this run replaces, where new ones differ
   std::size_t replaced_ = 0;
+  std::string launch_failure_;  // the newest, while the group lacks nodes
+  std::set<std::string> shown_failures_;
   std::vector<std::string> failed_;  // new nodes that the role went back for
 };
 

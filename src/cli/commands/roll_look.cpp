@@ -3,24 +3,13 @@
 #include <algorithm>
 
 #include "aws/objects.h"
-#include "aws/timestamp.h"
 #include "cli/commands/nodes.h"
+#include "cluster/health_facts.h"
 #include "node/apps_report.h"
 #include "node/cluster_report.h"
 #include "node/machines.h"
 
 namespace terrace::cli {
-
-namespace {
-
-constexpr Duration kFresh = std::chrono::minutes(2);  // etcd's leader and the keeper publish twice a minute
-
-bool is_fresh(const std::string& time, Clock& clock) {
-  const std::optional<Duration> published = aws::parse_timestamp(time);
-  return published && clock.wall() - *published <= kFresh;
-}
-
-}  // namespace
 
 RollLook::Object RollLook::read(const std::string& key) {
   return context_.loop.run(aws::read_object(access_.aws(), bucket(), key));
@@ -56,7 +45,7 @@ bool RollLook::look_at_etcd(cluster::RollView& view) {
   const Result<node::ClusterReport, std::string> report = node::parse_cluster_report((*object)->body);
   if (!report.ok()) return context_.refuse("The state of etcd cannot be read", report.error());
   etcd_silent_.clear();
-  if (!is_fresh(report->time, context_.clock)) {
+  if (!cluster::is_recent_report(report->time, access_.aws())) {
     etcd_silent_ = "no leader of etcd has published since " + report->time;
     return true;
   }
@@ -93,7 +82,7 @@ bool RollLook::look_at_applications(cluster::RollView& view) {
   const Result<node::AppsReport, std::string> report =
       node::parse_apps_report(object->has_value() ? (*object)->body : "");
   if (!report.ok()) return true;  // there are none, or "terrace apps" says what is wrong
-  if (is_fresh(report->time, context_.clock)) view.with_tasks = report->instances;
+  if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
   for (const node::AppReport& app : report->applications) {
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
     if (app.running() < std::min(before, app.wanted())) view.short_of_tasks.push_back(app.name);

@@ -1,4 +1,4 @@
-// status: how every stack and every node group of the cluster is, without changing anything.
+// status: whether the cluster is healthy, and how every stack and every node group is, without changing anything.
 #include <set>
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/nodes.h"
 #include "cli/run/run_flags.h"
+#include "cli/views/health_view.h"
 #include "cli/views/status_page.h"
 #include "cli/views/status_report.h"
 #include "cli/views/table.h"
@@ -32,11 +33,11 @@ std::string lock_text(const StackStatus& status) {
 }
 
 void print_groups(const Context& context, const ClusterStatus& status) {
-  if (status.groups.empty()) return;
+  if (status.facts.groups.empty()) return;
   int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
   std::vector<std::vector<std::string>> rows = {
       {"GROUP", "DESIRED", "IN SERVICE", "ZONES", "AGE", "IMAGE", "TEMPLATE", "CONFIGURATION", "OUT OF DATE"}};
-  for (const cluster::Group& group : status.groups) {
+  for (const cluster::Group& group : status.facts.groups) {
     std::set<std::string> zones;
     for (const cluster::Node& node : group.nodes) zones.insert(node.zone);
     auto config = status.configs.find(group.role);
@@ -53,32 +54,30 @@ void print_groups(const Context& context, const ClusterStatus& status) {
 
 void print_text(const Context& context, const ClusterStatus& status) {
   bool color = context.terminal.color();
+  context.print(verdict_text(status.verdict, color) + "\n");
   context.print(context.style("[bold]") + status.cluster + context.style("[reset]") +
                 fmt::format("  {}, account {}\n", status.region, status.account));
   if (status.session_lock) context.print("session lock: " + visible(cluster::describe(*status.session_lock)) + "\n");
   std::vector<std::vector<std::string>> rows = {{"STACK", "OBJECTS", "STATUS", "LOCK"}};
-  for (const StackStatus& stack : status.stacks)
+  for (const StackStatus& stack : status.facts.stacks)
     rows.push_back(
         {stack.name, stack.objects == 0 ? "-" : std::to_string(stack.objects), sentence(stack), lock_text(stack)});
   context.print("\n" + table_text(rows, color));
-  for (const StackStatus& stack : status.stacks) {
+  for (const StackStatus& stack : status.facts.stacks) {
     for (const std::string& drift : stack.drifted) context.print(fmt::format("\n{}: drifted: {}", stack.name, drift));
     for (const std::string& error : stack.errors) context.print(fmt::format("\n{}: {}", stack.name, error));
     if (!stack.drifted.empty() || !stack.errors.empty()) context.print("\n");
-    if (stack.condition == Condition::kInterrupted)
-      context.print(fmt::format("\n{}: an earlier run was interrupted. To continue it, run \"terrace up {}\".\n",
-                                stack.name, stack.name));
   }
   print_groups(context, status);
-  context.show(status.warnings);
 }
 
 void print_json(const Context& context, const ClusterStatus& status) {
   Json json = {{"cluster", status.cluster}, {"region", status.region}, {"account", status.account}};
+  json["health"] = verdict_json(status.verdict);
   json["session_lock"] = nullptr;
   if (status.session_lock) json["session_lock"] = Json::parse(cluster::session_lock_json(*status.session_lock));
   json["stacks"] = Json::array();
-  for (const StackStatus& each : status.stacks) {
+  for (const StackStatus& each : status.facts.stacks) {
     Json stack = {{"name", each.name},
                   {"status", name_of(each.condition)},
                   {"objects", each.objects},
@@ -94,14 +93,14 @@ void print_json(const Context& context, const ClusterStatus& status) {
     json["stacks"].push_back(std::move(stack));
   }
   json["groups"] = Json::array();
-  for (const cluster::Group& group : status.groups) {
+  for (const cluster::Group& group : status.facts.groups) {
     Json one = {{"name", group.name},         {"role", group.role},
                 {"min", group.min},           {"desired", group.desired},
                 {"max", group.max},           {"in_service", group.in_service()},
                 {"image_id", group.image_id}, {"template_version", group.template_version}};
     auto config = status.configs.find(group.role);
-    const auto image = status.images.find(group.image_id);
-    one["image_created"] = image == status.images.end() ? Json() : Json(image->second.created);
+    const auto image = status.facts.images.find(group.image_id);
+    one["image_created"] = image == status.facts.images.end() ? Json() : Json(image->second.created);
     one["configuration"] = nullptr;
     if (config != status.configs.end())
       one["configuration"] = {{"version", config->second.version}, {"modified", config->second.modified}};
@@ -111,7 +110,7 @@ void print_json(const Context& context, const ClusterStatus& status) {
     json["groups"].push_back(std::move(one));
   }
   json["certificates"] = Json::array();
-  for (const cluster::CertificateReport& report : status.certificates) {
+  for (const cluster::CertificateReport& report : status.facts.certificates) {
     if (!report.certificate) continue;
     json["certificates"].push_back({{"file", report.file},
                                     {"state", to_string(report.state)},
@@ -125,11 +124,16 @@ void print_json(const Context& context, const ClusterStatus& status) {
 
 int status_command(Context& context, const Arguments& arguments) {
   bool json = false;
+  bool check = false;
   std::string page;
   Flags flags(
       "status [options] [STACK...|all]",
-      "Shows for each stack whether it exists, matches the configuration, has drifted or is locked, and for each "
-      "node group the state of its instances. Makes no changes and takes no locks.");
+      "Shows whether the cluster is healthy, and lists its problems, worst first. Then shows for each stack whether it "
+      "exists, matches the configuration, has drifted or is locked, and for each node group the state of its "
+      "instances. Makes no changes and takes no locks.");
+  flags.boolean("check", &check,
+                "For monitors: print only the verdict, and exit with 0 if the cluster is healthy, 2 if it has a "
+                "problem, or 1 if terrace cannot tell.");
   flags.boolean("json", &json, "Print the status as JSON.");
   flags.text("html", &page, "FILE", "Also write the status to this file, as a web page.");
   Arguments rest;
@@ -137,14 +141,17 @@ int status_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   run.lock = false;
   run.only = !rest.empty();
-  const std::optional<ClusterStatus> status = read_status(context, run, rest, !page.empty());
+  const std::optional<ClusterStatus> status = read_status(context, run, rest);
   if (!status) return 1;
   if (json) {
     print_json(context, *status);
+  } else if (check) {
+    context.print(verdict_text(status->verdict, context.terminal.color()));
   } else {
     print_text(context, *status);
   }
   if (!page.empty() && !write_status_page(context, page, *status)) return 1;
+  if (check) return status->verdict.exit_code();
   return status->is_whole() ? 0 : 1;
 }
 

@@ -1,7 +1,6 @@
 #include "cli/views/status_report.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -9,7 +8,6 @@
 #include "aws/timestamp.h"
 #include "base/text.h"
 #include "cli/activity.h"
-#include "cli/commands/nodes.h"
 #include "cli/run/cluster_run.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
@@ -64,38 +62,13 @@ void judge(StackStatus& status, const plan::Plan& plan) {
                                                : Condition::kInStep;
 }
 
-// Images are withdrawn some time after newer ones are out. A group whose image is gone can't replace a lost node.
-void warn_about_images(const Context& context, ClusterStatus& status) {
-  constexpr int64_t kOld_s = 180 * 86400;
-  const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
-  for (const cluster::Group& group : status.groups) {
-    const auto image = status.images.find(group.image_id);
-    if (image == status.images.end() && !group.image_id.empty()) {
-      status.warnings.warning(
-          fmt::format("The image of {} no longer exists", group.name),
-          fmt::format("{} was withdrawn by its publisher, so the group can't launch new nodes. To use a "
-                      "newer image, run \"terrace up {}\".",
-                      group.image_id, group.role));
-      continue;
-    }
-    const std::optional<Duration> created =
-        image == status.images.end() ? std::nullopt : aws::parse_timestamp(image->second.created);
-    if (created && now - std::chrono::duration_cast<std::chrono::seconds>(*created).count() > kOld_s)
-      status.warnings.warning(
-          fmt::format("The image of {} is old", group.name),
-          fmt::format("{} was created on {}. Old images are withdrawn over time, and then the group can't "
-                      "launch new nodes. To see the newest image, run \"terrace image\".",
-                      group.image_id, image->second.created));
-  }
-}
-
 class StatusReader {
  public:
   StatusReader(Context& context, const RunFlags& flags)
       : context_(context), access_(context), run_(context, access_, flags) {}
 
   // False after an error was shown.
-  bool read(const Arguments& names, bool with_details) {
+  bool read(const Arguments& names) {
     if (!run_.find(names, false) || !access_.connect()) return false;
     status.cluster = access_.values().name;
     status.region = access_.values().region;
@@ -103,16 +76,18 @@ class StatusReader {
     status.time = rfc3339(context_.clock.wall());
     look_at_states();
     run_.plan("OperationTypePlan");
-    for (StackStatus& each : status.stacks) finish(each);
+    for (StackStatus& each : stacks_) finish(each);
     run_.close();
-    const Doing doing(context_, "Reading the node groups");
-    if (!look_at_certificates() || !look_at_cloud()) return false;
-    if (!with_details) return true;
+    const Doing doing(context_, "Reading the cluster's health");
+    if (!read_health() || !look_at_certificates() || !look_at_cloud()) return false;
     std::vector<std::string> created;
-    for (const StackStatus& each : status.stacks) {
+    for (const StackStatus& each : stacks_) {
       if (each.objects > 0) created.push_back(each.name);
     }
-    status.details = read_details(context_, access_, status.groups, created, status.warnings);
+    status.costs =
+        cluster::monthly_costs(access_.values(), created, context_.files.exists("certs/site.pem"), status.facts.groups);
+    status.facts.stacks = std::move(stacks_);
+    status.verdict = cluster::judge_health(status.facts);
     return true;
   }
 
@@ -138,7 +113,7 @@ class StatusReader {
         stack.condition = state.lineage.empty() ? Condition::kNeverCreated : Condition::kTakenDown;
       }
       if (stack.condition != Condition::kInStep) run_.leave_out(name);
-      status.stacks.push_back(std::move(stack));
+      stacks_.push_back(std::move(stack));
     }
   }
 
@@ -158,22 +133,33 @@ class StatusReader {
         cluster::CertificateOwner{values.name, values.text("domain"), values.text("internal_domain", "cluster.local")});
     const Status<std::string> read = certificates.read();
     if (!read) return context_.refuse("Cannot read a certificate", read.error());
-    status.certificates = certificates.reports();
-    status.warnings = cluster::warnings_about(certificates);
+    status.facts.certificates = certificates.reports();
+    return true;
+  }
+
+  // Without the groups and their images there are no tables to show, so these errors end the command.
+  bool read_health() {
+    std::optional<cluster::HealthFacts> facts =
+        run_until_signal(context_, cluster::read_health_facts(access_.aws(), access_.values(),
+                                                              access_.bucket("cloudinit"), cluster::HealthDepth::kAll));
+    if (!facts) return false;
+    status.facts = std::move(*facts);
+    for (const cluster::Unreadable& each : status.facts.unreadable) {
+      if (each.part == cluster::Unreadable::Part::kGroups)
+        return context_.refuse("Reading the cluster's node groups failed", each.why);
+      if (each.part == cluster::Unreadable::Part::kImages)
+        return context_.refuse("Reading the nodes' images failed", each.why);
+    }
     return true;
   }
 
   bool look_at_cloud() {
-    std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
-    if (!groups) return false;
-    status.groups = std::move(*groups);
-    if (!look_at_images()) return false;
     if (!access_.was_created("s3")) return true;
     Result<std::optional<cluster::SessionLock>, aws::ApiError> lock =
         context_.loop.run(cluster::read_session_lock(access_.aws(), access_.bucket("config")));
     if (!lock) return access_.refuse("Reading the session lock", lock.error());
     status.session_lock = std::move(*lock);
-    for (const cluster::Group& group : status.groups) {
+    for (const cluster::Group& group : status.facts.groups) {
       Result<std::optional<aws::StoredObject>, aws::ApiError> object = context_.loop.run(
           aws::read_object(access_.aws(), access_.bucket("cloudinit"), group.role + "/ignition.json"));
       if (!object) return access_.refuse("Reading a node configuration", object.error());
@@ -190,23 +176,10 @@ class StatusReader {
     return true;
   }
 
-  // When the images were made that the groups launch nodes from. One that AWS does not list any more is withdrawn.
-  bool look_at_images() {
-    std::set<std::string> ids;
-    for (const cluster::Group& group : status.groups) {
-      if (!group.image_id.empty()) ids.insert(group.image_id);
-    }
-    if (ids.empty()) return true;
-    Result<std::map<std::string, cluster::Image>, aws::ApiError> found =
-        context_.loop.run(cluster::published_images(access_.aws(), std::move(ids)));
-    if (!found) return access_.refuse("Reading the nodes' images", found.error());
-    status.images = std::move(*found);
-    return true;
-  }
-
   Context& context_;
   ClusterAccess access_;
   ClusterRun run_;
+  std::vector<StackStatus> stacks_;
 };
 
 }  // namespace
@@ -252,7 +225,7 @@ std::string sentence(const StackStatus& status) {
 }
 
 bool ClusterStatus::is_whole() const {
-  return std::none_of(stacks.begin(), stacks.end(), [](const StackStatus& status) {
+  return std::none_of(facts.stacks.begin(), facts.stacks.end(), [](const StackStatus& status) {
     return status.condition == Condition::kUnreadable || status.condition == Condition::kError;
   });
 }
@@ -263,20 +236,18 @@ std::size_t ClusterStatus::outdated_nodes(const cluster::Group& group) const {
 }
 
 std::string ClusterStatus::image_text(const std::string& id, int64_t now_s) const {
-  const auto image = images.find(id);
+  const auto image = facts.images.find(id);
   if (id.empty()) return "-";
-  if (image == images.end()) return id + " (gone)";
+  if (image == facts.images.end()) return id + " (gone)";
   const std::optional<Duration> created = aws::parse_timestamp(image->second.created);
   if (!created) return id;
   return fmt::format("{} ({})", id,
                      age_text(std::chrono::duration_cast<std::chrono::seconds>(*created).count(), now_s));
 }
 
-std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names,
-                                         bool with_details) {
+std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names) {
   StatusReader reader(context, flags);
-  if (!reader.read(names, with_details)) return std::nullopt;
-  warn_about_images(context, reader.status);
+  if (!reader.read(names)) return std::nullopt;
   return std::move(reader.status);
 }
 

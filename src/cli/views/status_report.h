@@ -1,4 +1,4 @@
-// How a cluster is: its stacks, node groups, images and certificates. status shows it as text, as JSON and as a page.
+// How a cluster is: its health, stacks, node groups and certificates. status shows it as text, as JSON and as a page.
 #pragma once
 
 #include <map>
@@ -8,38 +8,14 @@
 
 #include "cli/context.h"
 #include "cli/run/run_flags.h"
-#include "cli/views/status_details.h"
-#include "cluster/certificates.h"
-#include "cluster/groups.h"
-#include "cluster/images.h"
+#include "cluster/health.h"
+#include "cluster/prices.h"
 #include "cluster/session_lock.h"
-#include "plan/plan.h"
-#include "state/state_store.h"
 
 namespace terrace::cli {
 
-enum class Condition : uint8_t {
-  kNeverCreated,
-  kTakenDown,
-  kInStep,
-  kChanged,
-  kDrifted,
-  kInterrupted,
-  kLocked,
-  kUnreadable,
-  kError
-};
-
-struct StackStatus {
-  std::string name;
-  std::vector<std::string> needs;  // the stacks that it depends on
-  Condition condition = Condition::kInStep;
-  std::size_t objects = 0;
-  plan::Counts counts;
-  std::vector<std::string> drifted;  // addresses with what differs
-  std::vector<std::string> errors;
-  std::optional<state::LockInfo> lock;
-};
+using cluster::Condition;
+using cluster::StackStatus;
 
 // As programs read it, "in step", and with its counts as people do, "configuration changed (1 to add, ...)".
 const char* name_of(Condition condition);
@@ -57,14 +33,11 @@ struct ClusterStatus {
   std::string region;
   std::string account;
   std::string time;  // when it was read, RFC 3339
-  std::vector<StackStatus> stacks;
-  std::vector<cluster::Group> groups;
-  std::map<std::string, NodeConfig> configs;     // by role
-  std::map<std::string, cluster::Image> images;  // that are still published, by id
+  cluster::HealthFacts facts;
+  cluster::Verdict verdict;
+  std::map<std::string, NodeConfig> configs;  // by role
   std::optional<cluster::SessionLock> session_lock;
-  std::vector<cluster::CertificateReport> certificates;
-  std::optional<StatusDetails> details;  // where they were wanted
-  Diagnostics warnings;                  // about images and certificates
+  cluster::Costs costs;  // of the stacks that exist
 
   // Can it be said of every stack how it is?
   bool is_whole() const;
@@ -74,8 +47,7 @@ struct ClusterStatus {
   std::string image_text(const std::string& id, int64_t now_s) const;
 };
 
-// Of the named stacks, or of all; `with_details` for a page. Nothing after an error was shown.
-std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names,
-                                         bool with_details);
+// Of the named stacks, or of all. Nothing after an error was shown.
+std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names);
 
 }  // namespace terrace::cli

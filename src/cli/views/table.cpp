@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "cli/terminal.h"
 
 namespace terrace::cli {
@@ -14,10 +12,6 @@ namespace {
 std::size_t columns_of(const std::string& text) {
   return static_cast<std::size_t>(
       std::count_if(text.begin(), text.end(), [](unsigned char c) { return (c & 0xC0) != 0x80; }));
-}
-
-std::string counted(int64_t number, const char* unit) {
-  return fmt::format("{} {}{}", number, unit, number == 1 ? "" : "s");
 }
 
 }  // namespace
@@ -45,15 +39,6 @@ std::string table_text(std::vector<std::vector<std::string>> rows, bool color) {
     text += at == 0 && color ? "\x1b[1m" + line + "\x1b[0m\n" : line + "\n";
   }
   return text;
-}
-
-std::string age_text(int64_t then_s, int64_t now_s) {
-  if (then_s <= 0) return "-";
-  int64_t seconds = std::max<int64_t>(now_s - then_s, 0);
-  if (seconds < 60) return counted(seconds, "second");
-  if (seconds < 3600) return counted(seconds / 60, "minute");
-  if (seconds < 2 * 86400) return counted(seconds / 3600, "hour");
-  return counted(seconds / 86400, "day");
 }
 
 }  // namespace terrace::cli

@@ -77,6 +77,11 @@ if ("live" in root.dataset) {
       }
     } catch {
       seen = "";
+      const verdict = document.getElementById("verdict");
+      if (verdict) {
+        verdict.className = "card unknown";
+        verdict.querySelector("h2").textContent = "Health unknown: this page is no longer updated";
+      }
       if (!subtitle.textContent.startsWith("Not updated")) {
         subtitle.textContent = "Not updated any more: terrace dashboard has ended. " + subtitle.textContent;
       }

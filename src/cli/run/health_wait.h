@@ -1,0 +1,23 @@
+// Waiting until a cluster has formed: etcd has a quorum, the nodes have registered and the swarm has a leader.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/context.h"
+#include "cli/run/cluster_access.h"
+
+namespace terrace::cli {
+
+struct HealthWait {
+  std::vector<std::string> stacks;  // that were applied: the nodes of these count, and etcd's
+  Duration timeout{0};
+  bool also_emulated = false;  // wait with an emulator's endpoint, too
+  bool json = false;
+};
+
+// Shows each node's progress and changes nothing. Returns the exit code: 1 after the timeout or an interrupt. Does
+// not wait where none of the stacks has nodes.
+int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options);
+
+}  // namespace terrace::cli

@@ -1,0 +1,20 @@
+// The verdict on a cluster's health as text and as JSON.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "cluster/health.h"
+
+namespace terrace::cli {
+
+// "Healthy", "Degraded: 2 problems", ...
+std::string verdict_headline(const cluster::Verdict& verdict);
+
+// The headline and what was observed, then each problem with its cause and command.
+std::string verdict_text(const cluster::Verdict& verdict, bool color);
+
+nlohmann::ordered_json verdict_json(const cluster::Verdict& verdict);
+
+}  // namespace terrace::cli

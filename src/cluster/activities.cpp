@@ -1,0 +1,49 @@
+#include "cluster/activities.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "aws/timestamp.h"
+#include "base/age.h"
+#include "base/json_fields.h"
+
+namespace terrace::cluster {
+
+Task<Result<std::vector<ScalingActivity>, aws::ApiError>> read_activities(aws::Backend& backend, std::string group) {
+  constexpr int kLatest = 20;
+  nlohmann::json params = nlohmann::json::object();
+  params["AutoScalingGroupName"] = std::move(group);
+  params["MaxRecords"] = kLatest;
+  const aws::ApiResult answer =
+      co_await backend.client().call("autoscaling", "DescribeScalingActivities", std::move(params));
+  if (!answer) co_return Failure<aws::ApiError>{answer.error()};
+  std::vector<ScalingActivity> activities;
+  for (const nlohmann::json& each : list_at(*answer, "Activities")) {
+    activities.push_back({whole_seconds(aws::parse_timestamp(text_at(each, "StartTime")).value_or(Duration{0})),
+                          text_at(each, "Description"), text_at(each, "StatusCode"), text_at(each, "StatusMessage")});
+  }
+  // AWS lists activities that are in progress first, whatever their age.
+  std::stable_sort(activities.begin(), activities.end(),
+                   [](const ScalingActivity& a, const ScalingActivity& b) { return a.started_s > b.started_s; });
+  co_return activities;
+}
+
+std::vector<ScalingActivity> failed_launches(const std::vector<ScalingActivity>& activities) {
+  std::vector<ScalingActivity> failed;
+  int64_t launched_s = 0;
+  for (const ScalingActivity& each : activities) {
+    if (!each.description.starts_with("Launching")) continue;
+    // A group launches several instances at once, and only some of them may fail.
+    if (each.started_s < launched_s) break;
+    if (each.status != "Failed" && each.status != "Cancelled") {
+      launched_s = each.started_s;
+    } else if (std::none_of(failed.begin(), failed.end(),
+                            [&](const ScalingActivity& known) { return known.message == each.message; })) {
+      failed.push_back(each);
+    }
+  }
+  return failed;
+}
+
+}  // namespace terrace::cluster

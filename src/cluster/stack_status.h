@@ -1,0 +1,37 @@
+// How a stack compares with its files and with AWS.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "plan/plan.h"
+#include "state/state_store.h"
+
+namespace terrace::cluster {
+
+enum class Condition : uint8_t {
+  kNeverCreated,
+  kTakenDown,
+  kInStep,
+  kChanged,
+  kDrifted,
+  kInterrupted,
+  kLocked,
+  kUnreadable,
+  kError
+};
+
+struct StackStatus {
+  std::string name;
+  std::vector<std::string> needs;  // the stacks that it depends on
+  Condition condition = Condition::kInStep;
+  std::size_t objects = 0;
+  plan::Counts counts;
+  std::vector<std::string> drifted;  // addresses with what differs
+  std::vector<std::string> errors;
+  std::optional<state::LockInfo> lock;
+};
+
+}  // namespace terrace::cluster
