@@ -221,6 +221,11 @@ class Judge {
     } else {
       sentences_.push_back(fmt::format("etcd has {} (reported {}).", counted, ago(reported_s)));
       if (!unhealthy.empty()) add_unhealthy_members(counted, unhealthy, healthy - voters / 2 - 1);
+      if (facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id)
+        add({Level::kWarning, HealthArea::kEtcd, "etcd_other_cluster", "The bucket names another etcd cluster",
+             "etcd/cluster.json and the last report have different cluster IDs. After a restore the next report ends "
+             "this. Otherwise the object is a wrong copy, and new members cannot join.",
+             console_command(running_[0])});
       for (const std::string& alarm : std::set(report.alarms.begin(), report.alarms.end()))
         add({Level::kCritical, HealthArea::kEtcdUpkeep, "etcd_alarm", "etcd has raised the alarm " + alarm,
              "etcd rejects writes while an alarm is active.", "terrace etcd status"});

@@ -100,8 +100,8 @@ class PagesTest(unittest.TestCase):
         made.terrace("status", "-html=status.html")
         page = Page(made.directory / "status.html")
         self.check(page)
-        self.assertIn("up to date", page.text["span"])
-        self.assertIn("never created", page.text["span"])
+        self.assertIn("up to date", page.text["text"])
+        self.assertEqual(page.text["summary"], "1 stack not created")
 
     def test_a_dashboard_stays_new_and_shows_itself_to_who_has_its_address(self):
         moto = world.Moto()

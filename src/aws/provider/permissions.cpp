@@ -209,7 +209,8 @@ constexpr Narrowing kScopes[] = {
      "CreateDBSubnetGroup DeleteDBInstance DeleteDBParameterGroup DeleteDBSubnetGroup ModifyDBInstance "
      "ModifyDBParameterGroup ModifyDBSubnetGroup PromoteReadReplica RemoveTagsFromResource ResetDBParameterGroup "
      "RestoreDBInstanceFromDBSnapshot RestoreDBInstanceFromS3 RestoreDBInstanceToPointInTime"},
-    {"ssm", "Parameters", "arn:{p}:ssm:{r}:{a}:parameter/{c}/*",
+    // The second is the CA of a cluster that `terrace selftest` creates.
+    {"ssm", "Parameters", "arn:{p}:ssm:{r}:{a}:parameter/{c}/* arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/etcd/ca",
      "AddTagsToResource DeleteParameter GetParameter GetParameters ListTagsForResource PutParameter "
      "RemoveTagsFromResource"},
 };

@@ -20,6 +20,9 @@ bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& ru
 // neither is.
 std::string agent_archive(FileSystem& files);
 
+// The region that the environment names, or us-west-2.
+std::string default_region(const Environment& environment);
+
 int new_command(Context& context, const Arguments& arguments);
 // plan, and apply, destroy and refresh, of the named stacks (none, or "all": every one) with those they need.
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names);

@@ -61,6 +61,7 @@ constexpr Command kCommands[] = {
     {"rds-passwords", "Print the database passwords", rds_passwords_command, false},
     {"refresh", "Update the state to match the real infrastructure", refresh_command, false, Place::kBoth},
     {"roll", "Replace the nodes of a role one after the other", roll_command, false},
+    {"selftest", "Test terrace in your AWS account, on a cluster of its own", selftest_command, false},
     {"session", "Lock or unlock the whole cluster", session_command, false},
     {"show", "Show the state or a saved plan", show_command, false, Place::kBoth},
     {"state", "List, show, move and remove objects in a state", state_command, false, Place::kBoth},

@@ -22,6 +22,13 @@ std::string agent_archive(FileSystem& files) {
   return {};
 }
 
+std::string default_region(const Environment& environment) {
+  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
+    if (!environment.get(name).empty()) return environment.get(name);
+  }
+  return "us-west-2";
+}
+
 namespace {
 
 // With the values that a new directory has.
@@ -84,9 +91,7 @@ int new_command(Context& context, const Arguments& arguments) {
     return context.fail("One name is needed",
                         "Give the cluster's name: terrace new NAME [-region REGION] [-allow-ssh-cidr CIDR].");
   while (name.size() > 1 && name.ends_with('/')) name.pop_back();
-  if (region.empty()) region = context.environment.get("AWS_REGION");
-  if (region.empty()) region = context.environment.get("AWS_DEFAULT_REGION");
-  if (region.empty()) region = "us-west-2";
+  if (region.empty()) region = default_region(context.environment);
   if (std::optional<std::string> problem = cluster::region_problem(region))
     return context.fail("Invalid region", *problem);
   for (std::string& cidr : cidrs) {

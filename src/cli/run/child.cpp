@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -54,7 +55,7 @@ Child::~Child() {
   while (running()) read(lines, 1000);
 }
 
-bool Child::start(const std::vector<std::string>& arguments) {
+bool Child::start(const std::vector<std::string>& arguments, const Variables& variables) {
   int ends[2], answers[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return false;
   if (pipe2(answers, O_CLOEXEC) != 0) {
@@ -68,7 +69,10 @@ bool Child::start(const std::vector<std::string>& arguments) {
     dup2(answers[0], STDIN_FILENO);
     dup2(ends[1], STDOUT_FILENO);
     dup2(ends[1], STDERR_FILENO);
+    prctl(PR_SET_PDEATHSIG, SIGINT);
     setenv("NO_COLOR", "1", 1);
+    for (const auto& [name, value] : variables)
+      value ? setenv(name.c_str(), value->c_str(), 1) : unsetenv(name.c_str());
     become(arguments);
   }
   close(ends[1]);

@@ -1,7 +1,8 @@
-// A command of terrace's own as a child process, with what it prints as lines. The menu runs its actions through one.
+// A command of terrace's own as a child process, with what it prints as lines. The menu and selftest use it.
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,8 +18,12 @@ class Child {
   Child(const Child&) = delete;
   Child& operator=(const Child&) = delete;
 
-  // Starts this program with `arguments`, without colours. False where no process could be made.
-  bool start(const std::vector<std::string>& arguments);
+  // Changes to the environment; a name without a value is removed.
+  using Variables = std::map<std::string, std::optional<std::string>>;
+
+  // Starts this program with `arguments`, without colours. False where no process could be made. It is interrupted when
+  // this process ends.
+  bool start(const std::vector<std::string>& arguments, const Variables& variables = {});
   bool running() const { return pid_ > 0; }
   // The lines that came since the last call, waiting up to `wait_ms` for the first; the last one may lack its end until
   // it comes. Gives the exit code when the process is over.

@@ -187,13 +187,6 @@ class ClusterWait {
   std::map<std::string, std::string> shown_;  // the last line about each node and each failed launch
 };
 
-bool is_emulated(aws::Backend& backend) {
-  // VPC endpoints and FIPS endpoints are set the same way, but lie in AWS's own domains.
-  const std::string origin = origin_of(aws::custom_endpoint(backend.client().config(), "autoscaling", "auto_scaling"));
-  const std::string host = origin.substr(0, origin.rfind(':'));
-  return !origin.empty() && !host.ends_with("." + backend.partition().dns_suffix) && !host.ends_with(".api.aws");
-}
-
 bool has_nodes(const state::State& state) {
   return std::any_of(state.resources.begin(), state.resources.end(), [](const auto& each) {
     return each.first.mode == state::Mode::kManaged && each.first.type == "aws_autoscaling_group";
@@ -201,6 +194,13 @@ bool has_nodes(const state::State& state) {
 }
 
 }  // namespace
+
+bool is_emulated(aws::Backend& backend) {
+  // VPC endpoints and FIPS endpoints are set the same way, but lie in AWS's own domains.
+  const std::string origin = origin_of(aws::custom_endpoint(backend.client().config(), "autoscaling", "auto_scaling"));
+  const std::string host = origin.substr(0, origin.rfind(':'));
+  return !origin.empty() && !host.ends_with("." + backend.partition().dns_suffix) && !host.ends_with(".api.aws");
+}
 
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options) {
   if (std::none_of(options.stacks.begin(), options.stacks.end(), [&](const std::string& stack) {

@@ -1,0 +1,78 @@
+// The cluster of a self-test: its folder, terrace's own commands run on it, and its removal.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cli/context.h"
+#include "cli/run/aws_access.h"
+#include "cluster/selftest_report.h"
+#include "cluster/values.h"
+
+namespace terrace::cli {
+
+// What a command printed, and how it ended.
+struct CommandRun {
+  int code = 0;
+  std::string command;  // "terrace up worker"
+  std::string output;
+
+  // Returns a failed check with the command's first error, and the end of its output as details.
+  cluster::CheckResult failure() const;
+};
+
+// Returns a name for the self-test's cluster. Where it can, the name begins with `parent`, the cluster of the working
+// directory, so that the policy of that cluster's operators covers it.
+std::string selftest_name(const std::string& parent, Random& random);
+
+class SelftestCluster {
+ public:
+  SelftestCluster(Context& context, std::string folder);
+
+  // The functions that return bool have shown an error where they return false.
+
+  bool has_record() const;
+  // Starts a new self-test: opens AWS and writes the folder. Changes nothing in AWS.
+  bool create_folder(cluster::Values values);
+  // Opens the folder of an earlier self-test, and AWS in the same account.
+  bool open_folder();
+  // Records that AWS is about to be changed. Only from then on does remove() destroy anything.
+  bool begin_changes();
+  // Destroys the cluster, checks that AWS has nothing left of it, and then deletes the folder.
+  cluster::CheckResult remove();
+
+  // Writes a file of the cluster's directory.
+  Status<FileError> write(const std::string& name, const std::string& text);
+  Status<FileError> set_workers(int count);
+  // Runs terrace in the cluster's directory. An interrupt is passed on to it.
+  CommandRun run(const Arguments& arguments);
+  // Returns false after an interrupt.
+  bool pause(Duration length);
+  bool is_interrupted() const;
+
+  const cluster::Values& values() const { return values_; }
+  const std::string& folder() const { return folder_; }
+  const std::string& passphrase() const { return passphrase_; }
+  aws::Backend& aws() { return *backend_; }
+  std::string bucket() const;  // cloudinit
+
+ private:
+  bool lock();
+  bool connect();
+  bool write_record();
+  std::optional<cluster::CheckResult> destroy();
+  std::string directory() const { return folder_ + "/cluster"; }
+
+  Context& context_;
+  std::string folder_;
+  std::string passphrase_;  // of the cluster's CA; stored nowhere
+  AwsAccess access_;
+  cluster::Values values_;
+  bool has_changed_aws_ = false;
+  std::string default_values_;  // cluster.tfvars as `terrace new` writes it
+  std::unique_ptr<FileLock> lock_;
+  std::shared_ptr<aws::Backend> backend_;
+};
+
+}  // namespace terrace::cli

@@ -1,0 +1,80 @@
+#include "cluster/selftest_app.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+#include <nlohmann/json.hpp>
+
+#include "aws/timestamp.h"
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+using Json = nlohmann::json;
+
+// "$$" is Compose's way to write "$". etcd counts the writes of a key in its version, and a restore sets that back.
+constexpr const char* kProbe = R"sh(while true; do
+  etcd=$$(wget -qO- -T 5 --post-data '{"key":"c2VsZnRlc3Q=","value":"MQ==","prev_kv":true}' \
+    http://127.0.0.1:2379/v3/kv/put 2>&1)
+  echo "etcd=$$etcd web=$$(wget -qO- -T 5 http://127.0.0.1:8080/ 2>&1) $$(grep MemAvailable /proc/meminfo)"
+  sleep 2
+done)sh";
+constexpr const char* kFetch =
+    R"sh(while true; do echo "fetched=$$(wget -qO- -T 10 http://server:8080/large | wc -c)"; sleep 2; done)sh";
+
+Json service(const SelftestApp& app, const std::string& script, const std::string& constraint) {
+  return {{"image", app.image},
+          {"command", Json::array({"sh", "-c", script})},
+          {"stop_signal", "SIGKILL"},
+          {"deploy", {{"mode", "global"}, {"placement", {{"constraints", Json::array({constraint})}}}}}};
+}
+
+int64_t number_after(const std::string& text, const RE2& pattern) {
+  int64_t number = 0;
+  return RE2::PartialMatch(text, pattern, &number) ? number : 0;
+}
+
+}  // namespace
+
+std::string compose_file(const SelftestApp& app) {
+  const std::string serve = fmt::format(
+      "mkdir -p /www && echo answers >/www/index.html && head -c {} /dev/urandom >/www/large && "
+      "exec httpd -f -p 8080 -h /www",
+      kLargeFileBytes);
+  Json services = {{"web", service(app, serve, "node.labels.role == worker")}};
+  services["web"]["ports"] =
+      Json::array({{{"target", 8080}, {"published", 8080}, {"mode", app.uses_routing_mesh ? "ingress" : "host"}}});
+  if (app.pair.size() == 2) {
+    services["server"] = service(app, serve, "node.labels.instance == " + app.pair[0]);
+    services["client"] = service(app, kFetch, "node.labels.instance == " + app.pair[1]);
+  }
+  for (Json& each : services) each["deploy"]["endpoint_mode"] = app.uses_routing_mesh ? "vip" : "dnsrr";
+  services["probe"] = service(app, kProbe, "node.labels.role == worker");
+  services["probe"]["network_mode"] = "host";
+  return json_text({{"services", std::move(services)}}, 2) + "\n";
+}
+
+std::vector<ProbeLine> probe_lines(const std::string& output, int64_t since_s) {
+  static const RE2 kWrites(R"re("version": ?"(\d+)")re");
+  static const RE2 kFree(R"(MemAvailable: +(\d+))");
+  static const RE2 kFetched(R"(^fetched=(\d+))");
+  std::vector<ProbeLine> lines;
+  for (const std::string& each : split(output, '\n')) {
+    const Json line = checked_json(each);
+    const std::optional<Duration> time = aws::parse_timestamp(text_at(line, "time"));
+    if (!time || whole_seconds(*time) < since_s) continue;
+    const std::string text = text_at(line, "text");
+    lines.push_back({text_at(line, "task"), whole_seconds(*time), number_after(text, kWrites),
+                     text.find("web=answers") != std::string::npos, number_after(text, kFree),
+                     number_after(text, kFetched)});
+  }
+  std::stable_sort(lines.begin(), lines.end(), [](const auto& a, const auto& b) { return a.time_s < b.time_s; });
+  return lines;
+}
+
+}  // namespace terrace::cluster

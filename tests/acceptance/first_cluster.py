@@ -1,0 +1,45 @@
+"""The README's "A first cluster", typed as it stands, in a new account with real nodes."""
+import json
+import re
+
+import lab
+import new_account
+import nodes
+import world
+
+WEB = {"image": new_account.IMAGE,
+       "command": ["sh", "-c", "mkdir /www && echo hello >/www/index.html && exec httpd -f -p 8080 -h /www"],
+       "ports": [{"target": 8080, "published": 8080, "mode": "host"}], "deploy": {"endpoint_mode": "dnsrr"}}
+
+
+def readme_commands() -> list[str]:
+    block = re.search(r"(?s)## A first cluster\n.*?```\n(.*?)```", (world.ROOT / "README.md").read_text())[1]
+    return [line.partition("#")[0].strip() for line in block.splitlines()]
+
+
+class FirstClusterCase(lab.LabCase):
+    def follow_the_readme(self, *options: str, with_policy: bool = False, waits: bool = True) -> None:
+        """Without `waits`, `up` behaves as it does on any emulator; with it, as it does on AWS."""
+        account = new_account.NewAccount(*options)
+        self.addCleanup(account.close)
+        account.variables |= {"EDITOR": "true"} | ({"TF_CLI_ARGS_up": "-wait"} if waits else {})
+        answers = {"terrace up worker": "yes\n", "terrace down all": "my-cluster\nyes\n"}
+        said = {}
+        for line in readme_commands():
+            if line.startswith("cd "):
+                account.cwd /= line.split()[1]
+                (account.cwd / "FOLDER").mkdir()
+                (account.cwd / "FOLDER/compose.yaml").write_text(json.dumps({"name": "web", "services": {"web": WEB}}))
+                if with_policy:
+                    account.become_operator()
+                continue
+            if line == "terrace down all":
+                self.assertEqual(account.run("exec", "-node=worker", "curl", "-sm5", "http://127.0.0.1:8080/"), "hello\n")
+                self.assertIn("The swarm runs 1 of 1 application", account.shell("terrace status -check"))
+            said[line] = account.shell(line, answers.get(line, ""))
+        self.assertIn("Authentication Failure", said["terrace up worker"], "the account's first launch")
+        if waits:
+            self.assertIn("The cluster works", said["terrace up worker"])
+            self.assertTrue(said["terrace status"].startswith("Healthy."), said["terrace status"])
+        self.assertEqual(account.denied(), [])
+        nodes.until("the nodes are gone", lambda: not account.all_nodes())

@@ -1,0 +1,171 @@
+"""The verdict of `status`, and the wait of `up`, on an emulated AWS whose instances don't boot: the test writes the
+nodes' reports. health_labs.py does the same with real nodes."""
+import datetime
+import json
+import re
+import signal
+import unittest
+
+import cluster
+import world
+
+BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
+DENIED = (403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>")
+
+
+def ago(seconds: float, form: str = "%Y-%m-%dT%H:%M:%SZ") -> str:
+    return (datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=seconds)).strftime(form)
+
+
+def words(text: str) -> str:
+    return " ".join(text.replace("│", " ").split())
+
+
+class Health(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.moto = world.Moto()
+        cls.addClassCleanup(cls.moto.close)
+        cls.proxy = world.Proxy(cls.moto.endpoint)
+        cls.addClassCleanup(cls.proxy.close)
+        cls.cluster = cluster.Cluster(cls.proxy.endpoint, "etcd_size = 3\n")
+        cls.addClassCleanup(cls.cluster.close)
+        cls.terrace = cls.cluster.terrace
+        cls.before = cls.terrace("status", "-check", expect=2)
+        cls.created = cls.terrace("up", "-auto-approve", "worker")
+        cls.client = staticmethod(world.session(cls.moto.endpoint))
+        cls.s3 = cls.client("s3")
+        cls.client("ssm").put_parameter(Name="/harbor/etcd/ca", Value="a CA", Type="SecureString")
+
+    def setUp(self) -> None:
+        self.proxy.before = None
+        self.etcd, self.workers = (self.nodes(role) for role in ("etcd", "worker"))
+        for key in ("status", "machines", "apps/status"):
+            self.s3.delete_object(Bucket=BUCKET, Key=f"etcd/{key}.json")
+
+    def nodes(self, role: str) -> list[str]:
+        return [node["id"] for node in json.loads(self.terrace("nodes", "-json", role))]
+
+    def put(self, key: str, document: object) -> None:
+        self.s3.put_object(Bucket=BUCKET, Key=f"etcd/{key}.json", Body=json.dumps(document))
+
+    def report(self, healthy: int = 3, age: int = 0, silent: tuple[str, ...] = (),
+               applications: tuple[dict, ...] = ()) -> None:
+        members = [{"id": str(number), "name": name, "address": f"10.10.1.{number}", "learner": False,
+                    "healthy": number <= healthy} for number, name in enumerate(self.etcd, 1)]
+        self.put("status", {"time": ago(age), "cluster_id": "1", "leader": "1", "members": members})
+        self.put("machines", {"machines": [{"id": node, "address": "10.10.5.9", "metadata": {"containers": "active"}}
+                                           for node in self.etcd + self.workers if node not in silent]})
+        self.put("apps/status", {"time": ago(age), "applications": applications, "problems": [], "instances": []})
+
+    def problems(self, *command: str, expect: int) -> list[dict]:
+        return json.loads(self.terrace(*command, "-check", "-json", expect=expect))["health"]["problems"]
+
+    def test_a_healthy_cluster(self) -> None:
+        self.report()
+        self.assertRegex(self.terrace("status"), r"^Healthy\. etcd has 3 of 3 members healthy .* 4 of 4 nodes ready")
+        self.assertEqual(len(self.terrace("status", "-check").splitlines()), 1)
+        self.assertEqual(self.problems("etcd", "status", expect=0), [])
+
+    def test_a_cluster_that_does_not_exist_is_not_healthy(self) -> None:
+        self.assertIn("The cluster has no etcd nodes", self.before)
+
+    def test_only_check_changes_the_exit_code(self) -> None:
+        for state, code in (({"age": 3 * 3600}, "etcd_old_report"), ({"healthy": 1}, "etcd_no_quorum"),
+                            ({"healthy": 2}, "etcd_member_unhealthy")):
+            self.report(**state)
+            for command in (("status",), ("etcd", "status")):
+                with self.subTest(code=code, command=command):
+                    worst = self.problems(*command, expect=2)[0]
+                    self.assertEqual(worst["code"], code)
+                    self.assertIn(worst["command"], self.terrace(*command))
+
+    def test_a_node_that_has_not_registered_is_named(self) -> None:
+        self.report(silent=tuple(self.workers))
+        self.assertEqual([(each["nodes"], each["command"]) for each in self.problems("status", expect=2)],
+                         [(self.workers, f"terrace nodes -console {self.workers[0]}")])
+        self.terrace("etcd", "status", "-check")
+
+    def test_new_nodes_without_a_report(self) -> None:
+        self.assertEqual(self.problems("status", expect=2)[0]["severity"], "critical")
+        self.assertRegex(words(self.terrace("etcd", "status", expect=1)), r"has not reported yet .* started \d+ \w+ ago")
+        self.assertNotIn("request is saved", words(self.terrace("apps", expect=1)))
+
+    def test_what_cannot_be_read_is_unknown(self) -> None:
+        self.report()
+        self.proxy.before = lambda _, request: DENIED if request.path.endswith("/etcd/status.json") else None
+        self.assertTrue(self.terrace("status").startswith("Health unknown."))
+        self.terrace("status", "-check", expect=1)
+        self.terrace("etcd", "status", "-check", expect=1)
+        self.assertIn("cannot tell", self.terrace("up", "-auto-approve", "-wait", "worker", expect=1))
+        self.proxy.before = None
+        self.s3.put_object(Bucket=BUCKET, Key="etcd/status.json", Body=b'{"time": \xff')
+        self.assertIn("damaged", self.problems("status", expect=1)[0]["cause"])
+
+    def test_the_page_begins_with_the_verdict_and_reports_stay_text(self) -> None:
+        evil = "<script>alert(1)</script>\x1b[2J"
+        self.report(applications=({"name": "shop", "state": "failed", "failed": {"version": "1", "why": evil}},))
+        self.assertNotIn("\x1b", self.terrace("status", "-html=status.html"))
+        page = (self.cluster.directory / "status.html").read_text()
+        self.assertRegex(page, r'(?s)<main>\n<section id="verdict" class="card critical">.*shop has failed.*<h2>etcd')
+        self.assertNotIn("<script>alert", page)
+
+    def test_the_console_has_no_control_characters(self) -> None:
+        self.moto.set_console(self.workers[0], b"\x1b[1;31mFAILED\x1b[0m ignition-fetch\r\n\x07\x1b]0;x\x07emergency\xff")
+        for name in (self.workers[0], "worker"):
+            self.assertEqual(self.terrace("nodes", "-console", name), "FAILED ignition-fetch\nemergency\ufffd\n")
+        self.assertIn("FAILED", json.loads(self.terrace("nodes", "-json", "-console", "worker"))["output"])
+        for wrong in ("i-0123456789abcdef0", "i-x", "nobody", ""):
+            self.assertIn("There is no node", self.terrace("nodes", f"-console={wrong}", expect=1))
+
+    def test_up_waits_on_an_emulator_only_when_asked(self) -> None:
+        self.assertNotIn("Waiting", self.created)
+        for command in (("up", "-wait", "-no-wait", "worker"), ("up", "-wait", "vpc"), ("apply", "worker")):
+            self.assertNotIn("Waiting", self.terrace(*command, "-auto-approve", timeout=60))
+
+    def test_up_shows_each_node_until_the_cluster_works(self) -> None:
+        with self.terrace.start("up", "-auto-approve", "-wait", "worker") as up:
+            self.addCleanup(up.kill)
+            next(line for line in up.stdout if f"worker {self.workers[0]}: in service, not registered" in line)
+            self.report()
+            rest = up.stdout.read()
+        self.assertEqual(up.returncode, 0, rest)
+        self.assertRegex(rest, rf"(?s)worker {self.workers[0]}: ready.*The cluster works")
+
+    def test_at_its_time_limit_up_shows_the_console_of_the_silent_node(self) -> None:
+        self.report(silent=tuple(self.workers))
+        self.moto.set_console(self.workers[0], b"".join(b"line %d\r\n" % number for number in range(100)))
+        command = ("up", "-auto-approve", "-wait", "-timeout=0s", "worker")
+        said = self.terrace(*command, expect=1)
+        self.assertRegex(said, rf"(?s)Degraded: 1 problem.*console of {self.workers[0]}:.*line 99\n.*not healthy after")
+        self.assertNotIn("line 50", said)
+        last = [json.loads(line) for line in self.terrace(*command, "-json", expect=1).splitlines()][-1]
+        self.assertEqual((last["health"]["status"], list(last["consoles"])), ("degraded", self.workers))
+        self.terrace(*command[:-1], "etcd")  # the workers are not its concern
+
+    def test_ctrl_c_ends_the_wait_and_changes_nothing(self) -> None:
+        with self.terrace.start("up", "-auto-approve", "-wait", "worker") as up:
+            self.addCleanup(up.kill)
+            next(line for line in up.stdout if "Waiting up to" in line)
+            self.proxy.clear()
+            up.send_signal(signal.SIGINT)
+            self.assertIn("All changes are applied", up.stdout.read())
+        self.assertEqual(up.returncode, 1)
+        self.assertEqual([each for each in self.proxy.requests if not re.match("Describe|GET", each.operation)], [])
+
+    def test_failed_launches_are_shown_by_status_and_roll(self) -> None:
+        self.report()
+        self.moto.fail_launches("You have requested more vCPU capacity than your current vCPU limit of 5 allows.")
+        self.addCleanup(self.moto.fail_launches, None)
+        said = words(self.terrace("roll", "-auto-approve", "-all", "-timeout=1s", "worker", expect=1))
+        self.assertRegex(said, "a launch failed: You have requested.*terrace roll -max-surge=0 -all worker")
+        self.assertEqual((self.nodes("worker"), self.problems("status", expect=0)), (self.workers, []))
+        self.client("autoscaling").terminate_instance_in_auto_scaling_group(
+            InstanceId=self.workers[0], ShouldDecrementDesiredCapacity=False)
+        worst = self.problems("status", expect=2)[0]
+        self.assertEqual(worst["summary"], "The worker group has 0 of 1 node in service")
+        self.assertIn("vCPU limit of 5", worst["cause"])
+
+
+if __name__ == "__main__":
+    unittest.main()

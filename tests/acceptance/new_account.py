@@ -1,0 +1,68 @@
+"""An empty lab with containers, in an emulated AWS account that was opened today."""
+import hashlib
+import io
+import json
+import pathlib
+import shlex
+import subprocess
+import tarfile
+import tempfile
+
+import lab
+
+IMAGE = "busybox:1.37"
+
+
+def write_image(path: pathlib.Path) -> None:
+    """Writes Debian's BusyBox as IMAGE, in the format of `docker save`."""
+    def add(archive: tarfile.TarFile, name: str, content: bytes) -> None:
+        entry = tarfile.TarInfo(name)
+        entry.size = len(content)
+        archive.addfile(entry, io.BytesIO(content))
+
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w") as files:
+        files.add("/bin/busybox", "bin/busybox")
+        for name in set(subprocess.check_output(["/bin/busybox", "--list"], text=True).split()) - {"busybox"}:
+            link = tarfile.TarInfo(f"bin/{name}")
+            link.type, link.linkname = tarfile.SYMTYPE, "busybox"
+            files.addfile(link)
+    layers = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer.getvalue()).hexdigest()]}
+    config = {"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/bin"]}, "rootfs": layers}
+    with tarfile.open(path, "w") as archive:
+        add(archive, "layer.tar", layer.getvalue())
+        add(archive, "config.json", json.dumps(config).encode())
+        add(archive, "manifest.json",
+            json.dumps([{"Config": "config.json", "RepoTags": [IMAGE], "Layers": ["layer.tar"]}]).encode())
+
+
+class NewAccount(lab.Lab):
+    """`options` are those of `lab up`. Its nodes have IMAGE."""
+
+    def __init__(self, *options: str) -> None:
+        self.variables = {"TERRACE_CA_PASSPHRASE": "correct horse battery"}
+        with tempfile.TemporaryDirectory(prefix="image-") as folder:
+            write_image(pathlib.Path(folder, "image.tar"))
+            super().__init__("-empty", "-containers", "-new-account", f"-preload={folder}/image.tar", *options)
+
+    def shell(self, line: str, typed: str = "", expect: int = 0) -> str:
+        """Runs a command line as a user who answers with `typed`."""
+        variables = [f"{name}={value}" for name, value in self.variables.items()]
+        return self.run("exec", "env", *variables, "sh", "-c", f"printf %s {shlex.quote(typed)} | {line}", expect=expect)
+
+    def aws(self, line: str) -> dict:
+        """Runs the AWS CLI as the account's owner."""
+        return json.loads(self.run("exec", "aws", *shlex.split(line)).strip() or "{}")
+
+    def become_operator(self) -> None:
+        """From now on, shell() has only the policy that `terrace permissions` prints in the current directory."""
+        self.aws("iam create-user --user-name operator")
+        for path in map(pathlib.Path, self.shell(f"terrace permissions -out={self.folder.name}/policy").split()):
+            policy = self.aws(f"iam create-policy --policy-name {path.stem} --policy-document file://{path}")["Policy"]
+            self.aws(f"iam attach-user-policy --user-name operator --policy-arn {policy['Arn']}")
+        key = self.aws("iam create-access-key --user-name operator")["AccessKey"]
+        self.variables |= {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+
+    def denied(self) -> list[str]:
+        """The calls that IAM has denied, to users and to nodes."""
+        return [call for call in self.control("/strict")["refused"] if "AccessDenied" in call or "Unauthorized" in call]

@@ -1,0 +1,41 @@
+"""`terrace selftest` with real nodes, in a new account. ./terrace-dev lab-test runs these cases."""
+import re
+
+import lab
+import new_account
+import nodes
+
+
+class Selftest(lab.LabCase):
+    def start(self, *options: str) -> None:
+        self.account = new_account.NewAccount(*options)
+        self.addCleanup(self.account.close)
+
+    def outcomes(self, said: str) -> dict[str, str]:
+        print(said, flush=True)
+        nodes.until("the nodes are gone", lambda: not self.account.all_nodes())
+        self.assertEqual(self.account.aws("s3api list-buckets")["Buckets"], [])
+        self.assertEqual(self.account.aws("rds describe-db-instances")["DBInstances"], [])
+        self.assertEqual([each for each in self.account.aws("ec2 describe-vpcs")["Vpcs"] if not each["IsDefault"]], [])
+        return {name: outcome for outcome, name in re.findall(r"(?m)^(passed|failed|left out) +(\S+)", said)}
+
+    def test_every_check_passes_with_the_printed_policy(self) -> None:
+        self.start()
+        self.account.aws("service-quotas request-service-quota-increase --service-code ec2 --quota-code L-1216C47A "
+                         "--desired-value 6")
+        self.account.shell("terrace new harbor -allow-ssh-cidr=192.0.2.1/32")
+        self.account.cwd /= "harbor"
+        self.account.become_operator()
+        outcomes = self.outcomes(self.account.shell("terrace selftest", "yes\n"))
+        self.assertEqual({name for name, outcome in outcomes.items() if outcome != "passed"},
+                         {"routing-mesh", "registry", "node-roles", "long-term"})
+        self.assertEqual(self.account.denied(), [])
+
+    def test_on_the_free_plan_it_leaves_out_what_the_quota_forbids_and_names_a_fault(self) -> None:
+        self.start("-free-plan")
+        self.account.control("/refuse-load-balancers?on")
+        said = self.account.shell("terrace selftest -auto-approve", expect=1)
+        outcomes = self.outcomes(said)
+        self.assertIn("The self-test failed: load-balancer\n", said)
+        self.assertEqual([outcomes[name] for name in ("replace-etcd", "two-workers", "restore", "databases", "remove")],
+                         ["left out", "left out", "passed", "passed", "passed"])

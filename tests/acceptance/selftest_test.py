@@ -1,0 +1,82 @@
+"""`terrace selftest` where it does not pass: on an emulated AWS whose instances don't boot, next to a cluster that it
+must not touch. selftest_labs.py runs it with real nodes."""
+import json
+import signal
+import subprocess
+import unittest
+
+import cluster
+import world
+
+
+class Selftest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.moto = world.Moto()
+        self.addCleanup(self.moto.close)
+        self.proxy = world.Proxy(self.moto.endpoint)
+        self.addCleanup(self.proxy.close)
+        self.cluster = cluster.Cluster(self.proxy.endpoint)
+        self.addCleanup(self.cluster.close)
+        self.terrace = self.cluster.terrace
+        self.terrace("up", "-auto-approve", "vpc", "iam")
+        # Options that are meant for the other cluster must not reach the self-test's commands.
+        self.terrace.environment |= {"TF_CLI_ARGS_up": "-var=cluster_name=harbor", "TF_VAR_etcd_size": "2"}
+        self.folder = self.cluster.directory / "terrace-selftest"
+        self.before = world.inventory(self.moto.endpoint)
+
+    def assert_nothing_is_left(self) -> None:
+        self.assertEqual(world.inventory(self.moto.endpoint), self.before)
+        self.assertEqual(world.session(self.moto.endpoint)("ssm").describe_parameters()["Parameters"], [])
+        self.assertFalse(self.folder.exists())
+
+    def test_a_failed_check_is_named_and_everything_is_removed(self) -> None:
+        said = self.terrace("selftest", "-auto-approve", "-timeout=1s", expect=1)
+        self.assertRegex(said, r"(?s)passed +create.*failed +health.*left out +restore.*passed +remove")
+        self.assertIn("The self-test failed: health", said)
+        self.assert_nothing_is_left()
+        report = (self.cluster.directory / "terrace-selftest.txt").read_text()
+        self.assertIn("etcd has not reported yet", report)
+        for private in (world.ACCOUNT, "AKIA", "test-secret-key"):
+            self.assertNotIn(private, report)
+
+    def test_clean_removes_what_an_interrupt_or_a_kill_left(self) -> None:
+        for how in (signal.SIGINT, signal.SIGKILL):
+            with self.subTest(how=how), self.terrace.start("selftest", "-auto-approve") as selftest:
+                def stop(_: int, request: world.Request, how: int = how, process: subprocess.Popen = selftest) -> None:
+                    if request.operation == "CreateLaunchTemplate":
+                        self.proxy.after = None
+                        process.send_signal(how)
+                self.proxy.after = stop
+                said = selftest.stdout.read()
+                self.assertEqual(selftest.wait(), 1 if how == signal.SIGINT else -how, said)
+                self.assertEqual("selftest -clean" in said, how == signal.SIGINT)
+                self.assertNotEqual(world.inventory(self.moto.endpoint), self.before)
+                self.assertIn("was not cleaned up", self.terrace("selftest", "-auto-approve", expect=1))
+                self.assertIn("AWS has nothing left", self.terrace("selftest", "-clean"))
+                self.assert_nothing_is_left()
+
+    def test_nothing_is_created_without_approval_or_in_an_account_that_cannot_launch(self) -> None:
+        said = self.terrace("selftest", expect=1)
+        self.assertRegex(said, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created")
+        self.assert_nothing_is_left()
+        self.moto.new_account(pending_verification=True)
+        lines = self.terrace("selftest", "-auto-approve", "-json", expect=1).splitlines()
+        self.assertEqual(json.loads(lines[1])["failed"], ["account"])
+        self.assert_nothing_is_left()
+        for wrong in ("-json", "-timeout=0s", "-region=mars", "-dir=stacks", "-report=none/report.txt", "extra"):
+            self.assertIn("Error", self.terrace("selftest", wrong, expect=1))
+        self.assert_nothing_is_left()
+
+    def test_clean_takes_no_other_cluster_down(self) -> None:
+        self.assertIn("Nothing to remove", self.terrace("selftest", "-clean", "-dir=."))
+        self.folder.mkdir()
+        (self.folder / "cluster").symlink_to(self.cluster.directory)
+        for name in ("harbor", "harbor-st0abc"):
+            record = {"cluster": name, "region": world.REGION, "account": world.ACCOUNT, "changed_aws": True}
+            (self.folder / "selftest.json").write_text(json.dumps(record))
+            self.assertIn("Nothing was removed", " ".join(self.terrace("selftest", "-clean", expect=1).split()))
+        self.assertEqual(world.inventory(self.moto.endpoint), self.before)
+
+
+if __name__ == "__main__":
+    unittest.main()

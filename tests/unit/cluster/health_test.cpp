@@ -1,0 +1,236 @@
+#include "cluster/health.h"
+
+#include <functional>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/random.h"
+#include "cluster/console.h"
+#include "node/snapshots.h"
+
+namespace terrace::cluster {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using Part = Unreadable::Part;
+
+constexpr int64_t kNow_s = 1'800'000'000;
+
+std::string time_ago(int64_t seconds) {
+  return rfc3339(std::chrono::seconds(kNow_s - seconds));
+}
+
+// Three members, two workers and one application, a day old.
+HealthFacts healthy_facts() {
+  HealthFacts facts;
+  facts.now_s = facts.etcd_stored_s = facts.swarm_stored_s = kNow_s;
+  facts.etcd.emplace();
+  facts.etcd->time = time_ago(10);
+  facts.etcd->cluster_id = facts.etcd->leader = 1;
+  for (const auto& [role, size] : {std::pair("etcd", 3), std::pair("worker", 2)}) {
+    Group& group = facts.groups.emplace_back();
+    group.name = group.role = role;
+    group.desired = size;
+    group.image_id = "ami-1";
+    for (int i = 1; i <= size; ++i) {
+      Node& node = group.nodes.emplace_back();
+      node.id = fmt::format("i-{}{}", role[0], i);
+      node.role = role;
+      node.state = "running";
+      node.lifecycle = "InService";
+      node.healthy = true;
+      node.launched_s = kNow_s - 86400;
+      facts.machines.push_back({node.id, "10.0.0.1", {{"containers", "active"}}});
+      if (group.role == "etcd")
+        facts.etcd->members.push_back({{static_cast<uint64_t>(i), node.id, "10.0.0.1", false, true}, {}});
+    }
+  }
+  facts.images["ami-1"] = {"ami-1", "Flatcar", time_ago(86400)};
+  facts.snapshots = {node::snapshot_key(std::chrono::seconds(kNow_s - 600))};
+  facts.is_ca_published = facts.wants_containers = true;
+  node::AppReport app;
+  app.name = "shop";
+  app.state = "running";
+  app.services.emplace_back().wanted = 2;
+  app.services[0].running = 2;
+  facts.swarm = node::AppsReport{time_ago(10), {app}, {}};
+  facts.stacks.emplace_back().name = "vpc";
+  return facts;
+}
+
+struct Fault {
+  const char* code;
+  int exit_code;
+  std::function<void(HealthFacts&)> cause;
+};
+
+void set_marker(HealthFacts& facts, node::Marker::Kind kind, const char* seed, uint64_t cluster_id) {
+  facts.marker.emplace();
+  facts.marker->kind = kind;
+  facts.marker->seed = seed;
+  facts.marker->cluster_id = cluster_id;
+}
+
+std::vector<Fault> health_faults() {
+  using F = HealthFacts;
+  using Kind = node::Marker::Kind;
+  const auto app = [](F& f) -> node::AppReport& { return f.swarm->applications[0]; };
+  return {
+      {"etcd_old_report", 2, [](F& f) { f.etcd->time = time_ago(101); }},
+      {"etcd_old_report", 2, [](F& f) { f.etcd->time = "yesterday"; }},
+      {"etcd_old_report", 2, [](F& f) { f.etcd->time = time_ago(-600), f.etcd_stored_s = kNow_s - 101; }},
+      {"etcd_no_quorum", 2,
+       [](F& f) { f.etcd->members[0].member.healthy = f.etcd->members[1].member.healthy = false; }},
+      {"etcd_no_quorum", 2, [](F& f) { f.etcd->leader = 0; }},
+      {"etcd_no_quorum", 2, [](F& f) { f.groups[0].nodes[0].state = f.groups[0].nodes[1].state = "stopped"; }},
+      {"etcd_member_unhealthy", 2, [](F& f) { f.etcd->members[2].member.healthy = false; }},
+      {"etcd_member_unhealthy", 2, [](F& f) { f.etcd->members[2].member.learner = true; }},
+      {"etcd_alarm", 2, [](F& f) { f.etcd->alarms = {"NOSPACE"}; }},
+      {"etcd_restoring", 2, [](F& f) { set_marker(f, Kind::kRestore, "", 0); }},
+      {"etcd_other_cluster", 2, [](F& f) { set_marker(f, Kind::kFormed, "i-e1", 2); }},
+      {"group_capacity", 2, [](F& f) { f.groups[1].desired = 3; }},
+      {"group_capacity", 2, [](F& f) { f.groups[1].nodes[0].healthy = false; }},
+      {"group_capacity", 2, [](F& f) { f.groups[1].nodes[0].lifecycle = "Pending"; }},
+      {"node_unregistered", 2, [](F& f) { f.machines[4].id = "i-other"; }},
+      {"node_not_in_swarm", 2, [](F& f) { f.machines[3].metadata["containers"] = "joining"; }},
+      {"node_not_in_swarm", 2, [](F& f) { f.swarm->problems.emplace_back("The node i-w1 is down."); }},
+      {"node_not_in_swarm", 2, [](F& f) { f.swarm->problems.emplace_back("The manager i-e1 is down."); }},
+      {"node_restarted", 2, [](F& f) { f.machines[3].restarted = true; }},
+      {"node_clock", 2, [](F& f) { f.machines[3].clock_ahead_s = -600; }},
+      {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
+      {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},
+      {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
+      {"ca_missing", 2, [](F& f) { f.is_ca_published = false; }},
+      {"snapshot_old", 2, [](F& f) { f.snapshots.clear(); }},
+      {"snapshot_old", 2, [](F& f) { f.snapshots = {node::snapshot_key(std::chrono::seconds(kNow_s - 3 * 3600))}; }},
+      {"image_withdrawn", 2, [](F& f) { f.groups[1].image_id = "ami-2"; }},
+      {"image_old", 2, [](F& f) { f.images["ami-1"].created = time_ago(200 * 86400); }},
+      {"certificate", 2, [](F& f) { f.certificates.emplace_back().state = CertificateState::kExpiring; }},
+      {"stack_drifted", 2, [](F& f) { f.stacks.emplace_back().drifted = {"aws_vpc.this is gone"}; }},
+      {"stack_interrupted", 2, [](F& f) { f.stacks.emplace_back().condition = Condition::kInterrupted; }},
+      {"unreadable", 1, [](F& f) { f.stacks.emplace_back().condition = Condition::kUnreadable; }},
+      {"stack_changed", 0, [](F& f) { f.stacks.emplace_back().condition = Condition::kChanged; }},
+      {"swarm_message", 0, [](F& f) { f.swarm->problems.emplace_back("The workers grow from 1 to 2."); }},
+  };
+}
+
+std::vector<std::string> codes_of(const Verdict& verdict) {
+  std::vector<std::string> codes;
+  for (const Problem& each : verdict.problems) codes.push_back(each.code);
+  return codes;
+}
+
+TEST(Health, AClusterWithoutFaultsIsHealthy) {
+  const Verdict verdict = judge_health(healthy_facts());
+  EXPECT_THAT(codes_of(verdict), ElementsAre());
+  EXPECT_EQ(verdict.observed,
+            "etcd has 3 of 3 members healthy (reported 10 seconds ago). 5 of 5 nodes ready. "
+            "The swarm runs 1 of 1 application.");
+}
+
+TEST(Health, EachFaultIsTheFirstProblem) {
+  for (const Fault& fault : health_faults()) {
+    HealthFacts facts = healthy_facts();
+    fault.cause(facts);
+    const Verdict verdict = judge_health(facts);
+    ASSERT_FALSE(verdict.problems.empty()) << fault.code;
+    EXPECT_EQ(verdict.problems[0].code, fault.code);
+    EXPECT_EQ(verdict.exit_code(), fault.exit_code) << fault.code;
+  }
+}
+
+TEST(Health, NoCombinationOfFaultsIsHealthy) {
+  const std::vector<Fault> faults = health_faults();
+  for (uint64_t seed = 0; seed < 2000; ++seed) {
+    SeededRandom random(seed);
+    HealthFacts facts = healthy_facts();
+    bool is_faulty = false;
+    for (uint64_t count = 2 + random.next_u64() % 4; count > 0; --count) {
+      const Fault& fault = faults[random.next_u64() % faults.size()];
+      fault.cause(facts);
+      is_faulty = is_faulty || fault.exit_code != 0;
+    }
+    if (random.next_u64() % 8 == 0) facts.etcd.reset();
+    if (random.next_u64() % 8 == 0) facts.swarm.reset();
+    if (random.next_u64() % 8 == 0) facts.groups[0].nodes.clear();
+    if (random.next_u64() % 8 == 0) facts.unreadable.push_back({static_cast<Part>(random.next_u64() % 8), "Denied."});
+    const Verdict verdict = judge_health(facts);
+    ASSERT_TRUE(!is_faulty || verdict.exit_code() != 0) << "seed " << seed;
+    ASSERT_TRUE(std::is_sorted(verdict.problems.begin(), verdict.problems.end(),
+                               [](const Problem& a, const Problem& b) { return a.level < b.level; }));
+    for (const Problem& each : verdict.problems)
+      ASSERT_TRUE(!each.cause.empty() && each.command.starts_with("terrace ")) << each.code << ", seed " << seed;
+  }
+}
+
+TEST(Health, WhatCannotBeReadIsUnknown) {
+  for (int part = 0; part <= static_cast<int>(Part::kImages); ++part) {
+    HealthFacts facts = healthy_facts();
+    facts.unreadable.push_back({static_cast<Part>(part), "Denied."});
+    EXPECT_EQ(judge_health(facts).exit_code(), 1) << part;
+  }
+}
+
+TEST(Health, AMissingReportIsCriticalAndSilentNodesAreNamed) {
+  HealthFacts facts = healthy_facts();
+  facts.swarm.reset();
+  EXPECT_THAT(codes_of(judge_health(facts)), ElementsAre("swarm_no_report"));
+  facts.etcd.reset();
+  facts.machines.clear();
+  facts.groups[0].nodes.back().launched_s = kNow_s - 20;
+  const Verdict verdict = judge_health(facts);
+  ASSERT_THAT(codes_of(verdict), ElementsAre("etcd_no_report", "node_unregistered", "node_unregistered"));
+  EXPECT_THAT(verdict.problems[0].cause, HasSubstr("started 20 seconds ago"));
+  EXPECT_THAT(verdict.problems[2].cause, HasSubstr("i-w1, i-w2"));
+}
+
+TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
+  HealthFacts facts = healthy_facts();
+  facts.etcd->time = time_ago(600);
+  EXPECT_EQ(judge_health(facts).problems[0].command, "terrace nodes -console i-e1");
+  facts.groups[0].nodes[0].id = "i-new1";
+  facts.groups[0].nodes[1].id = "i-new2";
+  EXPECT_EQ(judge_health(facts).problems[0].command, "terrace etcd restore");
+  facts.etcd.reset();
+  set_marker(facts, node::Marker::Kind::kFormed, "i-e1", 1);
+  EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_data_lost");
+}
+
+TEST(Health, ALeaderWhoseClockIsBehindHasNotLostItsQuorum) {
+  HealthFacts facts = healthy_facts();
+  facts.etcd->time = facts.swarm->time = time_ago(610);
+  facts.machines[0].clock_ahead_s = -600;
+  EXPECT_THAT(codes_of(judge_health(facts)), ElementsAre("node_clock"));
+  facts.etcd_stored_s = kNow_s - 101;
+  EXPECT_THAT(codes_of(judge_health(facts)), Contains("etcd_old_report"));
+}
+
+TEST(Health, FailedLaunchesCountUntilOneSucceeds) {
+  HealthFacts facts = healthy_facts();
+  facts.groups[1].desired = 3;
+  facts.activities["worker"] = {{kNow_s - 5, "Launching a new EC2 instance", "Failed", "No capacity."},
+                                {kNow_s - 6, "Terminating EC2 instance: i-1", "Successful", ""},
+                                {kNow_s - 7, "Launching a new EC2 instance", "Failed", "No capacity."},
+                                {kNow_s - 8, "Launching a new EC2 instance: i-w2", "Successful", ""},
+                                {kNow_s - 9, "Launching a new EC2 instance", "Failed", "Authentication Failure."}};
+  EXPECT_EQ(judge_health(facts).problems[0].cause, "A launch failed 5 seconds ago: No capacity.");
+}
+
+TEST(Console, ControlCharactersAreRemoved) {
+  EXPECT_EQ(plain_console_text("\x1b[0;32m  OK  \x1b[0m up\r\r\n\x1b]0;title\x07\x1b(Ba\x08\tb\r\xff\x1b"),
+            "  OK   up\na\tb\n\xef\xbf\xbd");
+  SeededRandom random(1);
+  for (int round = 0; round < 500; ++round) {
+    std::string bytes;
+    for (int i = 0; i < 40; ++i) bytes += "\x1b[]m;\xc2\x9b\x07\r\n\\a\x7f"[random.next_u64() % 14];
+    const std::string text = plain_console_text(bytes);
+    ASSERT_EQ(text.find_first_of(std::string("\x1b\x07\r\x7f\x9b", 6)), std::string::npos) << round;
+  }
+}
+
+}  // namespace
+}  // namespace terrace::cluster
