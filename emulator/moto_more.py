@@ -4,6 +4,7 @@ import json
 from moto.autoscaling.models import AutoScalingBackend
 from moto.autoscaling.responses import AutoScalingResponse
 from moto.core.responses import ActionResult, EmptyResult
+from moto.core.utils import utcnow
 from moto.ec2.exceptions import EC2ClientError
 from moto.ec2.models import EC2Backend
 from moto.ec2.models.amis import Ami
@@ -138,6 +139,17 @@ def size_images():
         mappings[0]["Ebs"]["VolumeSize"] = size
         return mappings
     Ami.block_device_mappings = property(with_size)
+
+
+def date_images():
+    """The images that exist from the start have one date. moto dates each as it loads it, so the clock decides which is the newest."""
+    load, started = EC2Backend._load_amis, utcnow()
+
+    def with_one_date(backend):
+        load(backend)
+        for image in backend.amis.values():
+            image.creation_date = started
+    EC2Backend._load_amis = with_one_date
 
 
 def mend_group_rules():

@@ -206,6 +206,7 @@ def main():
     moto_more.add_backup_policies()
     moto_more.add_operations()
     moto_more.size_images()
+    moto_more.date_images()
     moto_more.mend_group_rules()
     moto_more.mend_lifecycle_hooks()
     moto_more.name_secrets_by_seed()

@@ -281,6 +281,12 @@ class ServicesTest(Case):
                 "Name": record["Name"], "Type": "CNAME", "TTL": 60, "ResourceRecords": [{"Value": record["Value"]}]}}]})
         self.assertEqual(acm.describe_certificate(CertificateArn=arn)["Certificate"]["Status"], "ISSUED")
 
+    def test_images_keep_one_date(self) -> None:
+        dates = {each["CreationDate"] for each in self.ec2.describe_images()["Images"]}
+        self.moto.reset()
+        self.assertEqual({each["CreationDate"] for each in self.ec2.describe_images()["Images"]}, dates)
+        self.assertEqual(len(dates), 1)
+
     def test_a_bucket_may_have_the_name_of_a_control(self) -> None:
         s3 = self.client("s3")
         s3.create_bucket(Bucket="console", CreateBucketConfiguration={"LocationConstraint": world.REGION})
