@@ -112,6 +112,7 @@ class Executor {
   const plan::DesiredInstance* instance_of(const ResourceChange& change, Diagnostics& diagnostics);
   Task<schema::Provider*> provider_of(const ResourceChange& change);
   const schema::TypeSchema* type_of(const ResourceChange& change);
+  std::function<void(const std::string&)> reporter(const ResourceChange& change);
   Value stored_value(const ObjectPtr& object, const schema::TypeSchema& type, const std::string& address);
   std::shared_ptr<Object> make_object(const ResourceChange& change, const schema::TypeSchema& type, const Value& value,
                                       const std::vector<lang::PathMarks>& marks, std::string private_data);

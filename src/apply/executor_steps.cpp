@@ -42,6 +42,15 @@ Task<schema::Provider*> Executor::provider_of(const ResourceChange& change) {
   co_return provider;
 }
 
+// A provider's lines are shown as a provisioner's are, under the provider's name.
+std::function<void(const std::string&)> Executor::reporter(const ResourceChange& change) {
+  return [this, &change](const std::string& line) {
+    const std::string source = plan::provider_source(*resource_of(change).provider);
+    if (options_.observer)
+      options_.observer->provisioner_said(plan_.address_of(change), source.substr(source.rfind('/') + 1), line);
+  };
+}
+
 const schema::TypeSchema* Executor::type_of(const ResourceChange& change) {
   const PlannedResource& resource = resource_of(change);
   return run_.providers().type_schema(plan::provider_source(*resource.provider), resource.address.mode,
@@ -180,6 +189,7 @@ Task<Executor::Outcomes> Executor::create(const ResourceChange& change, Resolved
   request.planned = resolved.planned;
   request.config = resolved.config;
   request.private_data = resolved.private_data;
+  request.report = reporter(change);
   if (provider->needs_intent(resource.address.type)) {
     request.intent_token = random_.uuid();
     Task<bool> intending = intend(change, resolved, request.intent_token, !deposed.empty());
@@ -202,7 +212,7 @@ Task<Executor::Outcomes> Executor::create(const ResourceChange& change, Resolved
     made->identity = std::move(response.identity);
     made->identity_schema_version = type->identity_version;
     // One whose provisioners have not run is not whole yet, whatever becomes of this run.
-    object = with_taint(made, wrong || has_provisioners(change, false));
+    object = with_taint(made, (wrong && !response.is_resumable) || has_provisioners(change, false));
     values_.set(resource.unit, *type, resource.address.module, change.key,
                 schema::mark_sensitive(type->block, lang::mark_paths(value, resolved.marks)));
   } else if (!wrong) {
@@ -248,6 +258,7 @@ Task<Executor::Outcomes> Executor::update(const ResourceChange& change, Resolved
   request.planned = resolved.planned;
   request.config = resolved.config;
   request.private_data = resolved.private_data;
+  request.report = reporter(change);
   schema::ApplyResponse response;
   if (resolved.planned.identical(prior)) {
     // Only what is sensitive changed.

@@ -159,11 +159,8 @@ Task<void> Batches::run_shared(std::string key, std::string service, std::string
                                std::string region, bool every_page, std::shared_ptr<Shared> shared) {
   co_await client_.loop().when_idle();
   const bool lasts = is_lasting(operation);
-  CallOptions options;
-  options.region = region;
-  Task<ApiResult> asked = every_page
-                              ? client_.call_all(std::move(service), std::move(operation), std::move(params), options)
-                              : client_.call(std::move(service), std::move(operation), std::move(params), options);
+  Task<ApiResult> asked =
+      young_.call(client_, std::move(service), std::move(operation), std::move(params), std::move(region), every_page);
   ApiResult answer = co_await asked;
   if (!answer || !lasts) shared_.erase(key);
   shared->result = std::make_unique<ApiResult>(std::move(answer));

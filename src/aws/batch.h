@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/client.h"
+#include "aws/young_objects.h"
 #include "base/loop.h"
 
 namespace terrace::aws {
@@ -30,11 +31,12 @@ struct Kind {
   const char* filter_name = "Name";  // the member of one that names it
   const char* flag = "";             // a parameter to be true
   const char* inside = "";           // member of each result that holds the objects, where they come in groups
+  bool is_optional = false;          // an object that exists may have no entry, so nobody waits for one
 };
 
 class Batches {
  public:
-  Batches(Client& client) : client_(client) {}
+  Batches(Client& client, YoungObjects& young) : client_(client), young_(young) {}
   Batches(const Batches&) = delete;
   Batches& operator=(const Batches&) = delete;
 
@@ -69,6 +71,7 @@ class Batches {
                         std::string region, bool every_page, std::shared_ptr<Shared> shared);
 
   Client& client_;
+  YoungObjects& young_;
   std::map<std::pair<const Kind*, std::string>, std::shared_ptr<Batch>> waiting_;
   std::map<std::string, std::shared_ptr<Shared>> shared_;
 };

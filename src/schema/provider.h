@@ -2,6 +2,7 @@
 // the commands call it and know nothing else of any provider.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -45,6 +46,8 @@ struct ApplyRequest {
   // takes an idempotency token, derives generated names from it, or marks the object with it, so that recover_create
   // finds it.
   std::string intent_token;
+  // Shows the user a line at once, while the change is under way. May be empty.
+  std::function<void(const std::string&)> report = {};
 };
 
 struct ApplyResponse {
@@ -55,6 +58,8 @@ struct ApplyResponse {
   Diagnostics diagnostics;
   // A create may have made an object that could not be looked for: its intent stays open, and the next run does.
   bool unsettled = false;
+  // In spite of the errors, the object needs no replacement: it is not tainted, and the next apply finishes it.
+  bool is_resumable = false;
   std::string identity = {};  // JSON by TypeSchema::identity; empty where the provider tells none
 };
 

@@ -120,7 +120,9 @@ class BrokenTest(unittest.TestCase):
         self.proxy.before = lambda _, request: (200, activities) if request.operation == "DescribeScalingActivities" else None
         self.proxy.rewrite = lambda request, content: (content.replace(b"InService", b"Pending") if request.operation == "DescribeAutoScalingGroups"
                                                        else content)
-        self.breaks("etcd", ["AWS could not launch an instance", "vCPU limit of 0", "The group keeps trying"])
+        group = self.cluster.directory / "modules" / "node-group" / "main.tf"
+        group.write_text(group.read_text().replace('"10m"', '"1s"'))
+        self.breaks("etcd", ["The last failed launch", "vCPU limit of 0", "Service Quotas"])
         self.proxy.before = self.proxy.rewrite = None
         self.up("etcd")
 

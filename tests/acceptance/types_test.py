@@ -17,7 +17,8 @@ rules.json beside them may say:
   no_vanish      why it can't be deleted behind our back
   default_tags   false where the emulator loses tags
 
-usage: types_test.py [--part N/OF] [TYPE...]"""
+usage: types_test.py [--part N/OF] [--late] [TYPE...]
+  --late  AWS says "not found" about new objects at first"""
 import argparse
 import json
 import pathlib
@@ -164,6 +165,31 @@ class Life:
         plan = other.terrace("plan", "-detailed-exitcode", expect=None)
         self.test.assertIn("No changes.", plan, f"a state of hashicorp/aws is to be changed:\n{plan}")
 
+    def take_over_older(self, path):
+        """States of hashicorp/aws 4 and 5 have no region, nor the arguments that came later: that replaces nothing."""
+        other = self.elsewhere("older-" + path.stem, path)
+        schemas = json.loads(other.terrace("providers", "schema", "-json"))["provider_schemas"]
+        block = schemas["registry.terraform.io/hashicorp/aws"]["resource_schemas"][self.kind]["block"]
+        stored = other.directory / "terraform.tfstate"
+        state = json.loads(stored.read_text())
+        [own] = [each["instances"][0]["attributes"] for each in state["resources"]
+                 if (each["mode"], each["type"], each["name"]) == ("managed", self.kind, "it")]
+        if "region" in own and not re.search(r"^\s*region\s*=", path.read_text(), re.M):
+            del own["region"]
+            stored.write_text(json.dumps(state))
+            for refresh in "true", "false":
+                plan = other.terrace("plan", f"-refresh={refresh}")
+                self.test.assertNotRegex(plan, rf"# {self.kind}\.it (must|will) be", plan)
+        optional = {name for name, attribute in block["attributes"].items() if attribute.get("optional")}
+        for name in (optional | set(block.get("block_types", {}))) - {"id"}:
+            is_generated_name = isinstance(own.get(name), str) and own[name].startswith("terraform-")
+            if not is_generated_name and not re.search(rf"\b{name}\b", path.read_text()):
+                own.pop(name, None)
+        stored.write_text(json.dumps(state))
+        for refresh in "true", "false":
+            plan = other.terrace("plan", f"-refresh={refresh}")
+            self.test.assertNotRegex(plan, rf"# {self.kind}\.it (must be replaced|will be created)", plan)
+
     def plain(self, value):
         """Nothing, empty, false and zero are the same: an import can't tell what the configuration left out."""
         if isinstance(value, dict):
@@ -181,10 +207,13 @@ class Life:
             self.test.assertIn("no_update", self.rules, f"{self.kind} has no *-updated.tf and no reason why")
         for before, path in zip([None] + steps, steps):
             self.step(path, before)
+            if before is None and len(steps) > 1:
+                self.take_over_older(path)
         if not self.drifted:
             self.test.assertIn("it", self.rules.get("no_drift", {"it": ""} if "no_update" in self.rules else {}),
                                f"no step of {self.kind} changes it behind our back, and there is no reason why")
         self.take_over(steps[-1])
+        self.take_over_older(steps[-1])
         self.import_again(steps[-1])
         if "no_vanish" not in self.rules:
             self.vanish(steps[-1])
@@ -195,6 +224,7 @@ class Life:
 
 class TypesTest(unittest.TestCase):
     maxDiff = None
+    late = False
 
     @classmethod
     def setUpClass(cls):
@@ -208,6 +238,7 @@ class TypesTest(unittest.TestCase):
 
     def life_of(self, kind):
         self.moto.reset()
+        self.moto.late_answers(self.late)
         Life(self, kind, self.folder.name, world.environment(self.moto.endpoint)).live()
 
 
@@ -226,7 +257,9 @@ def main(tests):
     parser = argparse.ArgumentParser()
     parser.add_argument("--part", default="1/1")
     parser.add_argument("names", nargs="*")
+    parser.add_argument("--late", action="store_true")
     options = parser.parse_args()
+    tests.late = options.late
     number, of = map(int, options.part.split("/"))
     every = unittest.defaultTestLoader.getTestCaseNames(tests)
     names = [f"test_{name}" for name in options.names] or every[number - 1::of]

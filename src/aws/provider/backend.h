@@ -23,12 +23,13 @@ inline constexpr const char* kIntentTag = "terrace:intent";
 // One way to AWS: a client and its batches. Provider configurations that differ only in tags and guards share one, so
 // that the reads of stacks with tags of their own meet in the same batches.
 struct Connection {
-  explicit Connection(std::unique_ptr<Session> opened) : session(std::move(opened)), batches(session->client()) {}
+  Connection(std::unique_ptr<Session> opened, YoungObjects& of_run)
+      : session(std::move(opened)), young(of_run), batches(session->client(), young) {}
   std::unique_ptr<Session> session;
+  YoungObjects& young;
   Batches batches;
   std::string account_id;
   nlohmann::json caller_identity;  // GetCallerIdentity's answer; null where it was not asked
-  std::set<std::string> created;   // ids of what this run has made
 };
 
 class Backend {
@@ -42,7 +43,7 @@ class Backend {
 
   Client& client() { return connection_->session->client(); }
   Batches& batches() { return connection_->batches; }
-  std::set<std::string>& created() { return connection_->created; }
+  YoungObjects& young() { return connection_->young; }
   Network& network() { return connection_->session->network(); }
   Random& random() { return random_; }
   // A file of the configuration's; relative names start from the directory of its root module.

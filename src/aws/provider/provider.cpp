@@ -242,19 +242,21 @@ class AwsProvider final : public schema::Provider {
       forget_unset(context.rows, context.config, context.planned);
     }
     context.token = request.intent_token;
+    context.report = request.report;
     const ResourceType& type = context.type;
     bool ok = false;
     if (planned.is_null()) {
       context.state = prior;
+      backend_->young().forget(type.name, context.text("id"));
       ok = co_await type.remove(context);
       if (ok) marked_.erase({context.type.name, context.text("id")});
       if (ok) context.state = nullptr;
     } else if (prior.is_null()) {
       ok = co_await create_object(context, read_object);
-      backend_->created().insert(text_at(context.state, "id"));
     } else {
       ok = co_await update(context);
     }
+    response.is_resumable = context.is_resumable;
     response.diagnostics = std::move(context.diagnostics);
     in_doubt = take_doubts(response.diagnostics);
     if (!ok && context.state.is_object() && context.state["id"].is_null()) context.state = nullptr;
@@ -335,7 +337,6 @@ class AwsProvider final : public schema::Provider {
     context.token = request.intent_token;
     context.intent_time_s = request.intent_time_s;
     bool ok = co_await recover_object(context, read_object);
-    backend_->created().insert(text_at(context.state, "id"));
     take_doubts(context.diagnostics);  // what came of them was just read
     response.diagnostics = std::move(context.diagnostics);
     bool found = ok && context.state.is_object() && !context.state["id"].is_null();
@@ -347,8 +348,7 @@ class AwsProvider final : public schema::Provider {
   static const Type& implied_type(const std::string& type) { return tables().schema.resources.at(type).implied_type; }
 
   std::string region_of(const Json& attributes) const {
-    if (attributes.is_object() && attributes.contains("region") && attributes["region"].is_string())
-      return attributes["region"].get<std::string>();
+    if (std::string region = text_at(attributes, "region"); !region.empty()) return region;
     return backend_ ? backend_->region() : std::string();
   }
 
@@ -401,9 +401,8 @@ class AwsProvider final : public schema::Provider {
     }
     if (ok && context.state.is_object()) fill_prefixes(context.rows, context.state);
     // States of older providers have no region; another one than the provider's would be named.
-    if (ok && context.type.regional && context.state.is_object() && context.state["region"].is_null()) {
+    if (ok && context.type.regional && context.state.is_object() && text_at(context.state, "region").empty())
       context.state["region"] = context.region;
-    }
     co_return ok;
   }
 
@@ -419,7 +418,7 @@ class AwsProvider final : public schema::Provider {
       ok = co_await update_ec2_tags(context);
     if (!ok) {
       // What of it was changed the next plan finds out by reading.
-      context.state = context.prior;
+      if (!context.is_resumable) context.state = context.prior;
       co_return false;
     }
     Json done = context.state;
@@ -567,20 +566,6 @@ void check_account(const Json& config, const std::string& account, Diagnostics& 
 
 }  // namespace
 
-Task<ApiResult> Context::call(std::string service, std::string operation, Json params) {
-  CallOptions options;
-  options.region = region;
-  ApiResult result =
-      co_await backend.client().call(std::move(service), std::move(operation), std::move(params), options);
-  if (!result && result.error().maybe_done) note_doubt(diagnostics, result.error());
-  co_return result;
-}
-
-Task<Result<Json, ApiError>> Context::describe(const Kind& kind, std::string id) {
-  Result<Json, ApiError> result = co_await backend.batches().load(kind, region, std::move(id));
-  co_return result;
-}
-
 std::string Backend::generated_name(const std::string& prefix, const std::string& token) {
   std::string digits;
   for (char c : token) {
@@ -634,7 +619,7 @@ Task<void> ProviderPool::connect(Json config, std::shared_ptr<Entry> entry) {
         fmt::format("The region {} is unknown. If it is new, set skip_region_validation = true in the provider block.",
                     (*session)->region()));
   } else {
-    auto connection = std::make_shared<Connection>(std::move(session).value());
+    auto connection = std::make_shared<Connection>(std::move(session).value(), young_);
     bool skip = flag_of(config, "skip_credentials_validation").value_or(false) &&
                 flag_of(config, "skip_requesting_account_id").value_or(false);
     if (!skip) {

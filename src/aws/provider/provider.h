@@ -38,6 +38,7 @@ class ProviderPool {
   SessionEffects effects_;
   Environment environment_;
   const int* requests_in_flight_;
+  YoungObjects young_{effects_.loop, is_interrupted};
   std::map<std::string, std::shared_ptr<Entry>> entries_;
 };
 

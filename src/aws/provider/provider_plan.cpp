@@ -181,6 +181,8 @@ void find_replacing(const std::vector<Row>& rows, const Value* config, const Val
     const Value* said = config && config->has_content() ? &config->attribute(row.name) : nullptr;
     // What is AWS's to choose is no other object.
     if (!row.is_block && !after.is_known() && (said == nullptr || said->is_null())) continue;
+    // An older provider did not have the argument, and so gave the object its default.
+    if (before.is_null() && row.default_value && after.identical(from_json(*row.default_value, after.type()))) continue;
     lang::Path path = place;
     path.push_back(lang::PathStep::attribute(row.name));
     if (!row.is_block || row.force_new) {
@@ -290,6 +292,11 @@ PlannedObject plan_object(const ResourceType& type, const std::vector<Row>& rows
     run_hook(type, rows, request, object);
     return object;
   }
+  // Before version 6, hashicorp/aws stored no region: the object is in the provider's, as the next refresh will say.
+  if (const Value* region = type.regional && backend ? prior.find_attribute("region") : nullptr;
+      region != nullptr && schema::is_empty(*region) &&
+      planned.attribute("region").identical(Value::string(backend->region())))
+    planned = planned.with_attribute("region", *region);
   planned = unchanged(rows, type.empty_is_null, prior, std::move(planned));
   planned = with_exact_blocks(rows, request.config, prior, std::move(planned));
   if (planned.identical(prior) && !is_due(prior)) return object;

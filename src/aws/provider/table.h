@@ -109,14 +109,19 @@ struct Context {
   std::string token;  // of a create's intent
   int64_t intent_time_s = 0;
   Diagnostics diagnostics;
+  std::function<void(const std::string&)> report = {};  // shows the user a line at once; may be empty
+  bool is_resumable = false;  // the hook failed, but `state` is of a sound object that the next apply can finish
 
-  // A call in the object's region.
+  // A call in the object's region; call_all takes every page. Except in a delete, these and describe() try again while
+  // AWS does not know an object that this run has just created.
   Task<ApiResult> call(std::string service, std::string operation, Json params);
+  Task<ApiResult> call_all(std::string service, std::string operation, Json params);
   // The object `id` of a kind, batched with others that are asked for at the same time; null where there is none.
   Task<Result<Json, ApiError>> describe(const Kind& kind, std::string id);
   // Says what failed: "creating EC2 VPC (vpc-1): operation error ...". Gives false.
   bool fail(const ApiError& error, std::string what);
   bool fail(std::string what, std::string why);
+  bool is_interrupted() const;                         // by Ctrl-C
   bool changed(std::string_view attribute) const;      // between prior and planned
   std::string text(std::string_view attribute) const;  // of `state`, else of `planned`; empty where it is null
   std::string described() const;                       // " EC2 VPC (vpc-1)", for messages

@@ -54,7 +54,14 @@ constexpr const char* kTable = R"(
 )";
 
 constexpr Kind kTrails{"cloudtrail", "DescribeTrails", "", "trailNameList", "trailList", "TrailARN", 50};
-constexpr Kind kTagsOf{"cloudtrail", "ListTags", "", "ResourceIdList", "ResourceTagList", "ResourceId", 20};
+constexpr Kind kTagsOf{.service = "cloudtrail",
+                       .operation = "ListTags",
+                       .filter = "",
+                       .parameter = "ResourceIdList",
+                       .result = "ResourceTagList",
+                       .id = "ResourceId",
+                       .most = 20,
+                       .is_optional = true};
 constexpr TagCalls kTags{"cloudtrail", "AddTags", "RemoveTags", "TagsList", "TagsList", true};
 
 Json trail_params(const Context& c) {
@@ -151,8 +158,8 @@ Task<bool> put_insights(Context& c) {
 
 // The bucket's policy and the role for the log group need a while before CloudTrail sees them.
 constexpr const char* kNotYet =
-    "InsufficientS3BucketPolicy|InvalidCloudWatchLogsRoleArn|InvalidCloudWatchLogsLogGroupArn|"
-    "InsufficientSnsTopicPolicy";
+    "InsufficientS3BucketPolicyException|InvalidCloudWatchLogsRoleArnException|"
+    "InvalidCloudWatchLogsLogGroupArnException|InsufficientSnsTopicPolicyException";
 
 Task<bool> create(Context& c) {
   Json params = trail_params(c);

@@ -98,35 +98,6 @@ Task<void> Wait::pause() {
   co_await context_.backend.loop().sleep(pause);
 }
 
-namespace {
-
-// Whether the error says that something is missing which this run did not create: waiting will not bring it.
-bool lacks_old_parent(const Context& context, const Json& params, const ApiError& error) {
-  constexpr std::pair<const char*, const char*> kParents[] = {{"NoSuchBucket", "Bucket"},
-                                                              {"NoSuchHostedZone", "HostedZoneId"},
-                                                              {"InvalidGroup.NotFound", "GroupId"},
-                                                              {"InvalidGroupId.NotFound", "GroupId"},
-                                                              {"InvalidRouteTableID.NotFound", "RouteTableId"},
-                                                              {"InvalidSubnetID.NotFound", "SubnetId"},
-                                                              {"InvalidVpcID.NotFound", "VpcId"},
-                                                              {"InvalidGatewayID.NotFound", "GatewayId"},
-                                                              {"InvalidNatGatewayID.NotFound", "NatGatewayId"},
-                                                              {"InvalidNetworkAclID.NotFound", "NetworkAclId"}};
-  const std::set<std::string>& created = context.backend.created();
-  // The message may be about another object in the request, such as the source group of a rule.
-  const auto is_named = [&](const std::string& id) {
-    return !id.empty() && error.message.find(id) != std::string::npos;
-  };
-  return std::none_of(created.begin(), created.end(), is_named) &&
-         std::any_of(std::begin(kParents), std::end(kParents), [&](const auto& parent) {
-           const std::string id = text_at(params, parent.second);
-           return error.code == parent.first && !id.empty() && !created.contains(id) &&
-                  id != text_at(context.state, "id");
-         });
-}
-
-}  // namespace
-
 Task<ApiResult> call_while(Context& context, std::string service, std::string operation, Json params, const char* codes,
                            std::optional<Duration> limit) {
   Loop& loop = context.backend.loop();
@@ -138,11 +109,9 @@ Task<ApiResult> call_while(Context& context, std::string service, std::string op
     const ApiError& error = result.error();
     bool again = names(codes, error.code) || mentions(codes, error.message);
     if (!again || loop.clock().monotonic() >= until) co_return result;
-    // Three more tries are for what another provider has just made.
-    if (attempt >= 3 && lacks_old_parent(context, params, error)) co_return result;
     // An object that exists already is finished: else it would be tainted.
     const bool is_half_made = context.prior.is_null() && !text_at(context.state, "id").empty();
-    if (!is_half_made && context.backend.is_interrupted && context.backend.is_interrupted()) co_return result;
+    if (context.is_interrupted() && (!is_half_made || says_not_found(error))) co_return result;
     Duration pause = std::chrono::milliseconds(500 << std::min(attempt, 4));
     co_await loop.sleep(pause);
   }

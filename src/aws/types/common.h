@@ -38,12 +38,9 @@ class Wait {
   int pauses_ = 0;
 };
 
-// How long AWS may take until one service knows what was made in another.
-constexpr Duration kPropagation = std::chrono::minutes(2);
-
 // Calls again while the error's code is one of `codes` (with bars between them), or its message holds one, for at most
-// `limit`; without one for as long as time_limit. For AWS's delays: what was just made elsewhere, what is still going
-// away.
+// `limit`; without one for as long as time_limit. For AWS's delays: what is not ready yet, what is still going
+// away. "Not found" about an object of this run needs no list: Context::call waits for that.
 Task<ApiResult> call_while(Context& context, std::string service, std::string operation, Json params, const char* codes,
                            std::optional<Duration> limit = std::nullopt);
 

@@ -51,8 +51,14 @@ Task<bool> find_all(Context& context, const Search& search, Json& found) {
 
 Task<bool> find_one(Context& context, const Search& search, Json& object) {
   Json found;
-  bool ok = co_await find_all(context, search, found);
-  if (!ok) co_return false;
+  YoungObjects& young = context.backend.young();
+  YoungObjects::Backoff backoff(young);
+  for (bool asks = true; asks;) {
+    const bool ok = co_await find_all(context, search, found);
+    if (!ok) co_return false;
+    asks = found.empty() && young.is_named_in(context.config);
+    if (asks) asks = co_await backoff.pause();
+  }
   std::string what = std::string("finding the ") + search.title;
   if (found.empty())
     co_return context.fail(what, std::string("no ") + search.title + " matches the arguments and filters");

@@ -127,8 +127,8 @@ Task<bool> set_topic_attribute(Context& c, std::string name, std::string value) 
   params["AttributeName"] = name;
   params["AttributeValue"] = value;
   // A role or key that was made a moment ago is not known yet.
-  ApiResult done = co_await call_while(c, "sns", "SetTopicAttributes", std::move(params),
-                                       "InvalidParameter|InvalidParameterException", kPropagation);
+  ApiResult done =
+      co_await call_while(c, "sns", "SetTopicAttributes", std::move(params), "InvalidParameter", kPropagation);
   if (!done) co_return c.fail(done.error(), "setting " + name + " of");
   co_return true;
 }

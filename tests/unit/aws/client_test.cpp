@@ -417,7 +417,9 @@ TEST_F(ClientTest, OneBadIdDoesNotFailTheOthersOfItsBatch) {
                          "</LoadBalancers></DescribeLoadBalancersResult></DescribeLoadBalancersResponse>"});
   });
   Client client(loop, network, random, models, credentials, config, log);
-  Batches batches(client);
+  const std::function<bool()> never;
+  YoungObjects young(loop, never);
+  Batches batches(client, young);
   std::map<std::string, std::string> found;
   const std::vector<std::string> ids = {"a", "b", "gone", "malformed", "c", "d"};
   loop.run(load_several(loop, batches, ids, found));
@@ -443,7 +445,9 @@ TEST_F(ClientTest, OneBadIdOfManyCostsFewRequests) {
                                           : "<DescribeLoadBalancersResponse/>"});
   });
   Client client(loop, network, random, models, credentials, config, log);
-  Batches batches(client);
+  const std::function<bool()> never;
+  YoungObjects young(loop, never);
+  Batches batches(client, young);
   std::vector<std::string> ids = {"bad"};
   for (int i = 0; i < 199; ++i) ids.push_back("id" + std::to_string(i));
   std::map<std::string, std::string> found;

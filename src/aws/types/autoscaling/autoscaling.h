@@ -6,10 +6,16 @@
 
 namespace terrace::aws::types {
 
-// Waits until as many instances are in service, and healthy behind load balancers, as are wanted. Ends early where AWS
-// can't launch one, for a quota or a permission, unless ignore_failed_scaling_activities is set; what failed before an
-// update counts for nothing.
+// Waits until as many instances are in service, and healthy behind load balancers, as are wanted. AWS repeats a launch
+// that failed, so the wait reports it and goes on. A wait that does not succeed is deferred.
 Task<bool> wait_for_capacity(Context& context);
+
+// Leaves the wait to the next apply: the state gets wait_for_capacity_timeout = "0", which the next plan updates.
+void defer_capacity_wait(Context& context);
+// Whether this update is the one that a deferred wait has caused.
+bool resumes_capacity_wait(const Context& context);
+// Whether `group`, as AWS describes it, may lack instances that a create has to wait for.
+bool may_lack_capacity(const Context& context, const Json& group);
 
 // Takes the group down to no instances, protected ones included, and waits until the last one is gone.
 Task<bool> drain_group(Context& context);

@@ -4,7 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "aws/provider/create.h"
+#include "aws/provider/advice.h"
+#include "aws/timestamp.h"
 #include "aws/types/autoscaling/autoscaling.h"
 #include "base/duration.h"
 
@@ -51,83 +52,139 @@ Task<bool> keep_balanced(Context& c, const Json& group, std::set<std::string>& i
   co_return true;
 }
 
-// The group's activities that failed, the newest first. AWS keeps them for six weeks.
-Task<Result<Json, ApiError>> failed_activities(Context& c) {
-  Json params = Json::object();
-  params["AutoScalingGroupName"] = c.text("id");
-  params["MaxRecords"] = 20;
-  ApiResult answer = co_await c.call("autoscaling", "DescribeScalingActivities", params);
-  Json failed = Json::array();
-  if (!answer) co_return failed;  // where AWS does not tell, the wait goes on
-  for (const Json& activity : answer->value("Activities", Json::array())) {
-    // A profile that was just made is found by the group's next try.
-    bool passes = text_at(activity, "StatusMessage").find("Invalid IAM Instance Profile") != std::string::npos;
-    if (text_at(activity, "StatusCode") == "Failed" && !passes) failed.push_back(activity);
+// In instances, or in the units of their weights.
+struct Capacity {
+  int64_t in_service = 0;
+  int64_t balanced = 0;  // healthy behind the load balancers
+};
+
+Duration capacity_timeout(const Json& attributes) {
+  Result<Duration, std::string> given = parse_duration(text_at(attributes, "wait_for_capacity_timeout"));
+  return given.ok() ? *given : Duration{0};
+}
+
+Capacity wanted_capacity(const Context& c) {
+  if (capacity_timeout(c.planned) == Duration{0}) return {};
+  const bool is_first = c.prior.is_null() || resumes_capacity_wait(c);
+  Capacity wanted{number_of(c.planned, "min_size"), number_of(c.planned, "wait_for_elb_capacity")};
+  // A capacity that the plan does not change may be another by now.
+  if (is_first || c.changed("desired_capacity"))
+    wanted.in_service = std::max(wanted.in_service, number_of(c.planned, "desired_capacity"));
+  if (is_first && wanted.balanced == 0) wanted.balanced = number_of(c.planned, "min_elb_capacity");
+  return wanted;
+}
+
+std::set<std::string> instances_in_service(const Json& group) {
+  std::set<std::string> ids;
+  for (const Json& instance : list_at(group, "Instances")) {
+    if (text_at(instance, "LifecycleState") == "InService" && text_at(instance, "HealthStatus") == "Healthy")
+      ids.insert(text_at(instance, "InstanceId"));
   }
-  co_return failed;
+  return ids;
+}
+
+int64_t weight_of(const Json& group, const std::set<std::string>& ids) {
+  int64_t sum = 0;
+  for (const Json& instance : list_at(group, "Instances")) {
+    const std::string units = text_at(instance, "WeightedCapacity");
+    if (ids.contains(text_at(instance, "InstanceId")))
+      sum += units.empty() ? 1 : std::strtoll(units.c_str(), nullptr, 10);
+  }
+  return sum;
+}
+
+struct FailedLaunches {
+  Duration since{0};  // by the wall clock; older ones are of no interest
+  std::set<std::string> reported;
+  std::string last;
+};
+
+// Reports each reason once. Where AWS does not tell the activities, the wait goes on without them.
+Task<void> report_failed_launches(Context& c, FailedLaunches& failed) {
+  Json params = one_member("AutoScalingGroupName", c.text("id"));
+  params["MaxRecords"] = 20;
+  const ApiResult answer = co_await c.call("autoscaling", "DescribeScalingActivities", std::move(params));
+  if (!answer) co_return;
+  const Json activities = list_at(*answer, "Activities");  // the newest first
+  for (auto activity = activities.rbegin(); activity != activities.rend(); ++activity) {
+    const std::string status = text_at(*activity, "StatusCode");
+    std::string reason = text_at(*activity, "StatusMessage");
+    if ((status != "Failed" && status != "Cancelled") || reason.empty()) continue;
+    if (parse_timestamp(text_at(*activity, "StartTime")).value_or(failed.since) < failed.since) continue;
+    std::ranges::replace_if(
+        reason, [](unsigned char ch) { return std::iscntrl(ch) != 0; }, ' ');
+    failed.last = reason;
+    if (!c.report || !failed.reported.insert(reason).second) continue;
+    c.report("A launch failed, and the group keeps trying: " + reason);
+    if (const std::string words = launch_advice(reason); !words.empty()) c.report(words);
+  }
+}
+
+bool give_up_waiting(Context& c, const std::string& why, const std::string& last_failure) {
+  c.fail("waiting for the capacity of", why);
+  std::string& detail = c.diagnostics.items().back().detail;
+  if (!last_failure.empty()) detail = "The last failed launch: " + last_failure + "\n\n";
+  detail += "The group is kept and goes on launching; the next run waits for it again. ";
+  const std::string words = launch_advice(last_failure);
+  detail += !words.empty()         ? words
+            : last_failure.empty() ? "Run the same command again."
+                                   : "Fix the cause, then run the same command again.";
+  return false;
+}
+
+Task<bool> poll_capacity(Context& c, Capacity wanted) {
+  Loop& loop = c.backend.loop();
+  const Duration until = loop.clock().monotonic() + capacity_timeout(c.planned);
+  FailedLaunches failed;
+  // AWS keeps activities for six weeks.
+  if (!c.prior.is_null() && !resumes_capacity_wait(c)) failed.since = loop.clock().wall() - kPropagation;
+  for (int attempt = 0;; ++attempt) {
+    Result<Json, ApiError> group = co_await c.describe(kAutoScalingGroups, c.text("id"));
+    if (!group) co_return c.fail(group.error(), "waiting for the capacity of");
+    std::set<std::string> healthy = instances_in_service(*group);
+    Capacity has{weight_of(*group, healthy), 0};
+    if (has.in_service >= wanted.in_service && wanted.balanced > 0 && group->is_object()) {
+      const bool ok = co_await keep_balanced(c, *group, healthy);
+      if (!ok) co_return false;
+      has.balanced = weight_of(*group, healthy);
+    }
+    if (has.in_service >= wanted.in_service && has.balanced >= wanted.balanced) co_return true;
+    if (!flag_at(c.planned, "ignore_failed_scaling_activities")) co_await report_failed_launches(c, failed);
+    const std::string missing =
+        has.in_service < wanted.in_service
+            ? fmt::format("{} of {} instances are in service", has.in_service, wanted.in_service)
+            : fmt::format("{} of {} instances are healthy behind load balancers", has.balanced, wanted.balanced);
+    const Duration left = until - loop.clock().monotonic();
+    if (left <= Duration{0})
+      co_return give_up_waiting(c, missing + " after " + text_at(c.planned, "wait_for_capacity_timeout"), failed.last);
+    const Duration pause = std::min<Duration>(left, std::chrono::seconds(std::min(1 << std::min(attempt, 4), 10)));
+    const bool goes_on = co_await sleep_unless_interrupted(loop, pause, c.backend.is_interrupted);
+    if (!goes_on) co_return give_up_waiting(c, "interrupted while " + missing, failed.last);
+  }
 }
 
 }  // namespace
 
 Task<bool> wait_for_capacity(Context& c) {
-  // A capacity that the plan does not change may be another by now.
-  int64_t wanted = number_of(c.planned, "min_size");
-  if (c.changed("desired_capacity")) wanted = std::max(wanted, number_of(c.planned, "desired_capacity"));
-  int64_t balanced = number_of(c.planned, "wait_for_elb_capacity");
-  if (balanced == 0 && c.prior.is_null()) balanced = number_of(c.planned, "min_elb_capacity");
-  std::string timeout = text_at(c.planned, "wait_for_capacity_timeout");
-  Result<Duration, std::string> given = parse_duration(timeout);
-  Duration limit = given.ok() ? *given : Duration{0};
-  if (limit == Duration{0} || (wanted == 0 && balanced == 0)) co_return true;
-  Loop& loop = c.backend.loop();
-  Duration until = loop.clock().monotonic() + limit - time_spent(c);
-  std::string name = c.text("id");
-  std::string failed_before;
-  for (int attempt = 0;; ++attempt) {
-    Result<Json, ApiError> group = co_await c.describe(kAutoScalingGroups, name);
-    if (!group) co_return c.fail(group.error(), "waiting for the capacity of");
-    int64_t ready = 0, behind = 0;
-    std::set<std::string> healthy;
-    const Json instances = group->is_object() ? group->value("Instances", Json::array()) : Json::array();
-    auto weight = [](const Json& instance) {
-      std::string units = text_at(instance, "WeightedCapacity");
-      return units.empty() ? 1 : std::strtoll(units.c_str(), nullptr, 10);
-    };
-    for (const Json& instance : instances) {
-      if (text_at(instance, "LifecycleState") != "InService" || text_at(instance, "HealthStatus") != "Healthy")
-        continue;
-      healthy.insert(text_at(instance, "InstanceId"));
-      ready += weight(instance);
-    }
-    if (ready >= wanted && balanced > 0) {
-      bool ok = co_await keep_balanced(c, *group, healthy);
-      if (!ok) co_return false;
-      for (const Json& instance : instances)
-        behind += healthy.contains(text_at(instance, "InstanceId")) ? weight(instance) : 0;
-    }
-    if (ready >= wanted && behind >= balanced) co_return true;
-    if (!flag_at(c.planned, "ignore_failed_scaling_activities")) {
-      Result<Json, ApiError> failed = co_await failed_activities(c);
-      if (!failed) co_return c.fail(failed.error(), "reading the scaling activities of");
-      std::string newest = failed->empty() ? "" : text_at(failed->front(), "ActivityId");
-      if (attempt == 0 && !c.prior.is_null()) failed_before = newest;
-      if (!newest.empty() && newest != failed_before)
-        co_return c.fail("waiting for the capacity of",
-                         "AWS could not launch an instance: " + text_at(failed->front(), "StatusMessage") +
-                             " The group keeps trying. Fix the problem, then run the same command again.");
-    }
-    if (loop.clock().monotonic() >= until) {
-      std::string missing = ready < wanted
-                                ? fmt::format("{} of {} instances are in service", ready, wanted)
-                                : fmt::format("{} of {} instances are healthy behind load balancers", behind, balanced);
-      co_return c.fail("waiting for the capacity of",
-                       fmt::format("{} after {}. Look at the group's scaling activities; set "
-                                   "wait_for_capacity_timeout to wait longer, or to \"0\" not to wait.",
-                                   missing, timeout));
-    }
-    Duration pause = std::chrono::seconds(std::min(1 << std::min(attempt, 4), 10));
-    co_await loop.sleep(pause);
-  }
+  const Capacity wanted = wanted_capacity(c);
+  if (wanted.in_service == 0 && wanted.balanced == 0) co_return true;
+  const bool ok = co_await poll_capacity(c, wanted);
+  if (!ok) defer_capacity_wait(c);
+  co_return ok;
+}
+
+void defer_capacity_wait(Context& c) {
+  c.state["wait_for_capacity_timeout"] = "0";
+  c.is_resumable = true;
+}
+
+bool resumes_capacity_wait(const Context& c) {
+  return text_at(c.prior, "wait_for_capacity_timeout") == "0" && capacity_timeout(c.planned) != Duration{0};
+}
+
+bool may_lack_capacity(const Context& c, const Json& group) {
+  const Capacity wanted = wanted_capacity(c);
+  return wanted.balanced > 0 || weight_of(group, instances_in_service(group)) < wanted.in_service;
 }
 
 Task<bool> drain_group(Context& c) {

@@ -249,6 +249,18 @@ Task<bool> set_processes(Context& c, const char* operation, const Json& names) {
   co_return true;
 }
 
+// The processes that bring the capacity are suspended after the wait, all others before it.
+Task<bool> suspend_and_wait(Context& c, Json processes, bool waits) {
+  static const Json kBringCapacity = {"Launch", "AddToLoadBalancer"};
+  const Json early = waits ? difference(processes, kBringCapacity) : processes;
+  const Json late = difference(processes, early);
+  bool ok = co_await set_processes(c, "SuspendProcesses", early);
+  if (!ok && waits) defer_capacity_wait(c);
+  if (ok && waits) ok = co_await wait_for_capacity(c);
+  if (ok) ok = co_await set_processes(c, "SuspendProcesses", late);
+  co_return ok;
+}
+
 Task<bool> enable_metrics(Context& c, const Json& names) {
   if (!names.is_array() || names.empty()) co_return true;
   Json params = Json::object();
@@ -283,11 +295,11 @@ Task<bool> create(Context& c) {
   if (!made) co_return c.fail(made.error(), "creating");
   c.state["id"] = name;
   c.state["name"] = name;
-  bool ok = co_await wait_for_capacity(c);
-  // A process that is suspended may be the one that brings the capacity.
-  if (ok) ok = co_await set_processes(c, "SuspendProcesses", c.planned["suspended_processes"]);
+  bool ok = co_await suspend_and_wait(c, c.planned["suspended_processes"], true);
   if (ok) ok = co_await enable_metrics(c, c.planned["enabled_metrics"]);
   if (ok && !c.planned["warm_pool"].empty()) ok = co_await put_warm_pool(c);
+  // What is still to be set, the next plan finds. Replacing the group would terminate its instances.
+  c.is_resumable = true;
   co_return ok;
 }
 
@@ -473,9 +485,9 @@ Task<bool> update(Context& c) {
   }
   if (ok) ok = co_await refresh_instances(c, params);
   if (ok && c.changed("warm_pool")) ok = co_await put_warm_pool(c);
-  if (ok && (c.changed("desired_capacity") || c.changed("min_size"))) ok = co_await wait_for_capacity(c);
+  const bool waits = c.changed("desired_capacity") || c.changed("min_size") || resumes_capacity_wait(c);
   Json suspended = difference(c.planned["suspended_processes"], c.prior["suspended_processes"]);
-  if (ok) ok = co_await set_processes(c, "SuspendProcesses", suspended);
+  if (ok) ok = co_await suspend_and_wait(c, suspended, waits);
   co_return ok;
 }
 
@@ -503,8 +515,8 @@ Task<bool> recover(Context& c) {
   if (group->is_null()) co_return true;
   c.state["id"] = name;
   c.state["name"] = name;
-  bool ok = co_await wait_for_capacity(c);
-  co_return ok;
+  if (may_lack_capacity(c, *group)) defer_capacity_wait(c);
+  co_return true;
 }
 
 }  // namespace
@@ -521,19 +533,18 @@ ResourceType autoscaling_group() {
   type.update = update;
   type.remove = remove;
   type.recover = recover;
-  type.reads =
-      "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities elb:DescribeInstanceHealth "
-      "elbv2:DescribeTargetHealth";
+  type.reads = "autoscaling:DescribeAutoScalingGroups";
   type.changes =
       "autoscaling:AttachLoadBalancerTargetGroups autoscaling:AttachLoadBalancers autoscaling:AttachTrafficSources "
       "autoscaling:CancelInstanceRefresh autoscaling:CreateAutoScalingGroup autoscaling:CreateOrUpdateTags "
       "autoscaling:DeleteAutoScalingGroup autoscaling:DeleteTags autoscaling:DeleteWarmPool "
       "autoscaling:DescribeLoadBalancerTargetGroups autoscaling:DescribeLoadBalancers "
-      "autoscaling:DescribeTrafficSources "
+      "autoscaling:DescribeScalingActivities autoscaling:DescribeTrafficSources "
       "autoscaling:DetachLoadBalancerTargetGroups autoscaling:DetachLoadBalancers autoscaling:DetachTrafficSources "
       "autoscaling:DisableMetricsCollection autoscaling:EnableMetricsCollection autoscaling:PutWarmPool "
       "autoscaling:ResumeProcesses autoscaling:SetInstanceProtection autoscaling:StartInstanceRefresh "
-      "autoscaling:SuspendProcesses autoscaling:UpdateAutoScalingGroup";
+      "autoscaling:SuspendProcesses autoscaling:UpdateAutoScalingGroup elb:DescribeInstanceHealth "
+      "elbv2:DescribeTargetHealth";
   return type;
 }
 

@@ -40,8 +40,13 @@ constexpr const char* kAttachmentTable = R"(
   timeouts create=5m delete=5m
 )";
 
-constexpr Kind kModifications{"ec2", "DescribeVolumesModifications", "volume-id",
-                              "",    "VolumesModifications",         "VolumeId"};
+constexpr Kind kModifications{.service = "ec2",
+                              .operation = "DescribeVolumesModifications",
+                              .filter = "volume-id",
+                              .parameter = "",
+                              .result = "VolumesModifications",
+                              .id = "VolumeId",
+                              .is_optional = true};
 
 // --- volumes
 
@@ -250,8 +255,8 @@ Task<bool> create_attachment(Context& c) {
     params["InstanceId"] = c.planned["instance_id"];
     params["VolumeId"] = c.planned["volume_id"];
     // An instance that is still starting takes no volume.
-    ApiResult done = co_await call_while(c, "ec2", "AttachVolume", std::move(params),
-                                         "IncorrectState|is not 'running'|InvalidInstanceID.NotFound");
+    ApiResult done =
+        co_await call_while(c, "ec2", "AttachVolume", std::move(params), "IncorrectState|is not 'running'");
     if (!done) co_return c.fail(done.error(), "attaching");
   }
   c.state["id"] = attachment_id(c.planned);

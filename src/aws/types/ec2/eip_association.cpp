@@ -32,8 +32,8 @@ Task<bool> create(Context& c) {
   Json params = Json::object();
   for (const Member& member : kMembers) put_if_set(params, member.in_api, c, member.attribute);
   if (c.planned["allow_reassociation"].is_boolean()) params["AllowReassociation"] = c.planned["allow_reassociation"];
-  const ApiResult made = co_await call_while(c, "ec2", "AssociateAddress", std::move(params),
-                                             "InvalidAllocationID.NotFound|pending instance", kPropagation);
+  const ApiResult made =
+      co_await call_while(c, "ec2", "AssociateAddress", std::move(params), "pending instance", kPropagation);
   if (!made) co_return c.fail(made.error(), "creating");
   c.state["id"] = text_at(*made, "AssociationId");
   co_return true;

@@ -173,8 +173,13 @@ constexpr const char* kTable = R"(
   timeouts create=10m delete=20m read=15m update=10m
 )";
 
-constexpr Kind kCredits{"ec2",         "DescribeInstanceCreditSpecifications", "",
-                        "InstanceIds", "InstanceCreditSpecifications",         "InstanceId"};
+constexpr Kind kCredits{.service = "ec2",
+                        .operation = "DescribeInstanceCreditSpecifications",
+                        .filter = "",
+                        .parameter = "InstanceIds",
+                        .result = "InstanceCreditSpecifications",
+                        .id = "InstanceId",
+                        .is_optional = true};
 
 // The tags of a volume that are the configuration's: without the provider's defaults, unless `given` repeats them.
 Json own_tags(Context& c, const Json& volume, const Json& given) {

@@ -209,8 +209,7 @@ Task<bool> finish(Context& c) {
 }
 
 // An instance profile that was made a moment ago is not known to EC2 yet.
-constexpr const char* kNotYet =
-    "Invalid IAM Instance Profile|has no associated IAM Roles|InvalidGroup.NotFound|InvalidSubnetID.NotFound";
+constexpr const char* kNotYet = "Invalid IAM Instance Profile|has no associated IAM Roles";
 
 Task<bool> cancel_spot_request(Context& c) {
   std::string request = text_at(c.prior, "spot_instance_request_id");

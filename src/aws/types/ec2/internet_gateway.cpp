@@ -19,8 +19,7 @@ Task<bool> attach(Context& c, const std::string& vpc) {
   Json params = Json::object();
   params["InternetGatewayId"] = c.state["id"];
   params["VpcId"] = vpc;
-  ApiResult done =
-      co_await call_while(c, "ec2", "AttachInternetGateway", params, "InvalidInternetGatewayID.NotFound", kPropagation);
+  ApiResult done = co_await c.call("ec2", "AttachInternetGateway", params);
   if (!done) co_return c.fail(done.error(), "attaching");
   co_return true;
 }

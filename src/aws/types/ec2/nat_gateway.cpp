@@ -84,9 +84,8 @@ Task<bool> associate(Context& c) {
   if (!interface.empty()) params["NetworkInterfaceId"] = interface;
   put_if_set(params, "PrivateIpAddress", c, "associate_with_private_ip");
   // An instance that is still starting has no address to be associated with.
-  ApiResult done =
-      co_await call_while(c, "ec2", "AssociateAddress", std::move(params),
-                          "InvalidAllocationID.NotFound|pending-instance-creation|InvalidInstanceID", kPropagation);
+  ApiResult done = co_await call_while(c, "ec2", "AssociateAddress", std::move(params),
+                                       "pending-instance-creation|InvalidInstanceID", kPropagation);
   if (!done) co_return c.fail(done.error(), "associating");
   co_return true;
 }

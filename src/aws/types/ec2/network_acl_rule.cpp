@@ -66,8 +66,7 @@ Task<bool> create(Context& c) {
                                              text_at(c.planned, "network_acl_id"), c.planned["rule_number"].dump()));
   Json params = acl_entry(inline_rule(c.planned), flag_at(c.planned, "egress"));
   params["NetworkAclId"] = c.planned["network_acl_id"];
-  ApiResult done = co_await call_while(c, "ec2", "CreateNetworkAclEntry", std::move(params),
-                                       "InvalidNetworkAclID.NotFound", kPropagation);
+  ApiResult done = co_await c.call("ec2", "CreateNetworkAclEntry", std::move(params));
   if (!done) co_return c.fail(done.error(), "creating");
   c.state["id"] = id_of(c.planned);
   c.state["protocol"] = protocol_number(text_at(c.planned, "protocol"));

@@ -195,9 +195,7 @@ Task<bool> put_route(Context& context, const char* operation, std::string table,
     params.erase("GatewayId");
     params["LocalTarget"] = true;
   }
-  ApiResult done = co_await call_while(
-      context, "ec2", operation, params,
-      "InvalidParameterException|InvalidRouteTableID.NotFound|InvalidGatewayID.NotFound|InvalidNatGatewayID.NotFound");
+  ApiResult done = co_await call_while(context, "ec2", operation, params, "InvalidParameterException");
   if (!done) co_return context.fail(done.error(), "creating");
   co_return true;
 }

@@ -69,8 +69,7 @@ Task<bool> replace_table(Context& c, std::string id, std::string table, const ch
 
 Task<bool> create(Context& c) {
   Json params = to_api(c.rows, c.planned, input_shape(c, "ec2", "AssociateRouteTable"));
-  ApiResult done = co_await call_while(c, "ec2", "AssociateRouteTable", params,
-                                       "InvalidRouteTableID.NotFound|InvalidSubnetID.NotFound");
+  ApiResult done = co_await c.call("ec2", "AssociateRouteTable", params);
   if (!done) co_return c.fail(done.error(), "creating");
   c.state["id"] = done->value("AssociationId", Json());
   std::string table = text_at(c.planned, "route_table_id");

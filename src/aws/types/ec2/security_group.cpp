@@ -221,8 +221,7 @@ Task<bool> change_rules(Context& c, const char* operation, Json permissions) {
   Json params = Json::object();
   params["GroupId"] = c.state["id"];
   params["IpPermissions"] = std::move(permissions);
-  ApiResult done =
-      co_await call_while(c, "ec2", operation, params, "InvalidGroup.NotFound|InvalidGroupId.NotFound", kPropagation);
+  ApiResult done = co_await c.call("ec2", operation, params);
   if (done) co_return true;
   const bool settled = is_code(done.error(), {"InvalidPermission.NotFound", "InvalidPermission.Duplicate"});
   const bool repeats = done.error().message.find("must not appear multiple times") != std::string::npos;

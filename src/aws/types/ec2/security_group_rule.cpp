@@ -90,8 +90,7 @@ Task<bool> create_rule(Context& c, const char* operation) {
   params["IpPermissions"].push_back(permission_of(c.planned));
   Json tags = tag_specifications(c, "security-group-rule", false);
   if (!tags.empty()) params["TagSpecifications"] = std::move(tags);
-  ApiResult made =
-      co_await call_while(c, "ec2", operation, params, "InvalidGroup.NotFound|InvalidGroupId.NotFound", kPropagation);
+  ApiResult made = co_await c.call("ec2", operation, params);
   if (!made) co_return c.fail(made.error(), "creating");
   const Json rules = made->value("SecurityGroupRules", Json::array());
   if (rules.empty()) co_return c.fail("creating", "the response has no rule");
@@ -174,9 +173,7 @@ Task<bool> remove_egress(Context& c) {
 Task<bool> recover_rule(Context& c, bool egress) {
   Json params = Json::object();
   params["Filters"] = filters({{"group-id", text_at(c.planned, "security_group_id")}});
-  CallOptions options;
-  options.region = c.region;
-  ApiResult answer = co_await c.backend.client().call_all("ec2", "DescribeSecurityGroupRules", params, options);
+  ApiResult answer = co_await c.call_all("ec2", "DescribeSecurityGroupRules", params);
   if (!answer) co_return c.fail(answer.error(), "looking for");
   Json wanted = rule_request(c.planned);
   for (const Json& rule : answer->value("SecurityGroupRules", Json::array())) {

@@ -114,8 +114,7 @@ Json rule_params(const Json& attributes) {
 Task<bool> create(Context& c) {
   const char* operation = is_ingress(c.planned) ? "AuthorizeSecurityGroupIngress" : "AuthorizeSecurityGroupEgress";
   Json params = rule_params(c.planned);
-  ApiResult made =
-      co_await call_while(c, "ec2", operation, std::move(params), "InvalidGroup.NotFound|InvalidGroupId.NotFound");
+  ApiResult made = co_await c.call("ec2", operation, std::move(params));
   if (!made && is_code(made.error(), {"InvalidPermission.Duplicate"}))
     co_return c.fail("creating", made.error().message +
                                      ". The group already has a rule for one of these sources, from another resource, "
@@ -269,10 +268,7 @@ Task<bool> import(Context& c) {
   if (sources != 1) co_return true;
   Json params = Json::object();
   params["Filters"] = filters({{"group-id", parts[0]}});
-  CallOptions options;
-  options.region = c.region;
-  ApiResult rules =
-      co_await c.backend.client().call_all("ec2", "DescribeSecurityGroupRules", std::move(params), options);
+  ApiResult rules = co_await c.call_all("ec2", "DescribeSecurityGroupRules", std::move(params));
   if (!rules) co_return c.fail(rules.error(), "importing");
   Json wanted = permission_of(state);
   for (const Json& rule : rules->value("SecurityGroupRules", Json::array())) {

@@ -81,8 +81,7 @@ Task<bool> set_flags(Context& c, bool created) {
     params["SubnetId"] = c.state["id"];
     params[flag.parameter] = Json::object();
     params[flag.parameter]["Value"] = wanted;
-    ApiResult done =
-        co_await call_while(c, "ec2", "ModifySubnetAttribute", params, "InvalidSubnetID.NotFound", kPropagation);
+    ApiResult done = co_await c.call("ec2", "ModifySubnetAttribute", params);
     if (!done) co_return c.fail(done.error(), "updating");
   }
   std::string type = text_at(c.planned, "private_dns_hostname_type_on_launch");

@@ -37,7 +37,7 @@ Task<bool> set_attribute(Context& c, const char* name, bool value) {
   params["VpcId"] = c.state["id"];
   params[name] = Json::object();
   params[name]["Value"] = value;
-  ApiResult done = co_await call_while(c, "ec2", "ModifyVpcAttribute", params, "InvalidVpcID.NotFound", kPropagation);
+  ApiResult done = co_await c.call("ec2", "ModifyVpcAttribute", params);
   if (!done) co_return c.fail(done.error(), "updating");
   co_return true;
 }

@@ -64,11 +64,18 @@ constexpr const char* kTable = R"(
   timeouts create=5m update=5m
 )";
 
-constexpr Kind kTagsOf{"elb", "DescribeTags", "", "LoadBalancerNames", "TagDescriptions", "LoadBalancerName", 20};
+constexpr Kind kTagsOf{.service = "elb",
+                       .operation = "DescribeTags",
+                       .filter = "",
+                       .parameter = "LoadBalancerNames",
+                       .result = "TagDescriptions",
+                       .id = "LoadBalancerName",
+                       .most = 20,
+                       .is_optional = true};
 constexpr TagCalls kTags{"elb", "AddTags", "RemoveTags", "Tags", "Tags", true};
 
 // A balancer's network interfaces and roles need a while before the API takes them.
-constexpr const char* kNotYet = "CertificateNotFound|SecurityGroupNotFound";
+constexpr const char* kNotYet = "CertificateNotFound";
 // Nor does it know at once that a port or a zone is free again.
 constexpr const char* kNotFree =
     "CertificateNotFound|DuplicateListener|cannot be attached to multiple subnets in the same AZ";

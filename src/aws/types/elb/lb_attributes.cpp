@@ -8,7 +8,14 @@ namespace terrace::aws::types {
 
 namespace {
 
-constexpr Kind kTagsOf{"elbv2", "DescribeTags", "", "ResourceArns", "TagDescriptions", "ResourceArn", 20};
+constexpr Kind kTagsOf{.service = "elbv2",
+                       .operation = "DescribeTags",
+                       .filter = "",
+                       .parameter = "ResourceArns",
+                       .result = "TagDescriptions",
+                       .id = "ResourceArn",
+                       .most = 20,
+                       .is_optional = true};
 constexpr TagCalls kTags{"elbv2", "AddTags", "RemoveTags", "Tags", "TagKeys"};
 
 const Row& row_of(const Context& context, const char* attribute) {

@@ -147,7 +147,7 @@ Task<bool> create_role(Context& c) {
 Task<bool> read_inline_policies(Context& c) {
   const Json before = c.state["inline_policy"];
   Json params = named("RoleName", c.text("id"));
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListRolePolicies", params);
+  ApiResult found = co_await c.call_all("iam", "ListRolePolicies", params);
   if (!found) co_return c.fail(found.error(), "listing the policies of");
   Json policies = Json::array();
   for (const Json& name : found->value("PolicyNames", Json::array())) {
@@ -170,7 +170,7 @@ Task<bool> read_inline_policies(Context& c) {
 
 Task<bool> read_attached_policies(Context& c) {
   Json params = named("RoleName", c.text("id"));
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListAttachedRolePolicies", params);
+  ApiResult found = co_await c.call_all("iam", "ListAttachedRolePolicies", params);
   if (!found) co_return c.fail(found.error(), "listing the policies of");
   c.state["managed_policy_arns"] = Json::array();
   for (const Json& policy : found->value("AttachedPolicies", Json::array()))
@@ -234,7 +234,7 @@ Task<bool> update_role(Context& c) {
 // Every inline policy of the role, whoever gave it.
 Task<bool> delete_inline(Context& c, std::string role) {
   Json params = named("RoleName", role);
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListRolePolicies", params);
+  ApiResult found = co_await c.call_all("iam", "ListRolePolicies", params);
   if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
   if (!found) co_return c.fail(found.error(), "listing the policies of");
   for (const Json& policy : found->value("PolicyNames", Json::array())) {
@@ -249,7 +249,7 @@ Task<bool> delete_inline(Context& c, std::string role) {
 // Every managed policy that is attached to the role, whoever attached it.
 Task<bool> detach_managed(Context& c, std::string role) {
   Json params = named("RoleName", role);
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListAttachedRolePolicies", params);
+  ApiResult found = co_await c.call_all("iam", "ListAttachedRolePolicies", params);
   if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
   if (!found) co_return c.fail(found.error(), "listing the policies of");
   for (const Json& policy : found->value("AttachedPolicies", Json::array())) {
@@ -264,7 +264,7 @@ Task<bool> detach_managed(Context& c, std::string role) {
 Task<bool> remove_role(Context& c) {
   std::string name = c.text("id");
   Json params = named("RoleName", name);
-  ApiResult profiles = co_await c.backend.client().call_all("iam", "ListInstanceProfilesForRole", params);
+  ApiResult profiles = co_await c.call_all("iam", "ListInstanceProfilesForRole", params);
   if (!profiles && is_code(profiles.error(), {"NoSuchEntity"})) co_return true;
   if (profiles) {
     for (const Json& profile : profiles->value("InstanceProfiles", Json::array())) {

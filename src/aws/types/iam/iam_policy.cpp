@@ -85,7 +85,7 @@ Task<bool> read_policy(Context& c) {
 // The versions that are not in force, the oldest first.
 Task<Result<Json, ApiError>> old_versions(Context& c) {
   Json params = policy_params(c.text("id"));
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListPolicyVersions", params);
+  ApiResult found = co_await c.call_all("iam", "ListPolicyVersions", params);
   if (!found) co_return Failure<ApiError>{found.error()};
   Json old = Json::array();
   for (const Json& version : found->value("Versions", Json::array())) {

@@ -121,7 +121,7 @@ Task<bool> empty_user(Context& c, std::string name) {
       {"ListMFADevices", "MFADevices", "SerialNumber", "DeactivateMFADevice", "SerialNumber"}};
   for (const Part& part : kParts) {
     Json params = named("UserName", name);
-    ApiResult found = co_await c.backend.client().call_all("iam", part.list, params);
+    ApiResult found = co_await c.call_all("iam", part.list, params);
     if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
     if (!found) co_return c.fail(found.error(), "emptying");
     Json elements = found->value(part.result, Json::array());
@@ -283,7 +283,7 @@ Task<bool> remove_key(Context& c) {
 // A secret is told once, so a key whose answer was lost is of no use: it is deleted, and another one made.
 Task<bool> recover_key(Context& c) {
   Json params = named("UserName", text_at(c.planned, "user"));
-  ApiResult found = co_await c.backend.client().call_all("iam", "ListAccessKeys", params);
+  ApiResult found = co_await c.call_all("iam", "ListAccessKeys", params);
   if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
   if (!found) co_return c.fail(found.error(), "looking for");
   Json keys = found->value("AccessKeyMetadata", Json::array());

@@ -362,6 +362,13 @@ Task<bool> read(Context& c) {
     c.state = nullptr;
     co_return true;
   }
+  if (!has_resource_id && c.planned.is_null() && id == c.text("identifier") && !c.text("resource_id").empty() &&
+      id != c.text("resource_id"))
+    c.diagnostics.warning(
+        "The id of a database changes",
+        fmt::format("Up to version 4 of hashicorp/aws, the id was the identifier, {}. It is the resource id "
+                    "now. Where the configuration uses id as the database's name, use identifier.",
+                    id));
   Json before = c.state;
   c.state = from_api(c.rows, *found, c.state);
   take(c, *found, before);

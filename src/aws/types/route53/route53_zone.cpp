@@ -195,7 +195,7 @@ Task<bool> update_zone(Context& c) {
 Task<bool> empty_zone(Context& c) {
   Json params = Json::object();
   params["HostedZoneId"] = c.text("id");
-  ApiResult records = co_await c.backend.client().call_all("route53", "ListResourceRecordSets", params);
+  ApiResult records = co_await c.call_all("route53", "ListResourceRecordSets", params);
   if (!records) co_return c.fail(records.error(), "listing the records of");
   std::string name = text_at(c.state, "name");
   constexpr std::size_t kMost = 100;  // in a change, well below what Route 53 takes
@@ -337,8 +337,8 @@ Task<bool> change_records(Context& c, std::string zone, Json changes, const char
   params["ChangeBatch"] = Json::object();
   params["ChangeBatch"]["Comment"] = "Managed by Terraform";
   params["ChangeBatch"]["Changes"] = std::move(changes);
-  ApiResult done = co_await call_while(c, "route53", "ChangeResourceRecordSets", std::move(params),
-                                       "PriorRequestNotComplete|NoSuchHostedZone");
+  ApiResult done =
+      co_await call_while(c, "route53", "ChangeResourceRecordSets", std::move(params), "PriorRequestNotComplete");
   if (!done) co_return c.fail(done.error(), what);
   bool synced = co_await wait_for_change(c, *done);
   co_return synced;

@@ -156,8 +156,7 @@ Task<bool> put_tags(Context& c) {
   }
   params["Tagging"] = Json::object();
   params["Tagging"]["TagSet"] = std::move(tags);
-  ApiResult done =
-      co_await call_while(c, "s3", "PutBucketTagging", params, "NoSuchBucket|OperationAborted", kPropagation);
+  ApiResult done = co_await call_while(c, "s3", "PutBucketTagging", params, "OperationAborted", kPropagation);
   if (!done) co_return c.fail(done.error(), "tagging");
   co_return true;
 }

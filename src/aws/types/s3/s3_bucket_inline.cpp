@@ -39,12 +39,12 @@ Task<bool> put_inline(Context& c, const InlineSetting& setting) {
   Json params = setting.to_request(c.planned[setting.argument]);
   params.update(bucket);
   if (argument == "grant") {
-    ApiResult present = co_await call_while(c, "s3", setting.get, bucket, "NoSuchBucket", kPropagation);
+    ApiResult present = co_await c.call("s3", setting.get, bucket);
     if (!present) co_return c.fail(present.error(), "reading the owner of");
     params["AccessControlPolicy"]["Owner"] = object_at(*present, "Owner");
   }
-  ApiResult done = co_await call_while(
-      c, "s3", setting.put, params, "NoSuchBucket|OperationAborted|Invalid principal|Versioning must be", kPropagation);
+  ApiResult done = co_await call_while(c, "s3", setting.put, params,
+                                       "OperationAborted|Invalid principal|Versioning must be", kPropagation);
   if (!done) co_return c.fail(done.error(), fmt::format("writing {} of", argument));
   c.state[setting.argument] = c.planned[setting.argument];
   co_return true;

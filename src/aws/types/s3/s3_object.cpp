@@ -125,9 +125,9 @@ Task<bool> put(Context& c) {
   // An etag that is asked for is that of a whole body.
   const Json& body = params["Body"];
   const bool is_large = body.is_binary() && body.get_binary().size() > kPartSize && text_at(c.config, "etag").empty();
-  Task<ApiResult> putting =
-      is_large ? put_in_parts(c, std::move(params))
-               : call_while(c, "s3", "PutObject", std::move(params), "NoSuchBucket|OperationAborted", kPropagation);
+  Task<ApiResult> putting = is_large
+                                ? put_in_parts(c, std::move(params))
+                                : call_while(c, "s3", "PutObject", std::move(params), "OperationAborted", kPropagation);
   ApiResult done = co_await putting;
   if (!done) co_return c.fail(done.error(), "uploading");
   c.state["id"] = text_at(c.planned, "bucket") + "/" + text_at(c.planned, "key");

@@ -31,8 +31,8 @@ Json bucket_params(const Json& attributes) {
 }
 
 Task<bool> put_setting(Context& c, const char* operation, Json params) {
-  ApiResult done = co_await call_while(c, "s3", operation, std::move(params),
-                                       "NoSuchBucket|OperationAborted|MalformedPolicy", time_limit(c, kPropagation));
+  ApiResult done = co_await call_while(c, "s3", operation, std::move(params), "OperationAborted|MalformedPolicy",
+                                       time_limit(c, kPropagation));
   if (!done) co_return c.fail(done.error(), "writing");
   c.state["id"] = id_of(c.state);
   co_return true;

@@ -64,8 +64,8 @@ Task<ApiResult> put_in_parts(Context& c, Json params) {
   Json::binary_t body = std::move(params["Body"].get_binary());
   params.erase("Body");
   const Json algorithm = params.value("ChecksumAlgorithm", Json());
-  ApiResult begun = co_await call_while(c, "s3", "CreateMultipartUpload", std::move(params),
-                                        "NoSuchBucket|OperationAborted", kPropagation);
+  ApiResult begun =
+      co_await call_while(c, "s3", "CreateMultipartUpload", std::move(params), "OperationAborted", kPropagation);
   if (!begun) co_return begun;
   place["UploadId"] = (*begun)["UploadId"];
   const std::size_t part_size = std::max(kPartSize, body.size() / kMostParts + 1);

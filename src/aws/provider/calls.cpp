@@ -1,0 +1,70 @@
+// The requests of a resource type's hooks.
+#include "aws/provider/backend.h"
+#include "aws/provider/settle.h"
+#include "aws/provider/table.h"
+
+namespace terrace::aws {
+
+namespace {
+
+// To a delete, "not found" is the answer that it wants.
+bool is_deleting(const Context& context) {
+  return context.planned.is_null() && !context.prior.is_null();
+}
+
+// A change names an object that another program or an earlier command may have just created.
+bool may_be_of_others(const Context& context, const ApiError& error) {
+  const bool is_change = !context.planned.is_null() && !error.operation.starts_with("Describe");
+  const std::string& code = error.code;
+  return is_change && says_not_found(error) &&
+         (code.ends_with(".NotFound") || code == "NoSuchBucket" || code == "NoSuchHostedZone");
+}
+
+Task<ApiResult> send_for(Context& context, std::string service, std::string operation, Json params, bool every_page) {
+  Client& client = context.backend.client();
+  CallOptions options;
+  options.region = context.region;
+  constexpr int kMoreTries = 3;
+  for (int attempt = 0;; ++attempt) {
+    Task<ApiResult> sending = !is_deleting(context) ? context.backend.young().call(client, service, operation, params,
+                                                                                   context.region, every_page)
+                              : every_page          ? client.call_all(service, operation, params, options)
+                                                    : client.call(service, operation, params, options);
+    ApiResult result = co_await sending;
+    if (result) co_return result;
+    if (result.error().maybe_done) note_doubt(context.diagnostics, result.error());
+    if (attempt == kMoreTries || !may_be_of_others(context, result.error())) co_return result;
+    const Duration pause = std::chrono::milliseconds(500 << attempt);
+    const bool goes_on = co_await sleep_unless_interrupted(client.loop(), pause, context.backend.is_interrupted);
+    if (!goes_on) co_return result;
+  }
+}
+
+}  // namespace
+
+Task<ApiResult> Context::call(std::string service, std::string operation, Json params) {
+  return send_for(*this, std::move(service), std::move(operation), std::move(params), false);
+}
+
+Task<ApiResult> Context::call_all(std::string service, std::string operation, Json params) {
+  return send_for(*this, std::move(service), std::move(operation), std::move(params), true);
+}
+
+Task<Result<Json, ApiError>> Context::describe(const Kind& kind, std::string id) {
+  for (YoungObjects::Backoff backoff(backend.young());;) {
+    Result<Json, ApiError> result = co_await backend.batches().load(kind, region, id);
+    if (!result || !result->empty() || kind.is_optional || is_deleting(*this) ||
+        !backend.young().contains(type.name, id))
+      co_return result;
+    const bool goes_on = co_await backoff.pause();
+    if (goes_on) continue;
+    if (prior.is_null() && is_interrupted()) is_resumable = true;
+    co_return result;
+  }
+}
+
+bool Context::is_interrupted() const {
+  return backend.is_interrupted && backend.is_interrupted();
+}
+
+}  // namespace terrace::aws
