@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands/cluster_commands.h"
+#include "cli/run/etcd_replacement.h"
 #include "cli/run/own_process.h"
 #include "cli/run/stack_run.h"
 #include "cli/run/variable_questions.h"
@@ -49,6 +50,16 @@ std::map<std::string, std::string> tags_of(const lang::Value& object) {
     tags[key] = value->has_content() ? value->as_string() : "";
   }
   return tags;
+}
+
+// For the summary: an error of AWS's has been shown whole above it, and its brief is the action and the code.
+Diagnostics in_brief(Diagnostics diagnostics) {
+  for (Diagnostic& each : diagnostics.items()) {
+    if (each.brief.empty() || !each.summary.starts_with(each.brief.substr(0, each.brief.find(": ")))) continue;
+    each.summary = std::exchange(each.brief, {});
+    each.detail.clear();
+  }
+  return diagnostics;
 }
 
 // A state does not store outputs that are null: nobody may build on one that only a plan has.
@@ -208,6 +219,12 @@ bool ClusterRun::makes_nothing_twice() {
 }
 
 int ClusterRun::apply(Signals& signals) {
+  if (const plan::Plan* etcd = runs_.contains("etcd") && !flags_.destroy ? plan_of("etcd") : nullptr) {
+    Diagnostics said;
+    const bool goes_on = approve_etcd_replacement(context_, access_, *etcd, flags_.auto_approve, said);
+    tell("etcd", said);
+    if (!goes_on) return 1;
+  }
   signals.is_changing = true;
   progress_ = std::make_unique<Progress>(context_);
   begun_ = context_.clock.monotonic();
@@ -441,7 +458,7 @@ Task<bool> ClusterRun::apply_stack(std::string name, StackRun& run, Signals& sig
   run.destroyed = result.destroyed;
   run.outcome = fmt::format("{} added, {} changed, {} destroyed", result.added, result.changed, result.destroyed);
   if (!result.skipped.empty()) run.outcome += fmt::format(", {} not started", result.skipped.size());
-  if (result.diagnostics.has_errors()) run.outcome += ". " + first_error(result.diagnostics);
+  if (result.diagnostics.has_errors()) run.outcome += ". " + first_error(in_brief(result.diagnostics));
   co_return !failed;
 }
 
