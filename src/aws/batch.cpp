@@ -83,7 +83,11 @@ Task<void> Batches::chunk(const Kind& kind, std::string region, std::shared_ptr<
   if (kind.flag[0] != '\0') params[kind.flag] = true;
   CallOptions options;
   options.region = region;
-  ApiResult answer = co_await client_.call_all(kind.service, kind.operation, params, options);
+  // Nobody asks again for an optional entry that is absent, so a late answer must not pass for that.
+  Task<ApiResult> asking = kind.is_optional && to - from == 1
+                               ? young_.call(client_, kind.service, kind.operation, params, region, true)
+                               : client_.call_all(kind.service, kind.operation, params, options);
+  ApiResult answer = co_await asking;
   if (!answer && to - from > 1 && may_be_of_one_id(answer.error())) {
     // Halves lead to the one with few calls.
     const std::size_t middle = from + (to - from) / 2;

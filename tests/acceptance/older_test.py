@@ -57,6 +57,18 @@ class Older(unittest.TestCase):
                                (block("eip", "vpc = true", 'domain = "standard"'), '"domain" is set to another value')]:
             self.assertIn(message, self.run_with(wrong, "validate", expect=1))
 
+    def test_a_database_of_version_4(self):
+        text = block("db_instance", 'identifier = "orders"', 'engine = "mysql"', 'instance_class = "db.t3.micro"',
+                     "allocated_storage = 20", 'username = "clerk"', 'password = "only-for-this-test"')
+        self.run_with(text, "apply", "-auto-approve")
+        path = self.folder / "terraform.tfstate"
+        state = json.loads(path.read_text())
+        stored = state["resources"][0]["instances"][0]
+        stored["schema_version"], stored["attributes"]["id"] = 1, "orders"
+        del stored["attributes"]["region"]
+        path.write_text(json.dumps(state))
+        self.assertIn("Warning: The id of a database changes", self.run_with(text, "plan", "-detailed-exitcode"))
+
     def test_a_missing_parent_is_not_waited_for(self):
         text = (block("route53_record", 'zone_id = "Z0000000NOTHERE"', 'name = "a.example.com"', 'type = "A"', "ttl = 60", 'records = ["192.0.2.1"]')
                 + block("security_group_rule", 'security_group_id = "sg-0123456789abcdef0"', 'type = "ingress"', 'protocol = "tcp"', "from_port = 1", "to_port = 1", "self = true")

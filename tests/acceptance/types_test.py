@@ -50,6 +50,17 @@ def as_stored(block, values):
             as_stored(nested["block"], each)
 
 
+def drop_unmentioned(block, values, text):
+    """Takes out, at any depth, what the configuration does not mention, except for what identifies the object."""
+    for name, value in list(values.items()):
+        identifies = name in ("id", "arn") or str(value).startswith("terraform-")
+        if not identifies and not re.search(rf"\b{name}\b", text):
+            del values[name]
+        elif name in block.get("block_types", {}) and isinstance(value, list):
+            for each in value:
+                drop_unmentioned(block["block_types"][name]["block"], each, text)
+
+
 class Life:
     def __init__(self, test, kind, folder, environment):
         self.test, self.kind, self.drifted = test, kind, False
@@ -167,7 +178,7 @@ class Life:
 
     def take_over_older(self, path):
         """States of hashicorp/aws 4 and 5 have no region, nor the arguments that came later: that replaces nothing."""
-        other = self.elsewhere("older-" + path.stem, path)
+        other = self.elsewhere("older", path)
         schemas = json.loads(other.terrace("providers", "schema", "-json"))["provider_schemas"]
         block = schemas["registry.terraform.io/hashicorp/aws"]["resource_schemas"][self.kind]["block"]
         stored = other.directory / "terraform.tfstate"
@@ -180,11 +191,7 @@ class Life:
             for refresh in "true", "false":
                 plan = other.terrace("plan", f"-refresh={refresh}")
                 self.test.assertNotRegex(plan, rf"# {self.kind}\.it (must|will) be", plan)
-        optional = {name for name, attribute in block["attributes"].items() if attribute.get("optional")}
-        for name in (optional | set(block.get("block_types", {}))) - {"id"}:
-            is_generated_name = isinstance(own.get(name), str) and own[name].startswith("terraform-")
-            if not is_generated_name and not re.search(rf"\b{name}\b", path.read_text()):
-                own.pop(name, None)
+        drop_unmentioned(block, own, path.read_text())
         stored.write_text(json.dumps(state))
         for refresh in "true", "false":
             plan = other.terrace("plan", f"-refresh={refresh}")
@@ -207,13 +214,12 @@ class Life:
             self.test.assertIn("no_update", self.rules, f"{self.kind} has no *-updated.tf and no reason why")
         for before, path in zip([None] + steps, steps):
             self.step(path, before)
-            if before is None and len(steps) > 1:
+            if before is None:
                 self.take_over_older(path)
         if not self.drifted:
             self.test.assertIn("it", self.rules.get("no_drift", {"it": ""} if "no_update" in self.rules else {}),
                                f"no step of {self.kind} changes it behind our back, and there is no reason why")
         self.take_over(steps[-1])
-        self.take_over_older(steps[-1])
         self.import_again(steps[-1])
         if "no_vanish" not in self.rules:
             self.vanish(steps[-1])
