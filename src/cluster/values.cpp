@@ -18,6 +18,44 @@ std::string Values::text(const std::string& name, std::string otherwise) const {
   return found->second.as_string();
 }
 
+namespace {
+
+// The variable, or with `attribute` a part of it; null unless that is of this kind and has a value.
+const lang::Value* value_in(const Values& values, const std::string& name, const char* attribute, lang::TypeKind kind) {
+  const auto found = values.all.find(name);
+  if (found == values.all.end() || !found->second.has_content()) return nullptr;
+  const lang::Value* value = &found->second;
+  if (attribute != nullptr)
+    value = value->type().kind() == lang::TypeKind::kObject ? value->find_attribute(attribute) : nullptr;
+  return value != nullptr && value->has_content() && value->type().kind() == kind ? value : nullptr;
+}
+
+}  // namespace
+
+double Values::number(const std::string& name, double otherwise) const {
+  return number(name, nullptr, otherwise);
+}
+
+double Values::number(const std::string& name, const char* attribute, double otherwise) const {
+  const lang::Value* value = value_in(*this, name, attribute, lang::TypeKind::kNumber);
+  return value == nullptr ? otherwise : value->as_number().to_double();
+}
+
+bool Values::flag(const std::string& name, const char* attribute) const {
+  const lang::Value* value = value_in(*this, name, attribute, lang::TypeKind::kBool);
+  return value != nullptr && value->as_bool();
+}
+
+std::vector<std::string> Values::texts(const std::string& name, const char* attribute) const {
+  std::vector<std::string> texts;
+  const lang::Value* list = value_in(*this, name, attribute, lang::TypeKind::kList);
+  if (list == nullptr) return texts;
+  for (const lang::Value& each : list->elements()) {
+    if (each.has_content() && each.type().kind() == lang::TypeKind::kString) texts.push_back(each.as_string());
+  }
+  return texts;
+}
+
 nlohmann::json Values::provider_config() const {
   nlohmann::json config = nlohmann::json::object();
   config["region"] = region;
@@ -67,18 +105,6 @@ Diagnostics unused_values(FileSystem& files, const stacks::StackGraph& stacks,
 
 }  // namespace
 
-config::VariableSources variable_sources(const stacks::Stack& stack,
-                                         const std::map<std::string, std::string>& environment,
-                                         const std::vector<config::VariableOption>& options) {
-  config::VariableSources sources;
-  sources.directory = stack.directory;
-  for (const auto& [variable, value] : environment) sources.environment.emplace_back(variable, value);
-  sources.options.push_back({config::VariableOption::Kind::kFile, kValuesFile});
-  sources.options.insert(sources.options.end(), options.begin(), options.end());
-  sources.undeclared_allowed = true;
-  return sources;
-}
-
 Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
                             const std::map<std::string, std::string>& environment,
                             const std::vector<config::VariableOption>& options) {
@@ -99,12 +125,7 @@ Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
   values.name = values.text("cluster_name");
   values.region = values.text("region");
   values.profile = values.text("profile");
-  auto accounts = values.all.find("allowed_account_ids");
-  if (accounts != values.all.end() && accounts->second.has_content()) {
-    for (const lang::Value& account : accounts->second.elements()) {
-      if (account.has_content()) values.allowed_account_ids.push_back(account.as_string());
-    }
-  }
+  values.allowed_account_ids = values.texts("allowed_account_ids");
   if (!result.diagnostics.has_errors() && (values.name.empty() || values.region.empty())) {
     result.diagnostics.error("The cluster has no name or region",
                              "Set cluster_name and region in cluster.tfvars. At least one stack must declare them.");

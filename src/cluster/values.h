@@ -16,8 +16,7 @@
 
 namespace terrace::cluster {
 
-// The file at the root of a cluster directory.
-inline constexpr const char* kValuesFile = "cluster.tfvars";
+using stacks::kValuesFile;
 
 struct Values {
   std::string name;
@@ -31,14 +30,16 @@ struct Values {
 
   // A string variable; `otherwise` where no stack declares it or it is null.
   std::string text(const std::string& name, std::string otherwise = {}) const;
+  // The same for a number, or with `attribute` for a number in an object.
+  double number(const std::string& name, double otherwise) const;
+  double number(const std::string& name, const char* attribute, double otherwise) const;
+  // Whether a bool is true, or with `attribute` a bool in an object.
+  bool flag(const std::string& name, const char* attribute = nullptr) const;
+  // The strings of a list, or with `attribute` of a list in an object.
+  std::vector<std::string> texts(const std::string& name, const char* attribute = nullptr) const;
   // The arguments of a provider block that means this cluster's account and region.
   nlohmann::json provider_config() const;
 };
-
-// Where the values of a stack's variables come from.
-config::VariableSources variable_sources(const stacks::Stack& stack,
-                                         const std::map<std::string, std::string>& environment,
-                                         const std::vector<config::VariableOption>& options);
 
 // The values as a plan would take them: `options` of the command line before cluster.tfvars, that before TF_VAR_ names
 // of the environment, and those before the defaults.

@@ -23,8 +23,15 @@ class NoResources final : public config::ResourceValues {
 
 class Finder {
  public:
-  Finder(FileSystem& files, state::Backends& backends, std::map<std::string, Stack>& stacks, Diagnostics& diagnostics)
-      : files_(files), backends_(backends), stacks_(stacks), diagnostics_(diagnostics) {}
+  Finder(FileSystem& files, state::Backends& backends, const std::map<std::string, std::string>& environment,
+         const std::vector<config::VariableOption>& options, std::map<std::string, Stack>& stacks,
+         Diagnostics& diagnostics)
+      : files_(files),
+        backends_(backends),
+        environment_(environment),
+        options_(options),
+        stacks_(stacks),
+        diagnostics_(diagnostics) {}
 
   void find() {
     Result<std::vector<DirectoryEntry>, FileError> entries = files_.list("stacks");
@@ -43,6 +50,9 @@ class Finder {
   }
 
  private:
+  // Whether a data source is read at all, by its count.
+  enum class Use : uint8_t { kNo, kUnknown, kYes };
+
   bool has_configuration(const std::string& directory) {
     Result<std::vector<DirectoryEntry>, FileError> entries = files_.list(directory);
     if (!entries) return false;
@@ -86,30 +96,50 @@ class Finder {
     NoResources resources;
     lang::FunctionContext functions;
     functions.files = &files_;
-    config::Evaluation evaluation(*stack.configuration, {}, functions, resources, "default");
+    // Wrong values are reported by the commands that use them.
+    std::vector<SourceFilePtr> sources;
+    Checked<std::map<std::string, lang::Value>> values = config::collect_variables(
+        files_, *stack.configuration->root, variable_sources(stack, environment_, options_), sources);
+    add_named_balancers(stack, values.value);
+    config::Evaluation evaluation(*stack.configuration, std::move(values.value), functions, resources, "default");
     for (const auto& [address, resource] : stack.configuration->root->resources) {
       if (resource.mode != config::ResourceMode::kData || resource.type != "terraform_remote_state") continue;
+      Diagnostics problems;
       if (resource.for_each == nullptr) {
-        read_source(stack, resource, evaluation, {});
+        const config::Expansion count = evaluation.expand(resource.count, nullptr, evaluation.root(), problems);
+        Use use = count.count == 0 ? Use::kNo : Use::kYes;
+        if (count.kind == config::Expansion::Kind::kUnknown) use = Use::kUnknown;
+        read_source(stack, resource, evaluation, {}, use);
         continue;
       }
-      Diagnostics problems;
       const config::Expansion each = evaluation.expand(nullptr, resource.for_each, evaluation.root(), problems);
       // Where the keys are not known, neither is a place that is made of them.
       const config::InstanceKey any = std::string();
       if (each.kind == config::Expansion::Kind::kUnknown)
-        read_source(stack, resource, evaluation, {.key = &any, .is_any = true});
+        read_source(stack, resource, evaluation, {.key = &any, .is_any = true}, Use::kYes);
       for (const auto& [name, value] : each.each) {
         const config::InstanceKey key = name;
-        read_source(stack, resource, evaluation, {.key = &key, .each_value = &value});
+        read_source(stack, resource, evaluation, {.key = &key, .each_value = &value}, Use::kYes);
       }
     }
     std::sort(stack.needs.begin(), stack.needs.end());
     stack.needs.erase(std::unique(stack.needs.begin(), stack.needs.end()), stack.needs.end());
   }
 
+  // In directories of 83f99f6 and d128274, admiral names its load balancers and does not read their states.
+  void add_named_balancers(Stack& stack, const std::map<std::string, lang::Value>& values) const {
+    const auto named = values.find("admiral_load_balancers");
+    if (stack.name != "admiral" || named == values.end() || !named->second.has_content() ||
+        named->second.type() != lang::Type::list(lang::Type::string()))
+      return;
+    for (const lang::Value& service : named->second.elements()) {
+      if (service.has_content() && stacks_.contains("elb-" + service.as_string()))
+        stack.needs.push_back("elb-" + service.as_string());
+    }
+  }
+
   void read_source(Stack& stack, const config::Resource& resource, config::Evaluation& evaluation,
-                   const config::InstanceContext& instance) {
+                   const config::InstanceContext& instance, Use use) {
     const std::string address = resource.address();
     static const hcl::BodySchema kSchema = {{{"backend", false}, {"config", false}}, {}};
     Checked<hcl::BodyContent> content = resource.body->partial_content(kSchema);
@@ -123,6 +153,7 @@ class Finder {
     Checked<state::BackendChoice> choice = backends_.choice_of(type.as_string(), settings);
     if (choice.diagnostics.has_errors()) return;  // the plan says it at its place
     const char* unknown = unknown_part(choice.value);
+    if (unknown != nullptr && use == Use::kNo) return;
     if (unknown != nullptr && resource.for_each != nullptr) {
       diagnostics_.warning(
           "Unknown dependency",
@@ -143,7 +174,7 @@ class Finder {
       return;
     }
     add_need(stack, address, instance.key ? std::get<std::string>(*instance.key) : "", state_of(stack, choice.value),
-             config->expression->range);
+             config->expression->range, use);
   }
 
   // The argument without which nobody can tell which state is meant; null where it is known.
@@ -156,7 +187,7 @@ class Finder {
   }
 
   void add_need(Stack& stack, const std::string& address, const std::string& key, const std::string& state,
-                const SourceRange& range) {
+                const SourceRange& range, Use use) {
     auto found =
         std::find_if(stacks_.begin(), stacks_.end(), [&](const auto& each) { return each.second.state == state; });
     // A file where a stack has it by default means that stack, wherever its state is.
@@ -165,8 +196,9 @@ class Finder {
       stack.reads[address][key] = "";
       return;
     }
-    if (stacks_.count(name) != 0) {
-      if (name != stack.name) stack.needs.push_back(name);
+    const bool exists = stacks_.contains(name);
+    if (exists || use != Use::kYes) {
+      if (exists && use != Use::kNo && name != stack.name) stack.needs.push_back(name);
       stack.reads[address][key] = std::move(name);
       return;
     }
@@ -189,6 +221,8 @@ class Finder {
 
   FileSystem& files_;
   state::Backends& backends_;
+  const std::map<std::string, std::string>& environment_;
+  const std::vector<config::VariableOption>& options_;
   std::map<std::string, Stack>& stacks_;
   Diagnostics& diagnostics_;
 };
@@ -226,9 +260,22 @@ class Sorter {
 
 }  // namespace
 
-Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends) {
+config::VariableSources variable_sources(const Stack& stack, const std::map<std::string, std::string>& environment,
+                                         const std::vector<config::VariableOption>& options) {
+  config::VariableSources sources;
+  sources.directory = stack.directory;
+  for (const auto& [variable, value] : environment) sources.environment.emplace_back(variable, value);
+  sources.options.push_back({config::VariableOption::Kind::kFile, kValuesFile});
+  sources.options.insert(sources.options.end(), options.begin(), options.end());
+  sources.undeclared_allowed = true;
+  return sources;
+}
+
+Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends,
+                                const std::map<std::string, std::string>& environment,
+                                const std::vector<config::VariableOption>& options) {
   Checked<StackGraph> result;
-  Finder(files, backends, result.value.stacks_, result.diagnostics).find();
+  Finder(files, backends, environment, options, result.value.stacks_, result.diagnostics).find();
   if (result.diagnostics.has_errors()) return result;
   Sorter sorter(result.value.stacks_, result.value.order_, result.diagnostics);
   for (const auto& [name, stack] : result.value.stacks_) {

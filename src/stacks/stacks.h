@@ -10,13 +10,17 @@
 
 #include "base/file_system.h"
 #include "config/module.h"
+#include "config/variables.h"
 #include "diag/diagnostic.h"
 #include "state/backend.h"
 
 namespace terrace::stacks {
 
+// The file at the root of a cluster directory with the values that all stacks share.
+inline constexpr const char* kValuesFile = "cluster.tfvars";
+
 // A folder of stacks/ with configuration files. `needs` are the stacks whose state one of its terraform_remote_state
-// data sources reads: that is the only place where a dependency is written.
+// data sources reads with the cluster's values: that is the only place where a dependency is written.
 struct Stack {
   std::string name;
   std::string directory;  // from the cluster directory: "stacks/vpc"
@@ -24,7 +28,8 @@ struct Stack {
   std::string state;
   std::optional<std::string> profile;  // of a backend in S3; empty where it names none
   std::vector<std::string> needs;
-  // Those data sources by address and key of for_each, and the stack of each; empty for a state of somebody else.
+  // Those data sources by address and key of for_each, and the stack of each; empty for a state of somebody else. One
+  // with count = 0 is here, too, and is no dependency.
   std::map<std::string, std::map<std::string, std::string>> reads;
   std::shared_ptr<config::Configuration> configuration;
 };
@@ -41,12 +46,21 @@ class StackGraph {
   Checked<std::vector<std::string>> select(const std::vector<std::string>& names, bool only, bool dependents) const;
 
  private:
-  friend Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends);
+  friend Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends,
+                                         const std::map<std::string, std::string>& environment,
+                                         const std::vector<config::VariableOption>& options);
   std::map<std::string, Stack> stacks_;
   std::vector<std::string> order_;
 };
 
-// Reads the stacks of the cluster directory that is the working directory. Circles among them are errors.
-Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends);
+// Where the values of a stack's variables come from.
+config::VariableSources variable_sources(const Stack& stack, const std::map<std::string, std::string>& environment,
+                                         const std::vector<config::VariableOption>& options);
+
+// Reads the stacks of the cluster directory that is the working directory. Circles among them are errors. Values can
+// decide what a stack depends on: they come from kValuesFile, TF_VAR_ names in `environment`, and -var and -var-file.
+Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends,
+                                const std::map<std::string, std::string>& environment = {},
+                                const std::vector<config::VariableOption>& options = {});
 
 }  // namespace terrace::stacks

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "hcl/format.h"
 
@@ -115,6 +116,31 @@ std::string backend_text(const StatePlace& place, const std::string& stack) {
       "# The state of this stack, shared by all who operate the cluster. \"terrace backend\" writes this file.\n"
       "terraform {{\nbackend \"s3\" {{\n{}encrypt = true\nuse_lockfile = true\n}}\n}}\n",
       bucket_arguments(place, stack)));
+}
+
+StatePlace written_place(FileSystem& files) {
+  const Result<std::vector<DirectoryEntry>, FileError> entries = files.list("stacks");
+  if (!entries) return {};
+  for (const DirectoryEntry& entry : *entries) {
+    const Result<std::string, FileError> text = files.read("stacks/" + entry.name + kBackendFile);
+    if (!text) continue;
+    const auto argument = [&](const char* name) {
+      std::string value;
+      RE2::PartialMatch(*text, fmt::format("(?m)^ *{} *= \"([^\"]*)\"", name), &value);
+      return value;
+    };
+    if (argument("key") == key_of(entry.name)) return {argument("bucket"), argument("region"), argument("profile")};
+  }
+  return {};
+}
+
+std::string reading_from(const StatePlace& place, std::string text) {
+  static const RE2 kSource(
+      R"((backend = "local"\n\n  config = \{\n    path = "\$\{path\.module\}/\.\./([a-z0-9-]+)/terraform\.tfstate"\n))");
+  if (place.bucket.empty() || !RE2::PartialMatch(text, kSource)) return text;
+  for (std::string source, stack; RE2::PartialMatch(text, kSource, &source, &stack);)
+    text.replace(text.find(source), source.size(), "backend = \"s3\"\n\nconfig = {\n" + bucket_arguments(place, stack));
+  return hcl::format(text);
 }
 
 Checked<std::vector<ChangedFile>> with_states_in(FileSystem& files, const StackGraph& stacks, const StatePlace& place) {

@@ -15,6 +15,7 @@
 #include "cluster/new_cluster.h"
 #include "cluster/platform_record.h"
 #include "hcl/parser.h"
+#include "stacks/state_places.h"
 
 namespace terrace::cli {
 
@@ -45,7 +46,7 @@ std::string unit_of(const std::string& path) {
 
 class Upgrade {
  public:
-  explicit Upgrade(Context& context) : context_(context) {}
+  explicit Upgrade(Context& context) : context_(context), states_(stacks::written_place(context.files)) {}
 
   // Compares; changes nothing. False after an error was shown.
   bool look() {
@@ -164,6 +165,7 @@ class Upgrade {
   std::optional<std::string> text_in(const cluster::PlatformText& files, const std::string& path) const {
     const auto found = files.find(path);
     if (found == files.end()) return std::nullopt;
+    if (path.starts_with("stacks/") && path.ends_with(".tf")) return stacks::reading_from(states_, found->second);
     return path == place_of(path) ? found->second : cluster::filled(found->second, placeholders_);
   }
 
@@ -248,6 +250,7 @@ class Upgrade {
   }
 
   Context& context_;
+  stacks::StatePlace states_;
   cluster::PlatformText old_;
   cluster::PlatformText new_ = cluster::current_platform();
   cluster::Placeholders placeholders_;

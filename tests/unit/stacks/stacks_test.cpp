@@ -79,6 +79,52 @@ TEST_F(ForEachTest, MissingStacksAndUnknownKeysAreNamed) {
   EXPECT_EQ(with("var.v").diagnostics.items().at(0).summary, "Unknown dependency");
 }
 
+class ValuesDecideTest : public StacksTest {
+ protected:
+  void SetUp() override {
+    StacksTest::SetUp();
+    for (const char* name : {"vpc", "app"}) stack(name, {});
+    ASSERT_TRUE(files.write_atomic(kValuesFile, "", 0644));
+  }
+
+  // app reads the state of `other` if var.on says so.
+  void read_if_on(const std::string& other) {
+    const std::string text =
+        "variable \"on\" {\n  type    = bool\n  default = false\n}\n\ndata \"terraform_remote_state\" \"other\" {\n"
+        "  count = var.on ? 1 : 0\n\n  backend = \"local\"\n\n  config = {\n    path = \"${path.module}/../" +
+        other + "/terraform.tfstate\"\n  }\n}\n";
+    ASSERT_TRUE(files.write_atomic("stacks/app/main.tf", text, 0644));
+  }
+};
+
+TEST_F(ValuesDecideTest, EverySourceOfValuesDecidesADependency) {
+  read_if_on("vpc");
+  EXPECT_THAT(find_stacks(files, backends).value.at("app").needs, ElementsAre());
+  EXPECT_THAT(find_stacks(files, backends, {{"TF_VAR_on", "true"}}).value.at("app").needs, ElementsAre("vpc"));
+  ASSERT_TRUE(files.write_atomic(kValuesFile, "on = true\n", 0644));
+  EXPECT_THAT(find_stacks(files, backends).value.at("app").needs, ElementsAre("vpc"));
+  const config::VariableOption off{config::VariableOption::Kind::kValue, "on=false"};
+  EXPECT_THAT(find_stacks(files, backends, {}, {off}).value.at("app").needs, ElementsAre());
+}
+
+TEST_F(ValuesDecideTest, AStackMayBeMissingWhileItIsNotRead) {
+  read_if_on("gone");
+  EXPECT_TRUE(find_stacks(files, backends).diagnostics.empty());
+  EXPECT_EQ(find_stacks(files, backends, {{"TF_VAR_on", "true"}}).diagnostics.items().at(0).summary, "Missing stack");
+}
+
+TEST_F(ValuesDecideTest, ASourceThatIsNotReadMovesToTheBucketToo) {
+  read_if_on("vpc");
+  const StatePlace place{"states", "us-west-2", "work"};
+  const std::string moved = reading_from(place, files.read("stacks/app/main.tf").value());
+  EXPECT_THAT(moved, HasSubstr("\"vpc/terraform.tfstate\""));
+  EXPECT_EQ(written_place(files).bucket, "");
+  const Checked<std::vector<ChangedFile>> changed = with_states_in(files, find_stacks(files, backends).value, place);
+  for (const ChangedFile& file : changed.value) ASSERT_TRUE(files.write_atomic(file.path, file.text, 0644));
+  EXPECT_EQ(files.read("stacks/app/main.tf").value(), moved);
+  EXPECT_EQ(backend_text(written_place(files), "app"), backend_text(place, "app"));
+}
+
 TEST_F(StacksTest, OrderAndSelectionFollowTheRemoteStates) {
   stack("worker", {"vpc", "etcd"});
   stack("etcd", {"vpc", "s3"});
