@@ -27,9 +27,9 @@ constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
 
 // The hour of a "large" of each family. Other sizes are multiples of it.
-const std::map<std::string, double, std::less<>> kLarge = {{"t2", 0.0928}, {"t3", 0.0832}, {"t3a", 0.0752},
-                                                           {"m5", 0.096},  {"m6i", 0.096}, {"m7i", 0.1008},
-                                                           {"c5", 0.085},  {"c6i", 0.085}, {"r5", 0.126}};
+const std::map<std::string, double, std::less<>> kLarge = {
+    {"t2", 0.0928}, {"t3", 0.0832}, {"t3a", 0.0752}, {"m5", 0.096},        {"m6i", 0.096},      {"m7i", 0.1008},
+    {"c5", 0.085},  {"c6i", 0.085}, {"r5", 0.126},   {"c7i-flex", 0.0848}, {"m7i-flex", 0.0958}};
 const std::map<std::string, double, std::less<>> kSizes = {
     {"nano", 1.0 / 16}, {"micro", 1.0 / 8}, {"small", 1.0 / 4}, {"medium", 1.0 / 2}, {"large", 1},
     {"xlarge", 2},      {"2xlarge", 4},     {"4xlarge", 8},     {"8xlarge", 16},     {"9xlarge", 18},
@@ -58,12 +58,14 @@ class Calculator {
     if (stack == "vpc") return is_private ? kHours * (kNatHour + kAddressHour) : 0;
     if (stack == "route53") return values_.text("domain").empty() ? kZoneMonth : 2 * kZoneMonth;
     if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_))
-      return kHours * (kBalancerHour + kAddressHour * number("zone_count", 3));
+      return kHours * (kBalancerHour + kAddressHour * values_.number("zone_count", 3));
     if (stack == "rds") return databases();
     if (stack != "etcd" && stack != "worker" && stack != "admiral") return 0;
-    const double nodes = stack == "etcd" ? number("etcd_size", 1) : member(stack + "_size", "desired", 1);
+    const double nodes =
+        stack == "etcd" ? values_.number("etcd_size", 1) : values_.number(stack + "_size", "desired", 1);
     const std::string disks = stack + "_disk_gib";
-    const double gib = member(disks, "root", 16) + member(disks, "docker", 12) + member(disks, "data", 100);
+    const double gib =
+        values_.number(disks, "root", 16) + values_.number(disks, "docker", 12) + values_.number(disks, "data", 100);
     for (const Group& group : running_) {
       if (group.role != stack) continue;
       double sum = 0;
@@ -83,11 +85,8 @@ class Calculator {
     const auto known = kDatabases.find(type);
     if (known == kDatabases.end()) no_prices_.insert(type);
     const double hours = known == kDatabases.end() ? 0 : known->second.first + known->second.second;
-    const auto in_two_zones = values_.all.find("rds_multi_az");
-    const bool is_double = in_two_zones != values_.all.end() && in_two_zones->second.has_content() &&
-                           in_two_zones->second.type().kind() == lang::TypeKind::kBool &&
-                           in_two_zones->second.as_bool();
-    const double storage = 2 * number("rds_storage_gib", 20) * kDatabaseDiskMonth;
+    const bool is_double = values_.flag("rds_multi_az");
+    const double storage = 2 * values_.number("rds_storage_gib", 20) * kDatabaseDiskMonth;
     return (is_double ? 2 : 1) * (kHours * hours + storage) + 2 * kSecretMonth;
   }
 
@@ -95,22 +94,6 @@ class Calculator {
     const std::optional<double> hour = hour_of(type);
     if (!hour) no_prices_.insert(type);
     return hour.value_or(0);
-  }
-
-  static double number_of(const lang::Value* value, double otherwise) {
-    if (value == nullptr || !value->has_content() || value->type().kind() != lang::TypeKind::kNumber) return otherwise;
-    return value->as_number().to_double();
-  }
-
-  double number(const std::string& name, double otherwise) const {
-    const auto found = values_.all.find(name);
-    return found == values_.all.end() ? otherwise : number_of(&found->second, otherwise);
-  }
-
-  double member(const std::string& name, const char* member, double otherwise) const {
-    const auto found = values_.all.find(name);
-    if (found == values_.all.end() || !found->second.has_content()) return otherwise;
-    return number_of(found->second.find_attribute(member), otherwise);
   }
 
   const Values& values_;
@@ -131,9 +114,14 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
                     const std::vector<Group>& running) {
   Costs costs;
   Calculator calculator(values, has_certificate, running);
+  std::vector<std::string> attached = values.texts("admiral_load_balancers");
+  if (values.number("admiral_size", "desired", 1) == 0) attached.clear();
   for (const std::string& name : names) {
     const double dollars = calculator.cost_of(name);
-    if (dollars > 0) costs.stacks.push_back({name, dollars});
+    if (dollars <= 0) continue;
+    costs.stacks.push_back({name, dollars});
+    if (name.starts_with("elb-") && std::ranges::count(attached, name.substr(4)) == 0)
+      costs.unused_balancers.push_back({name, dollars});
   }
   costs.no_prices = calculator.take_no_prices();
   return costs;
@@ -145,7 +133,14 @@ std::string costs_text(const Costs& costs) {
   const std::string sum = total < 10 ? fmt::format("{:.2f}", total) : fmt::format("{:.0f}", std::round(total));
   const std::string without =
       costs.no_prices.empty() ? "" : fmt::format(" and without {}", fmt::join(costs.no_prices, ", "));
-  return fmt::format("These stacks cost about ${} a month (prices of {}, without traffic{}).", sum, kPricesOf, without);
+  std::string text =
+      fmt::format("These stacks cost about ${} a month (prices of {}, without traffic{}).", sum, kPricesOf, without);
+  for (const StackCost& each : costs.unused_balancers)
+    text += fmt::format(
+        "\nThe load balancer of {} costs ${:.0f} of that and has no nodes behind it. It serves admiral nodes once "
+        "admiral_load_balancers has \"{}\".",
+        each.stack, each.dollars, each.stack.substr(4));
+  return text;
 }
 
 }  // namespace terrace::cluster

@@ -17,8 +17,9 @@ struct StackCost {
 };
 
 struct Costs {
-  std::vector<StackCost> stacks;       // those that cost more than what is stored and sent
-  std::vector<std::string> no_prices;  // instance types that the table does not have; their disks are counted
+  std::vector<StackCost> stacks;            // those that cost more than what is stored and sent
+  std::vector<std::string> no_prices;       // instance types that the table does not have; their disks are counted
+  std::vector<StackCost> unused_balancers;  // of `stacks`: load balancers without nodes behind them
 
   double total() const;
 };
@@ -29,8 +30,8 @@ struct Costs {
 Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
                     const std::vector<Group>& running = {});
 
-// "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic)."; empty where they cost
-// nothing that the table has.
+// "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", and a line for each unused
+// load balancer; empty where they cost nothing that the table has.
 std::string costs_text(const Costs& costs);
 
 }  // namespace terrace::cluster

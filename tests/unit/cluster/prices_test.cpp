@@ -51,6 +51,25 @@ TEST(Costs, ATypeWithoutAPriceIsNamed) {
   EXPECT_EQ(costs_text({}), "");
 }
 
+TEST(Costs, ALoadBalancerWithoutNodesIsNamed) {
+  const auto unused = [](const Values& values, bool has_certificate) {
+    std::vector<std::string> names;
+    for (const StackCost& each :
+         monthly_costs(values, {"admiral", "elb-ci", "elb-dockerhub"}, has_certificate).unused_balancers)
+      names.push_back(each.stack);
+    return names;
+  };
+  Values values;
+  EXPECT_THAT(unused(values, true), ElementsAre("elb-ci", "elb-dockerhub"));
+  EXPECT_THAT(unused(values, false), ElementsAre("elb-ci"));
+  EXPECT_THAT(costs_text(monthly_costs(values, {"elb-ci"}, true)),
+              HasSubstr("elb-ci costs $29 of that and has no nodes behind it"));
+  values.all.emplace("admiral_load_balancers", lang::Value::list(lang::Type::string(), {lang::Value::string("ci")}));
+  EXPECT_THAT(unused(values, true), ElementsAre("elb-dockerhub"));
+  values.all.emplace("admiral_size", object("desired", 0));
+  EXPECT_THAT(unused(values, true), ElementsAre("elb-ci", "elb-dockerhub"));
+}
+
 // What a stack is taken to have where cluster.tfvars says nothing.
 TEST(Costs, TheDefaultsAreThePlatforms) {
   const PlatformText platform = current_platform();
