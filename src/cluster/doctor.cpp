@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "cluster/doctor_capacity.h"
 #include "cluster/images.h"
 
 namespace terrace::cluster {
@@ -20,6 +22,7 @@ using Json = nlohmann::json;
 using Level = Finding::Level;
 
 constexpr const char* kPolicy = "\"terrace permissions all\" prints the IAM policy that is needed.";
+constexpr const char* kUpgrade = "Upgrade to the paid plan under Billing and Cost Management in the AWS console.";
 
 Json filter_by(const char* name, const std::vector<std::string>& values) {
   Json one = Json::object();
@@ -29,22 +32,33 @@ Json filter_by(const char* name, const std::vector<std::string>& values) {
 }
 
 bool is_denied(const aws::ApiError& error) {
+  // A new account gets these with the same status, whatever its policies say.
+  if (error.code == "PendingVerification" || error.code == "OptInRequired" || error.code == "Blocked") return false;
   return error.status == 403 || error.code.find("Unauthorized") != std::string::npos ||
          error.code.find("AccessDenied") != std::string::npos;
 }
 
 class Examination {
  public:
-  Examination(aws::Backend& backend, const Values& values, std::set<std::string> stacks, std::set<std::string> created)
-      : backend_(backend), values_(values), stacks_(std::move(stacks)), created_(std::move(created)) {}
+  Examination(aws::Backend& backend, const Values& values, std::set<std::string> stacks, std::set<std::string> created,
+              std::set<std::string> optional)
+      : backend_(backend),
+        values_(values),
+        stacks_(std::move(stacks)),
+        created_(std::move(created)),
+        optional_(std::move(optional)),
+        groups_(wanted_groups(values, stacks_)) {}
 
   Task<std::vector<Finding>> run() {
     co_await clock();
     co_await zones();
     co_await image();
     co_await types();
+    co_await describe_types();
+    co_await account_plan();
     co_await permissions();
-    co_await quotas();
+    co_await vpc_quota();
+    co_await vcpu_quotas();
     co_await names();
     co_return std::move(findings_);
   }
@@ -61,28 +75,18 @@ class Examination {
                                               std::move(options));
   }
 
-  double number(const lang::Value* value, double otherwise) const {
-    return value != nullptr && value->has_content() ? value->as_number().to_double() : otherwise;
-  }
-  double number(const char* name, double otherwise) const {
-    const auto found = values_.all.find(name);
-    return number(found == values_.all.end() ? nullptr : &found->second, otherwise);
+  // Of a limit of the account that stops these stacks.
+  Level level_for(const std::set<std::string>& stopped) const {
+    return std::ranges::includes(optional_, stopped) ? Level::kWarning : Level::kError;
   }
 
-  // The nodes that the stacks want, by instance type.
-  std::map<std::string, int> wanted_nodes() const {
-    std::map<std::string, int> wanted;
-    for (const std::string role : {"etcd", "worker", "admiral"}) {
-      if (!stacks_.contains(role)) continue;
-      double size = number("etcd_size", 1);
-      if (role != "etcd") {
-        const auto bounds = values_.all.find(role + "_size");
-        const bool is_set = bounds != values_.all.end() && bounds->second.has_content();
-        size = number(is_set ? bounds->second.find_attribute("desired") : nullptr, 1);
-      }
-      wanted[values_.text(role + "_instance_type", "t3.micro")] += static_cast<int>(size);
+  // The stacks that launch each instance type.
+  std::map<std::string, std::set<std::string>> wanted_types() const {
+    std::map<std::string, std::set<std::string>> types;
+    for (const WantedGroup& group : groups_) {
+      for (const std::string& type : group.types) types[type].insert(group.role);
     }
-    return wanted;
+    return types;
   }
 
   Task<void> clock() {
@@ -121,13 +125,13 @@ class Examination {
       if (zone.value("State", "") == "available") zones_.push_back(zone.value("ZoneName", ""));
     }
     std::sort(zones_.begin(), zones_.end());
-    const auto wanted = static_cast<std::size_t>(number("zone_count", 3));
+    const auto wanted = static_cast<std::size_t>(values_.number("zone_count", 3));
     if (zones_.size() > wanted) zones_.resize(wanted);
     found(Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
   }
 
   Task<void> image() {
-    if (wanted_nodes().empty()) co_return;
+    if (groups_.empty()) co_return;
     const std::string given = values_.text("image_id");
     if (!given.empty()) {
       Json params = Json::object();
@@ -155,10 +159,9 @@ class Examination {
   }
 
   Task<void> types() {
-    const std::map<std::string, int> wanted = wanted_nodes();
-    if (wanted.empty() || zones_.empty()) co_return;
+    if (groups_.empty() || zones_.empty()) co_return;
     std::vector<std::string> names;
-    for (const auto& [name, count] : wanted) names.push_back(name);
+    for (const auto& [name, roles] : wanted_types()) names.push_back(name);
     Json params = Json::object();
     params["LocationType"] = "availability-zone";
     params["Filters"] = filter_by("instance-type", names);
@@ -175,6 +178,7 @@ class Examination {
       }
       if (missing.empty()) continue;
       all_there = false;
+      if (missing.size() == zones_.size()) refused_types_.insert(name);
       if (missing.size() == zones_.size())
         found(Level::kError, "types", fmt::format("{} is not offered in {}", name, backend_.region()),
               "Set another instance type in cluster.tfvars.");
@@ -185,6 +189,95 @@ class Examination {
     if (all_there) found(Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
   }
 
+  // One request a type: EC2 refuses a whole request for one name that it does not know.
+  Task<void> describe_type(std::string name) {
+    if (types_.contains(name)) co_return;
+    Json params = Json::object();
+    params["InstanceTypes"] = Json::array({name});
+    const aws::ApiResult answer = co_await ask("ec2", "DescribeInstanceTypes", std::move(params));
+    if (answer && !list_at(*answer, "InstanceTypes").empty()) types_[name] = list_at(*answer, "InstanceTypes").front();
+  }
+
+  Task<void> describe_types() {
+    const std::map<std::string, std::set<std::string>> wanted = wanted_types();
+    for (const auto& each : wanted) co_await describe_type(each.first);
+  }
+
+  // Only the commercial partition has the Free plan. Accounts from before July 2025 have no plan at all.
+  Task<void> account_plan() {
+    if (backend_.partition().id != "aws") co_return;
+    const aws::ApiResult plan = co_await ask("freetier", "GetAccountPlanState", Json::object());
+    if (!plan && plan.error().code != "ResourceNotFoundException")
+      found(Level::kWarning, "plan", "Cannot tell whether the account is on the Free plan: " + plan.error().describe(),
+            is_denied(plan.error()) ? kPolicy : "See Billing and Cost Management in the AWS console.");
+    if (!plan || text_at(*plan, "accountPlanType") != "FREE") co_return;
+    if (text_at(*plan, "accountPlanStatus") == "EXPIRED")
+      co_return found(Level::kError, "plan", "the account's Free plan has ended", kUpgrade);
+    std::string text = "the account is on the Free plan, and AWS closes it when the plan ends";
+    const Json& credits = object_at(*plan, "accountPlanRemainingCredits");
+    if (credits.contains("amount") && credits["amount"].is_number())
+      text += fmt::format(". ${:.0f} of credits are left", credits["amount"].get<double>());
+    if (const std::string end = text_at(*plan, "accountPlanExpirationDate"); !end.empty())
+      text += fmt::format(". The plan ends on {} at the latest", end.substr(0, end.find('T')));
+    found(Level::kWarning, "plan", std::move(text), "To keep the cluster after that, upgrade to the paid plan.");
+    free_plan_types();
+    if (stacks_.contains("rds")) free_plan_databases();
+  }
+
+  void free_plan_types() {
+    for (const WantedGroup& group : groups_) {
+      for (const std::string& type : group.types) {
+        if (!types_.contains(type) || types_[type].value("FreeTierEligible", true)) continue;
+        refused_types_.insert(type);
+        found(level_for({group.role}), "plan",
+              fmt::format("the Free plan does not launch {} for the stack {}", type, group.role),
+              fmt::format("Set {} in cluster.tfvars to a type that it allows: t3.micro, t3.small, c7i-flex.large or "
+                          "m7i-flex.large.",
+                          group.variable));
+      }
+    }
+  }
+
+  void free_plan_databases() {
+    const double days = values_.number("rds_backup_days", 7);
+    if (days > 1)
+      found(level_for({"rds"}), "plan",
+            fmt::format("the Free plan refuses {:.0f} days of backups for the stack rds", days),
+            fmt::format("{} rds_backup_days = 1 in cluster.tfvars.",
+                        values_.all.contains("rds_backup_days") ? "Set" : "Run \"terrace upgrade\", then set"));
+    const std::string type = values_.text("rds_instance_class", "db.t3.micro");
+    if (type != "db.t3.micro" && type != "db.t4g.micro")
+      found(level_for({"rds"}), "plan", fmt::format("the Free plan refuses {} for the stack rds", type),
+            "Set rds_instance_class = \"db.t3.micro\" in cluster.tfvars.");
+  }
+
+  // DryRunOperation is the only answer that says yes. `stacks` are those that would send the request.
+  void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& answer) {
+    if (answer)
+      return found(Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
+                   "Check whether it created something, and delete that.");
+    const aws::ApiError& error = answer.error();
+    if (error.code == "DryRunOperation") return;
+    Level level = level_for(stacks);
+    std::string fix =
+        "\"terrace up\" would get the same answer. If it names nothing that you can change, ask AWS Support.";
+    if (error.code == "PendingVerification") {
+      fix = "AWS is still verifying the account. Wait for its email, then run \"terrace doctor\" again.";
+    } else if (error.code == "VPCIdNotSpecified") {
+      level = Level::kWarning;
+      fix = "The dry run needs a default VPC, and the cluster does not. This check was not made.";
+    } else if (error.status == 0 || error.status >= 500 || error.code == "RequestLimitExceeded") {
+      level = Level::kWarning;
+      fix = "This check was not made. Run \"terrace doctor\" again.";
+    } else if (error.code.ends_with("LimitExceeded")) {
+      if (std::ranges::includes(created_, stacks)) level = Level::kWarning;
+      fix = kIncreaseQuota;
+    }
+    std::string cause = error.describe();
+    if (cause.ends_with('.')) cause.pop_back();
+    found(level, "dry-run", fmt::format("the dry run of {} failed: {}", what, cause), std::move(fix));
+  }
+
   // EC2 tells whether a change would be allowed without doing it; of the other services only reads can be tried.
   Task<void> permissions() {
     struct Trial {
@@ -193,11 +286,14 @@ class Examination {
       const char* operation;
       Json params;
     };
-    Json instance = {
-        {"DryRun", true}, {"MinCount", 1}, {"MaxCount", 1}, {"InstanceType", "t3.micro"}, {"ImageId", image_}};
     std::vector<Trial> trials;
     trials.push_back({"vpc", "ec2", "CreateVpc", {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}}});
-    if (!image_.empty()) trials.push_back({"etcd", "ec2", "RunInstances", std::move(instance)});
+    const std::map<std::string, std::set<std::string>> wanted = wanted_types();
+    for (const auto& [type, roles] : wanted) {
+      if (image_.empty() || refused_types_.contains(type)) continue;
+      Json launch = {{"DryRun", true}, {"MinCount", 1}, {"MaxCount", 1}, {"InstanceType", type}, {"ImageId", image_}};
+      trials.push_back({roles.begin()->c_str(), "ec2", "RunInstances", std::move(launch)});
+    }
     trials.push_back({"etcd", "autoscaling", "DescribeAutoScalingGroups", Json::object()});
     trials.push_back({"s3", "s3", "ListBuckets", Json::object()});
     trials.push_back({"iam", "iam", "ListRoles", Json::object()});
@@ -206,13 +302,24 @@ class Examination {
     trials.push_back({"efs", "efs", "DescribeFileSystems", Json::object()});
     trials.push_back({"rds", "rds", "DescribeDBInstances", Json::object()});
     trials.push_back({"cloudtrail", "cloudtrail", "DescribeTrails", Json::object()});
-    std::vector<std::string> denied;
+    std::set<std::string> denied;
     std::size_t tried = 0;
     for (Trial& trial : trials) {
       if (!stacks_.contains(trial.stack)) continue;
-      ++tried;
+      const std::string operation = fmt::format("{}:{}", trial.service, trial.operation);
+      const std::string type = text_at(trial.params, "InstanceType");
+      const bool is_dry_run = trial.params.contains("DryRun");
       const aws::ApiResult answer = co_await ask(trial.service, trial.operation, std::move(trial.params));
-      if (!answer && is_denied(answer.error())) denied.push_back(fmt::format("{}:{}", trial.service, trial.operation));
+      if (answer || answer.error().code == "DryRunOperation") ++tried;
+      if (!answer && is_denied(answer.error()))
+        denied.insert(operation);
+      else if (!type.empty())
+        judge_dry_run("launching a " + type, wanted.at(type), answer);
+      else if (is_dry_run)
+        judge_dry_run("creating a VPC", {trial.stack}, answer);
+      else if (!answer)
+        found(Level::kWarning, "service", fmt::format("{} failed: {}", operation, answer.error().describe()),
+              fmt::format("The stack {} needs this service. Run \"terrace doctor\" again later.", trial.stack));
     }
     if (denied.empty())
       found(Level::kOk, "permissions", fmt::format("{} permissions checked, nothing was created", tried));
@@ -231,56 +338,51 @@ class Examination {
     co_return std::nullopt;
   }
 
-  void compare(const char* what, double used, double wanted, std::optional<double> allowed) {
-    if (!allowed)
-      found(Level::kWarning, "quota", fmt::format("Cannot read the quota for {}", what),
-            fmt::format("{:.0f} are in use, {:.0f} more are needed. See Service Quotas in the AWS console.", used,
-                        wanted));
-    else if (used + wanted > *allowed)
-      found(
-          Level::kError, "quota",
-          fmt::format("{:.0f} {} are needed, {:.0f} are in use, and the quota is {:.0f}", wanted, what, used, *allowed),
-          "Request an increase under Service Quotas in the AWS console. For a new account this takes some time.");
-    else
-      found(Level::kOk, "quota",
-            fmt::format("{:.0f} {} needed, {:.0f} of {:.0f} in use", wanted, what, used, *allowed));
+  Task<void> vpc_quota() {
+    if (!stacks_.contains("vpc") || created_.contains("vpc")) co_return;
+    const aws::ApiResult vpcs = co_await ask("ec2", "DescribeVpcs", Json::object());
+    if (!vpcs) co_return cannot_count("VPCs", vpcs.error());
+    const std::optional<double> allowed = co_await quota("vpc", "L-F678F1CE");
+    findings_.push_back(quota_finding("VPCs", static_cast<int>(list_at(*vpcs, "Vpcs").size()), 1, allowed));
   }
 
-  Task<void> quotas() {
-    if (stacks_.contains("vpc") && !created_.contains("vpc")) {
-      const aws::ApiResult vpcs = co_await ask("ec2", "DescribeVpcs", Json::object());
-      const std::optional<double> allowed = co_await quota("vpc", "L-F678F1CE");
-      if (vpcs) compare("VPCs", static_cast<double>(vpcs->value("Vpcs", Json::array()).size()), 1, allowed);
-    }
-    const std::map<std::string, int> wanted = wanted_nodes();
-    if (wanted.empty() || created_.contains("etcd")) co_return;
-    Json running = Json::object();
-    running["Filters"] = filter_by("instance-state-name", {"pending", "running"});
-    const aws::ApiResult instances = co_await ask("ec2", "DescribeInstances", std::move(running));
-    std::map<std::string, int> used;
-    if (instances) {
-      for (const Json& reservation : instances->value("Reservations", Json::array())) {
-        for (const Json& instance : reservation.value("Instances", Json::array()))
-          ++used[instance.value("InstanceType", "")];
+  void cannot_count(const char* what, const aws::ApiError& error) {
+    found(Level::kWarning, "quota", fmt::format("Cannot count the {} in use: {}", what, error.describe()),
+          is_denied(error) ? kPolicy : "Run \"terrace doctor\" again.");
+  }
+
+  Task<void> vcpu_quotas() {
+    if (groups_.empty()) co_return;
+    Json params = Json::object();
+    params["Filters"] = filter_by("instance-state-name", {"pending", "running"});
+    const aws::ApiResult instances = co_await backend_.client().call_all("ec2", "DescribeInstances", std::move(params));
+    if (!instances) co_return cannot_count("vCPUs", instances.error());
+    std::vector<RunningInstance> running;
+    for (const Json& reservation : list_at(*instances, "Reservations")) {
+      for (const Json& instance : list_at(reservation, "Instances")) {
+        RunningInstance each{text_at(instance, "InstanceType"), text_at(instance, "InstanceLifecycle") == "spot", ""};
+        for (const Json& tag : list_at(instance, "Tags")) {
+          const std::string value = text_at(tag, "Value");
+          if (text_at(tag, "Key") == "aws:autoscaling:groupName" && value.starts_with(values_.name + "-"))
+            each.role = value.substr(values_.name.size() + 1);
+        }
+        running.push_back(std::move(each));
       }
     }
-    std::set<std::string> names;
-    for (const auto& [name, count] : wanted) names.insert(name);
-    for (const auto& [name, count] : used) names.insert(name);
-    Json params = Json::object();
-    params["InstanceTypes"] = std::vector<std::string>(names.begin(), names.end());
-    const aws::ApiResult known = co_await ask("ec2", "DescribeInstanceTypes", std::move(params));
-    if (!known) co_return;  // the line about types says it
-    double need = 0, in_use = 0;
-    for (const Json& type : known->value("InstanceTypes", Json::array())) {
-      const std::string name = type.value("InstanceType", "");
-      // The quota of standard instances counts processors of these families alone.
-      if (name.empty() || std::string_view("acdhimrtz").find(name.front()) == std::string_view::npos) continue;
-      const double processors = type.value("VCpuInfo", Json::object()).value("DefaultVCpus", 0);
-      if (const auto each = wanted.find(name); each != wanted.end()) need += each->second * processors;
-      if (const auto each = used.find(name); each != used.end()) in_use += each->second * processors;
+    for (const RunningInstance& each : running) co_await describe_type(each.type);
+    std::map<std::string, int> vcpus;
+    for (const auto& [name, type] : types_)
+      vcpus[name] = static_cast<int>(number_at(object_at(type, "VCpuInfo"), "DefaultVCpus"));
+    for (const auto& [name, roles] : wanted_types()) {
+      if (!vcpus.contains(name) && !refused_types_.contains(name))
+        found(Level::kWarning, "quota", fmt::format("Cannot read how many vCPUs a {} has, so it is not counted", name),
+              kPolicy);
     }
-    compare("vCPUs", in_use, need, co_await quota("ec2", "L-1216C47A"));
+    const std::vector<VcpuDemand> demands = vcpu_demands(groups_, optional_, running, vcpus);
+    for (const VcpuDemand& demand : demands) {
+      const std::optional<double> allowed = co_await quota("ec2", demand.quota_code);
+      for (Finding& finding : vcpu_findings(demand, allowed)) findings_.push_back(std::move(finding));
+    }
   }
 
   // Names that the stacks will use, of things that another cluster or somebody else may have already.
@@ -345,6 +447,10 @@ class Examination {
   const Values& values_;
   std::set<std::string> stacks_;
   std::set<std::string> created_;
+  std::set<std::string> optional_;
+  std::vector<WantedGroup> groups_;
+  std::map<std::string, Json> types_;    // what EC2 says of instance types
+  std::set<std::string> refused_types_;  // a finding says already that these can't be launched
   std::vector<std::string> zones_;
   std::string image_;
   std::vector<Finding> findings_;
@@ -353,8 +459,8 @@ class Examination {
 }  // namespace
 
 Task<std::vector<Finding>> examine_account(aws::Backend& backend, const Values& values, std::set<std::string> stacks,
-                                           std::set<std::string> created) {
-  Examination examination(backend, values, std::move(stacks), std::move(created));
+                                           std::set<std::string> created, std::set<std::string> optional) {
+  Examination examination(backend, values, std::move(stacks), std::move(created), std::move(optional));
   co_return co_await examination.run();
 }
 

@@ -19,8 +19,8 @@ struct Finding {
 };
 
 // Looks at the account and the region that `backend` leads to. `stacks` are those that are to be made, `created` those
-// of them that exist.
+// of them that exist. A quota or the account's plan that stops only `optional` ones is a warning and no error.
 Task<std::vector<Finding>> examine_account(aws::Backend& backend, const Values& values, std::set<std::string> stacks,
-                                           std::set<std::string> created);
+                                           std::set<std::string> created, std::set<std::string> optional = {});
 
 }  // namespace terrace::cluster

@@ -29,7 +29,18 @@ void add_wrong(const Diagnostics& diagnostics, const char* name, std::vector<clu
   }
 }
 
-std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, const std::vector<std::string>& names) {
+// Where no stack is named: those that the smallest cluster does without, unless they exist.
+std::set<std::string> optional_stacks(const stacks::StackGraph& stacks, const std::set<std::string>& created) {
+  if (!stacks.stacks().contains("worker")) return {};
+  std::set<std::string> optional(stacks.order().begin(), stacks.order().end());
+  const Checked<std::vector<std::string>> smallest = stacks.select({"worker"}, false, false);
+  for (const std::string& name : smallest.value) optional.erase(name);
+  for (const std::string& name : created) optional.erase(name);
+  return optional;
+}
+
+std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, const std::vector<std::string>& names,
+                                      bool are_named) {
   std::vector<cluster::Finding> findings;
   std::vector<SourceFilePtr> sources;
   Diagnostics wrong =
@@ -54,8 +65,11 @@ std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, c
   for (const std::string& name : names) {
     if (access.was_created(name)) created.insert(name);
   }
-  for (cluster::Finding& finding : context.loop.run(cluster::examine_account(
-           *opened.value, access.values(), std::set<std::string>(names.begin(), names.end()), std::move(created))))
+  std::set<std::string> optional;
+  if (!are_named) optional = optional_stacks(access.stacks(), created);
+  for (cluster::Finding& finding : context.loop.run(
+           cluster::examine_account(*opened.value, access.values(), std::set<std::string>(names.begin(), names.end()),
+                                    std::move(created), std::move(optional))))
     findings.push_back(std::move(finding));
   return findings;
 }
@@ -74,8 +88,9 @@ int doctor_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("doctor [options] [STACK...|all]",
               "Checks for problems that would stop \"terrace up\": wrong values, missing permissions, quotas that are "
-              "too small, instance types that the zones do not offer, names that are taken. Changes nothing. Exit code "
-              "1 means that \"up\" would fail.");
+              "too small, what the Free plan refuses, instance types that the zones do not offer, names that are "
+              "taken. Changes nothing. Exit code 1 means that \"up\" would fail. Without a name it checks all stacks, "
+              "and only warns of a quota or plan that is enough for \"up worker\".");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
@@ -84,7 +99,7 @@ int doctor_command(Context& context, const Arguments& arguments) {
   Checked<std::vector<std::string>> names = access.stacks().select(rest, false, false);
   context.show(names.diagnostics);
   if (names.diagnostics.has_errors()) return 1;
-  const std::vector<cluster::Finding> findings = examine(context, access, names.value);
+  const std::vector<cluster::Finding> findings = examine(context, access, names.value, !rest.empty());
   const bool is_stopped = std::any_of(findings.begin(), findings.end(),
                                       [](const cluster::Finding& each) { return each.level == Level::kError; });
   if (json) {
