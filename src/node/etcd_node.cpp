@@ -49,6 +49,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       signer_(client, store_, effects.clock, effects.random, settings.cluster, certificate_, log_),
       duties_(LeaderDuties::Parts{effects.loop, effects.clock, agent_, etcd_, store_, snapshots_, signer_, log_,
                                   settings.flannel}),
+      image_ages_(effects.loop, client, settings.cluster, log_),
       registration_(
           effects.loop, etcd_, client, [this] { return own_endpoint(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
@@ -166,6 +167,7 @@ Task<void> EtcdNode::run() {
   co_await certified_;
   effects_.loop.spawn(keep_etcd_current());
   effects_.loop.spawn(duties_.keep());
+  effects_.loop.spawn(image_ages_.poll());
   effects_.loop.spawn(registration_.keep());
   effects_.loop.spawn(reboot_lock_.keep());
   effects_.loop.spawn(containers_.run());
@@ -244,6 +246,15 @@ void EtcdNode::metrics(Metrics& metrics) const {
     const Duration age = effects_.clock.wall() - *duties_.newest_snapshot();
     metrics.gauge("snapshot_age_seconds", "Age of the newest snapshot, on the leader's node.",
                   std::chrono::duration<double>(age).count());
+  }
+  const auto label = [](const std::string& role) { return "group=\"" + role + "\""; };
+  for (const auto& [role, created] : image_ages_.created())
+    metrics.gauge("image_available", "Whether the image that a group launches still exists.", created ? 1 : 0,
+                  label(role));
+  for (const auto& [role, created] : image_ages_.created()) {
+    if (!created) continue;
+    metrics.gauge("image_age_seconds", "Age of the image that a group launches.",
+                  std::chrono::duration<double>(effects_.clock.wall() - *created).count(), label(role));
   }
   containers_.metrics(metrics);
 }

@@ -7,6 +7,7 @@
 #include "node/agent.h"
 #include "node/certificates.h"
 #include "node/containers.h"
+#include "node/image_ages.h"
 #include "node/journal.h"
 #include "node/leader_duties.h"
 #include "node/local_etcd.h"
@@ -55,6 +56,7 @@ class EtcdNode final : public RoleNode {
   EtcdAgent agent_;
   CertificateSigner signer_;
   LeaderDuties duties_;
+  ImageAges image_ages_;
   Registration registration_;
   Containers containers_;
   RebootLock reboot_lock_;
