@@ -36,6 +36,8 @@ load_balancer_tls_policy = "@TLS_POLICY@"
 
 # ---- The nodes ----------------------------------------------------------------------------------------------------
 
+# AWS's Free plan launches only t3.micro, t3.small, c7i-flex.large and m7i-flex.large.
+
 # Number of etcd members: 1, 3, 5, 7 or 9. With three, one may fail; with one, none.
 # etcd_size          = 1
 # etcd_instance_type = "t3.micro"
@@ -47,7 +49,7 @@ load_balancer_tls_policy = "@TLS_POLICY@"
 # worker_disk_gib      = { root = 16, docker = 12, data = 100 }
 
 # Workers as spot instances, the cheapest type that has capacity first; on_demand_base and on_demand_percent keep some on-demand.
-# worker_spot = { instance_types = ["t3.medium", "t3a.medium"], on_demand_base = 1, on_demand_percent = 0 }
+# worker_spot = { instance_types = ["c7i-flex.large", "m7i-flex.large"], on_demand_base = 1, on_demand_percent = 0 }
 
 # Admiral: nodes for shared services, and the load balancers that send requests to them (ci, dockerhub).
 # admiral_size           = { min = 1, desired = 1, max = 1 }
@@ -59,7 +61,7 @@ load_balancer_tls_policy = "@TLS_POLICY@"
 # image of the channel until it is image_days old; os_version names one of the channel's releases, image_id any image.
 # os             = "flatcar"
 # update_channel = "stable"
-# image_days     = 180
+# image_days     = 60
 # os_version     = "4230.2.4"
 # image_id       = "ami-0123456789abcdef0"
 
@@ -95,6 +97,13 @@ load_balancer_tls_policy = "@TLS_POLICY@"
 # rds_instance_class = "db.t3.micro"
 # rds_storage_gib    = 20
 # rds_multi_az       = false
+
+# Days that automated backups are kept. AWS's Free plan allows only 1.
+# rds_backup_days = 7
+
+# Major versions of new databases. Existing ones keep theirs.
+# rds_postgres_version = "17"
+# rds_mysql_version    = "8.4"
 
 # AWS refuses to delete a database while the first is true; a final snapshot stays unless the second is.
 # rds_deletion_protection = true

@@ -39,6 +39,7 @@ module "node_config" {
   os               = var.os
   update_channel   = var.update_channel
   cloudinit_bucket = data.terraform_remote_state.s3.outputs.bucket_names["cloudinit"]
+  registries       = formatlist("dockerhub.%s", compact([var.internal_domain, var.domain]))
 
   environment = {
     TERRACE_REGION               = var.region
@@ -83,7 +84,6 @@ module "nodes" {
   allow_ssh_cidr = var.allow_ssh_cidr
   tags           = local.tags
 
-  # The load balancers of the elb stacks, which may be made before or after.
   load_balancers = local.load_balancers
 
   # Applications publish whatever port they like, to the VPC only.

@@ -40,7 +40,7 @@ variable "image_id" {
 variable "image_days" {
   description = "Days after which new nodes get a newer image of the channel. Flatcar withdraws its images nine months after their release."
   type        = number
-  default     = 180
+  default     = 60
 
   validation {
     condition     = var.image_days >= 0 && var.image_days <= 240 && floor(var.image_days) == var.image_days

@@ -53,10 +53,12 @@ class Images(unittest.TestCase):
         return self.cluster.terrace("plan", "-detailed-exitcode", *options, "worker", expect=code)
 
     def test_it_stays_until_it_is_old_or_gone(self):
-        self.has_next, self.days = True, 170
+        groups = world.session(self.proxy.endpoint)("autoscaling").describe_auto_scaling_groups()["AutoScalingGroups"]
+        self.assertEqual([tag["Value"] for group in groups for tag in group["Tags"] if tag["Key"] == "LaunchImage"], [FIRST, FIRST])
+        self.has_next, self.days = True, 55
         self.plan(code=0)
-        self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan("-var=image_days=100", code=2))
-        self.days = 185
+        self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan("-var=image_days=30", code=2))
+        self.days = 65
         self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan(code=2))
         self.days, self.is_withdrawn = 10, True
         self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan(code=2))

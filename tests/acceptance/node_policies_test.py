@@ -1,7 +1,9 @@
 """The nodes' agent gets along with what the platform lets nodes do: an etcd node and a worker run with the policies of their roles alone, and
 AWS refuses them nothing."""
+import datetime
 import json
 import os
+import re
 import tempfile
 import unittest
 
@@ -34,9 +36,16 @@ class NodePoliciesTest(unittest.TestCase):
         iam = world.session(moto.endpoint)("iam")
         return {role: iam.get_role_policy(RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node")["PolicyDocument"] for role in ("etcd", "worker")}
 
-    def start(self, role, command):
+    def tag_image(self, role, image):
+        self.account.autoscaling.create_or_update_tags(Tags=[{
+            "ResourceId": f"{nodes.CLUSTER}-{role}", "ResourceType": "auto-scaling-group", "Key": "LaunchImage",
+            "Value": image, "PropagateAtLaunch": False}])
+
+    def start(self, role, command, image=None):
         """A node with the credentials that an instance with the role's profile has."""
         self.account.make_group(role, 1)
+        if image:
+            self.tag_image(role, image)
         (instance, address), = self.account.instances(role).items()
         node = nodes.Node(self.account, role, instance, address, self.folder.name)
         self.addCleanup(node.close)
@@ -48,12 +57,20 @@ class NodePoliciesTest(unittest.TestCase):
         return node
 
     def test_nothing_is_refused(self):
-        etcd = self.start("etcd", "etcd")
+        image = self.account.client("ec2").describe_images(Owners=["075585003325"])["Images"][0]
+        self.account.make_group("admiral", 0)
+        self.tag_image("admiral", "ami-0123456789abcdef0")  # withdrawn
+        etcd = self.start("etcd", "etcd", image["ImageId"])
         nodes.until("the node votes", lambda: nodes.voters(etcd) == {etcd.instance}, 90)
         nodes.until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
         worker = self.start("worker", "run")
         nodes.until("the worker reaches etcd", worker.healthy)
         self.assertTrue(self.account.object("etcd/initial-cluster"))
+        metrics = dict(nodes.until("the images were read", lambda: re.findall(
+            r"(?m)^terraced_image_(\S+) (\S+)$", etcd.page("/metrics")[1])))
+        age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(image["CreationDate"])
+        self.assertAlmostEqual(float(metrics.pop('age_seconds{group="etcd"}')), age.total_seconds(), delta=600)
+        self.assertEqual(metrics, {'available{group="etcd"}': "1", 'available{group="admiral"}': "0"})
         self.assertEqual(self.moto.rules()["refused"], {}, worker.said() + etcd.said())
 
 

@@ -168,7 +168,8 @@ class ClusterTest(unittest.TestCase):
             *((action, f"{bucket}/etcd/{name}") for action in ("s3:PutObject", "s3:DeleteObject") for name in records),
             ("ssm:GetParameter", parameter), ("ssm:PutParameter", parameter),
             ("autoscaling:DescribeAutoScalingGroups", "*"), ("autoscaling:DescribeAutoScalingInstances", "*"),
-            ("autoscaling:DescribeLifecycleHooks", "*"), ("ec2:DescribeInstances", "*"), ("cloudwatch:DescribeAlarms", "*"),
+            ("autoscaling:DescribeLifecycleHooks", "*"), ("ec2:DescribeInstances", "*"), ("ec2:DescribeImages", "*"),
+            ("cloudwatch:DescribeAlarms", "*"),
             *((f"autoscaling:{action}", f"{groups}-worker") for action in ("SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup")),
             *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*")),
             *(("autoscaling:CompleteLifecycleAction", f"{groups}-{role}") for role in ("etcd", "worker", "admiral"))})

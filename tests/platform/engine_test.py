@@ -28,6 +28,7 @@ module "node_config" {
   update_channel = "beta"
 
   cloudinit_bucket = "123456789012-harbor-cloudinit"
+  registries       = ["dockerhub.harbor.internal", "dockerhub.example.com"]
 
   settings = {
     reboot_window = "Sun 05:30 3h"
@@ -143,6 +144,9 @@ class RefusedValuesTest(Folder):
                 ("route53", "domain", "example.com.", "without a dot at its end"),
                 ("rds", "rds_storage_gib", 10, "that is the minimum for gp3 storage in RDS"),
                 ("rds", "rds_instance_class", "t3.micro", "such as db.t3.micro"),
+                ("rds", "rds_backup_days", 0, "rds_backup_days must be a whole number from 1 to 35"),
+                ("rds", "rds_postgres_version", "17.2", "rds_postgres_version must be a major version"),
+                ("rds", "rds_mysql_version", "8", "rds_mysql_version must be a major version"),
                 ("vpc", "topology", "secret", "topology must be public or private"),
                 ("cloudtrail", "logs_days", 0, "logs_days must be at least 1"),
                 ("admiral", "admiral_load_balancers", '["web"]', "admiral_load_balancers can name ci and dockerhub")):

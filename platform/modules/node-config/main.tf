@@ -30,6 +30,7 @@ locals {
     update_channel = var.update_channel
     flannel        = try(coalesce(var.settings["flannel"]), "")
     containers     = try(coalesce(var.settings["containers"]), "")
+    registries     = var.registries
     node = merge(
       { cluster = var.cluster_name, role = var.role },
       { for key, value in var.settings : key => value if value != null && value != "" },

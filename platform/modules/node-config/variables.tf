@@ -24,6 +24,12 @@ variable "cloudinit_bucket" {
   type        = string
 }
 
+variable "registries" {
+  description = "Host names of registries whose certificates come from the cluster's own root CA."
+  type        = list(string)
+  default     = []
+}
+
 variable "environment" {
   description = "What the node should know about itself and the cluster: written to /etc/terrace/node.env."
   type        = map(string)

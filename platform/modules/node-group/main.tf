@@ -172,13 +172,14 @@ resource "aws_autoscaling_group" "this" {
     }
   }
 
+  # The agent reads LaunchImage for its metrics: nodes may not read launch templates.
   dynamic "tag" {
-    for_each = merge(local.node_tags, var.size.automatic ? { Automatic = "true" } : {})
+    for_each = merge(local.node_tags, var.size.automatic ? { Automatic = "true" } : {}, { LaunchImage = local.chosen_image.id })
 
     content {
       key                 = tag.key
       value               = tag.value
-      propagate_at_launch = tag.key != "Automatic"
+      propagate_at_launch = !contains(["Automatic", "LaunchImage"], tag.key)
     }
   }
 

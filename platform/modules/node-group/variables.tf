@@ -94,7 +94,7 @@ variable "image_id" {
 variable "image_days" {
   description = "Days after which new nodes get a newer image of the channel. 0 always takes the newest."
   type        = number
-  default     = 180
+  default     = 60
 }
 
 variable "instance_profile_name" {

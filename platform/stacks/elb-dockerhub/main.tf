@@ -34,7 +34,7 @@ module "load_balancer" {
   vpc_cidr      = local.vpc.vpc_cidr
   subnet_ids    = local.vpc.subnet_ids["elb"]
   instance_port = 5080
-  health_check  = "HTTP:5080/_ping"
+  health_check  = "HTTP:5080/"
   record        = "dockerhub"
   tls_policy    = var.load_balancer_tls_policy
 

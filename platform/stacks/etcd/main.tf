@@ -41,6 +41,7 @@ module "node_config" {
   os               = var.os
   update_channel   = var.update_channel
   cloudinit_bucket = local.cloudinit_bucket
+  registries       = formatlist("dockerhub.%s", compact([var.internal_domain, var.domain]))
 
   environment = {
     TERRACE_REGION               = var.region

@@ -6,6 +6,7 @@ locals {
   partition     = data.aws_partition.current.partition
   cloudinit_arn = data.terraform_remote_state.s3.outputs.bucket_arns["cloudinit"]
   config_arn    = data.terraform_remote_state.s3.outputs.bucket_arns["config"]
+  states_arn    = "arn:${local.partition}:s3:::${local.account}-${var.cluster_name}-states"
 
   # A bucket's name is free again once the bucket is gone: these permissions apply only while this account owns it.
   own_buckets = { StringEquals = { "aws:ResourceAccount" = local.account } }
@@ -128,6 +129,28 @@ locals {
         Resource  = ["${local.cloudinit_arn}/etcd/apps/*"]
         Condition = local.own_buckets
       },
+      # A deployment checks that its secrets exist, and stores those that come from files.
+      {
+        Sid      = "StoreSecretsOfApplications"
+        Effect   = "Allow"
+        Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter"]
+        Resource = ["${local.parameters}/apps/secrets/*"]
+      },
+      # It stops while an operator has locked the cluster. The state of s3 tells whether there is a bucket for the lock.
+      {
+        Sid       = "ReadSessionLock"
+        Effect    = "Allow"
+        Action    = ["s3:GetObject"]
+        Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*"]
+        Condition = local.own_buckets
+      },
+      {
+        Sid       = "FindStateOfBuckets"
+        Effect    = "Allow"
+        Action    = ["s3:ListBucket"]
+        Resource  = [local.states_arn]
+        Condition = merge(local.own_buckets, { StringLikeIfExists = { "s3:prefix" = ["s3/terraform.tfstate*"] } })
+      },
     ] : statement if local.has_containers
   ]
 
@@ -158,6 +181,12 @@ locals {
           "autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeAutoScalingInstances", "autoscaling:DescribeLifecycleHooks",
           "ec2:DescribeInstances",
         ]
+        Resource = ["*"]
+      },
+      {
+        Sid      = "MeasureAgeOfImages"
+        Effect   = "Allow"
+        Action   = ["ec2:DescribeImages"]
         Resource = ["*"]
       },
       {
@@ -215,7 +244,7 @@ resource "aws_iam_role" "node" {
     Statement = [{
       Effect    = "Allow"
       Action    = "sts:AssumeRole"
-      Principal = { Service = "ec2.amazonaws.com" }
+      Principal = { Service = local.partition == "aws-cn" ? "ec2.amazonaws.com.cn" : "ec2.amazonaws.com" }
     }]
   })
 }

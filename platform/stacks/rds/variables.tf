@@ -20,6 +20,39 @@ variable "rds_storage_gib" {
   }
 }
 
+variable "rds_backup_days" {
+  description = "Days that automated backups are kept. AWS's Free plan allows only 1."
+  type        = number
+  default     = 7
+
+  validation {
+    condition     = try(var.rds_backup_days >= 1 && var.rds_backup_days <= 35 && floor(var.rds_backup_days) == var.rds_backup_days, false)
+    error_message = "rds_backup_days must be a whole number from 1 to 35."
+  }
+}
+
+variable "rds_postgres_version" {
+  description = "Major version of a new PostgreSQL database. An existing one keeps its version."
+  type        = string
+  default     = "17"
+
+  validation {
+    condition     = can(regex("^[1-9][0-9]$", var.rds_postgres_version))
+    error_message = "rds_postgres_version must be a major version, such as \"17\"."
+  }
+}
+
+variable "rds_mysql_version" {
+  description = "Major version of a new MySQL database. An existing one keeps its version."
+  type        = string
+  default     = "8.4"
+
+  validation {
+    condition     = can(regex("^[1-9][0-9]?[.][0-9]+$", var.rds_mysql_version))
+    error_message = "rds_mysql_version must be a major version, such as \"8.4\"."
+  }
+}
+
 variable "rds_multi_az" {
   description = "Whether each database has a standby in another zone."
   type        = bool
