@@ -17,14 +17,15 @@ namespace {
 constexpr const char* kCommandReads =
     "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities ec2:DescribeAvailabilityZones "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
-    "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput s3:GetObject "
+    "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
+    "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
     "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =
     "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup ec2:DeleteKeyPair "
     "ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption s3:PutBucketPolicy "
     "s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock secretsmanager:GetSecretValue "
-    "ssm:DeleteParameter ssm:GetParameter ssm:PutParameter";
+    "ssm:DeleteParameter ssm:GetParameter ssm:GetParameters ssm:PutParameter";
 
 // What every run sends before anything else.
 constexpr const char* kIdentity = "sts:GetCallerIdentity";
@@ -108,8 +109,12 @@ OrderedJson statements_of(const std::set<aws::Permission>& permissions, const aw
     } else {
       statement["Resource"] = scope.resources;
     }
-    if (!scope.condition_key.empty())
-      statement["Condition"]["StringEquals"][scope.condition_key] = scope.condition_value;
+    if (!scope.condition_key.empty()) {
+      OrderedJson& wanted = statement["Condition"]["StringEquals"][scope.condition_key];
+      wanted = scope.condition_value;
+      if (!scope.other_condition_value.empty())
+        wanted = OrderedJson::array({scope.condition_value, scope.other_condition_value});
+    }
     statements.push_back(std::move(statement));
   }
   return statements;

@@ -20,8 +20,8 @@ inline constexpr std::size_t kManagedPolicyLimit = 6144;
 
 enum class Powers : uint8_t { kPlan, kEverything };
 
-// An IAM policy document that lets its holder plan the named stacks or, with kEverything, also apply and destroy them
-// and run the commands on the cluster. A type that terrace does not have is an error.
+// An IAM policy document that lets its holder plan the named stacks and run the reading commands or, with kEverything,
+// also apply and destroy them and run all commands. A type that terrace does not have is an error.
 Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std::vector<std::string>& names,
                                      const aws::PolicyNames& policy_names, Powers powers);
 

@@ -1,6 +1,7 @@
 """The printed policy allows what terrace sends: a user who has it alone makes all twelve stacks, uses every command on them and takes them
 down, on an emulated AWS that holds each request to it (strict_policies.py)."""
 import json
+import os
 import pathlib
 import re
 import tempfile
@@ -10,6 +11,7 @@ from emulator import strict_policies
 import world
 
 import cluster
+import permissions_cases
 
 LIMIT = 6144
 ACCOUNT = f'\nallowed_account_ids = ["{world.ACCOUNT}"]\n'
@@ -42,54 +44,59 @@ def size(document):
     return len(re.sub(r"\s", "", json.dumps(document)))
 
 
+def commands_of(terrace, words=()):
+    """Every command that the program's help lists below `words`, as words. One that has subcommands stands for them."""
+    lists = re.findall(r"(?m)^(?:Main commands|All other commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help"))
+    names = [line.split()[0] for part in lists for line in part.splitlines()]
+    return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]
+
+
 class WithThePolicyAloneTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + ACCOUNT, cluster.TWELVE)
+        # Instances get loopback addresses, so that an etcd node can run here.
+        values = f'vpc_cidr = "127.{251 + os.getpid() % 4}.0.0/16"\nadmiral_load_balancers = ["ci"]\n'
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + ACCOUNT + values, cluster.TWELVE)
         cls.addClassCleanup(cls.cluster.close)
-        cls.environment = {**cls.cluster.terrace.environment, "TERRACE_CA_PASSPHRASE": "correct horse battery"}
-        (cls.cluster.directory / "nodes" / "terraced.tar.gz").write_bytes(b"the agent's archive")
         cls.moto.calls()
         cls.policy = json.loads(cls.cluster.terrace("permissions", "all").partition("\nThis policy")[0])
         cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all"))
         cls.asked_before = cls.moto.calls()
 
-    def user(self, name, *options):
-        """Gives terrace as a user who may do what `terrace permissions` prints, and nothing else."""
-        iam = world.session(self.moto.endpoint)("iam")
-        iam.create_user(UserName=name)
-        with tempfile.TemporaryDirectory() as folder:
-            for path in self.cluster.terrace("permissions", f"-out={folder}", *options, "all").split():
-                made = iam.create_policy(PolicyName=pathlib.Path(path).stem, PolicyDocument=pathlib.Path(path).read_text())
-                iam.attach_user_policy(UserName=name, PolicyArn=made["Policy"]["Arn"])
-        key = iam.create_access_key(UserName=name)["AccessKey"]
-        return world.Terrace(self.cluster.directory, {**self.environment, "AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]})
+    def test_every_command_has_a_case(self):
+        commands = commands_of(self.cluster.terrace)
+        self.assertIn(("apps", "secret", "set"), commands)
+        run = [tuple(word for word in case.line.split() if not word.startswith("-chdir="))
+               for case in permissions_cases.CASES if isinstance(case, permissions_cases.Case)]
+        missing = [" ".join(command) for command in commands if not any(words[:len(command)] == command for words in run)]
+        self.assertEqual(missing, [], "add a line to CASES in permissions_cases.py")
 
-    def test_a_life(self):
-        planner, operator = self.user("planner", "-read-only"), self.user("operator")
-        self.moto.calls()
-        planner("plan", "all")
-        operator("up", "-auto-approve", "all")
-        planner("plan", "-detailed-exitcode", "all")
-        self.assertIn("lack the permission", planner("keys", "create", expect=1))
-        refused = self.moto.rules()["refused"]
-        cluster.node_file(self.cluster.directory, "worker", "etc/motd", "Welcome.\n")
-        # Rolled before the key changes the template, from whose second version moto launches nothing (tests/README.md).
-        for words in (("session", "lock", "-why=a test"), ("session", "show"), ("config", "diff", "worker"), ("config", "push", "-auto-approve", "worker"),
-                      ("roll", "-auto-approve", "worker"), ("keys", "create"), ("keys", "exists"), ("certs", "create"), ("certs", "show"), ("nodes",),
-                      ("status",), ("image",), ("machines",), ("rds-passwords",), ("etcd", "status"), ("cloudtrail", "show"), ("up", "-auto-approve", "worker"),
-                      ("session", "unlock"), ("certs", "delete", "-auto-approve"), ("keys", "delete", "-auto-approve")):
-            operator(*words, expect=None)
-        operator("down", "-auto-approve", "all")
-        self.assertEqual(self.moto.rules()["refused"], refused)
+    def test_no_call_of_any_command_is_denied(self):
+        scene = permissions_cases.Scene(self.moto, self.cluster)
+        self.addCleanup(scene.close)
+        for case in permissions_cases.CASES:
+            if not isinstance(case, permissions_cases.Case):
+                case(scene)
+                continue
+            for user in case.users:
+                before = scene.denied()
+                code, output = case.run(scene, scene.terrace(user), case.line)
+                with self.subTest(user=user, line=case.line):
+                    self.assertEqual(scene.denied() - before, {}, output)
+                    self.assertIn(code, case.codes, output)
+                    self.assertIn(case.says, " ".join(output.replace("│", " ").split()))
         asked = {operation for _, _, operation in self.moto.calls()}
         self.assertGreater(len(asked), 100)
         for one in ("ec2:CreateVpc", "autoscaling:DeleteAutoScalingGroup", "rds:CreateDBInstance", "iam:PutRolePolicy", "elasticloadbalancing:CreateLoadBalancer",
                     "cloudtrail:CreateTrail", "ec2:ImportKeyPair", "ec2:DeleteKeyPair", "ssm:PutParameter", "ssm:DeleteParameter",
-                    "autoscaling:TerminateInstanceInAutoScalingGroup", "s3:PUT object", "s3:GET object"):
+                    "autoscaling:TerminateInstanceInAutoScalingGroup", "s3:PUT object", "s3:GET object", "ssm:GetParameters"):
             self.assertIn(one, asked)
+        # A denial is seen, so the comparison above can fail.
+        before = scene.denied()
+        self.assertIn("lack the permission", scene.terrace("reader")("keys", "create", expect=1))
+        self.assertNotEqual(scene.denied(), before)
 
     def test_printing_the_policy_asks_nothing_of_aws(self):
         self.assertEqual(self.asked_before, [])
@@ -97,6 +104,10 @@ class WithThePolicyAloneTest(unittest.TestCase):
     def test_a_plans_policy_only_reads(self):
         changing = [action for action in actions_of(self.plan_policy) if not READING.match(action)]
         self.assertEqual(changing, [])
+        self.assertTrue(allows(self.plan_policy, "ec2:DescribeNetworkInterfaceAttribute", "*"))
+        self.assertLess(set(actions_of(self.plan_policy)), set(actions_of(self.policy)))
+        secrets = {"secretsmanager:GetSecretValue", "ssm:GetParameter", "ssm:GetParameters"}
+        self.assertEqual(secrets & set(actions_of(self.plan_policy)), set())
         for statement in self.plan_policy["Statement"]:
             self.assertNotIn("Condition", statement)
 
@@ -105,7 +116,8 @@ class WithThePolicyAloneTest(unittest.TestCase):
         self.assertTrue(allows(self.policy, "iam:PassRole", role, iam_PassedToService="ec2.amazonaws.com"))
         self.assertFalse(allows(self.policy, "iam:PassRole", role))
         self.assertFalse(allows(self.policy, "iam:PassRole", arn("iam", "role/admin", ""), iam_PassedToService="ec2.amazonaws.com"))
-        for action in ("ec2:RunInstances", "ec2:CreateTags", "ec2:CreateNetworkInterface", "elasticfilesystem:TagResource"):
+        for action in ("ec2:RunInstances", "ec2:CreateTags", "ec2:CreateNetworkInterface", "ec2:DescribeAccountAttributes",
+                       "ec2:DescribeNetworkInterfaceAttribute", "elasticfilesystem:TagResource"):
             self.assertTrue(allows(self.policy, action, "*"), action)
         for service in ("autoscaling", "elasticloadbalancing", "rds", "elasticfilesystem"):
             linked = arn("iam", f"role/aws-service-role/{service}.amazonaws.com/AWSServiceRole", "")
@@ -184,6 +196,18 @@ class CommandTest(unittest.TestCase):
         values = self.cluster.directory / "cluster.tfvars"
         values.write_text(values.read_text().replace(ACCOUNT, ""))
         self.assertIn('"arn:aws:s3:::*-harbor-*"', self.permissions("s3"))
+
+    def test_names_in_other_partitions(self):
+        values = self.cluster.directory / "cluster.tfvars"
+        text = values.read_text()
+        for region, partition, ec2 in (("cn-north-1", "aws-cn", {"ec2.amazonaws.com", "ec2.amazonaws.com.cn"}),
+                                       ("us-gov-west-1", "aws-us-gov", {"ec2.amazonaws.com"})):
+            values.write_text(text.replace(world.REGION, region))
+            printed = self.permissions("-split", "all")
+            self.assertEqual(set(re.findall(r'"arn:([a-z-]+):', printed)), {partition})
+            services = set(re.findall(r'"([a-z0-9.-]+amazonaws[a-z.]+)"', printed))
+            self.assertIn(f"ssm.{region}.amazonaws.com", services)
+            self.assertEqual({name for name in services if name.startswith("ec2.") or name.endswith(".cn")}, ec2)
 
     def test_outside_of_a_cluster(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -172,6 +172,9 @@ class PermissionsTest(unittest.TestCase):
         for path in [SRC / "aws" / "objects.cpp", *(path for folder in ("backends", "cluster", "cli") for path in (SRC / folder).rglob("*.cpp"))]:
             if path.name not in ("operator_policy.cpp", "bucket_modules.cpp"):  # modules are in buckets that no cluster owns
                 sent |= set(re.findall(r'(?:call(?:_all)?|ask)\(\s*"([a-z0-9]+)",\s*"(\w+)"', path.read_text()))
+        sent |= {("iam", "ListRoles"), ("route53", "ListHostedZones"), ("s3", "ListBuckets")}  # doctor's table of trials
+        sent.discard(("rds", "DescribeDBInstances"))  # selftest, of the stack rds, whose policy has it
+        sent.add(("ssm", "GetParameters"))  # apps deploy, through the agent's code
         sent.add(("s3", "GetObjectVersion"))  # IAM's name for GetObject with a version
         sent = {each for each in sent if each[0] != "dynamodb"}  # locks of states that others set up; a cluster has none there
         self.assertGreater(len(sent), 10)

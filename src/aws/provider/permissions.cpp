@@ -107,9 +107,15 @@ constexpr Grant kDependents[] = {
      "iam:CreateServiceLinkedRole@elasticfilesystem"},
     {"efs:CreateMountTarget", "ec2:CreateNetworkInterface ec2:DescribeNetworkInterfaces ec2:DescribeSubnets"},
     {"efs:DeleteMountTarget", "ec2:DeleteNetworkInterface"},
+    {"efs:DescribeMountTargetSecurityGroups", "ec2:DescribeNetworkInterfaceAttribute"},
     {"efs:ModifyMountTargetSecurityGroups", "ec2:ModifyNetworkInterfaceAttribute"},
-    {"elb:CreateLoadBalancer", "elb:AddTags iam:CreateServiceLinkedRole@elasticloadbalancing"},
-    {"elbv2:CreateLoadBalancer", "elbv2:AddTags iam:CreateServiceLinkedRole@elasticloadbalancing"},
+    // An account's first load balancer looks at the account and its network with the caller's permissions.
+    {"elb:CreateLoadBalancer",
+     "ec2:DescribeAccountAttributes ec2:DescribeInternetGateways elb:AddTags "
+     "iam:CreateServiceLinkedRole@elasticloadbalancing"},
+    {"elbv2:CreateLoadBalancer",
+     "ec2:DescribeAccountAttributes ec2:DescribeInternetGateways elbv2:AddTags "
+     "iam:CreateServiceLinkedRole@elasticloadbalancing"},
     {"events:PutRule", "events:TagResource iam:PassRole@events"},
     {"events:PutTargets", "iam:PassRole@events"},
     {"iam:AddRoleToInstanceProfile", "iam:PassRole@ec2"},
@@ -308,7 +314,7 @@ std::vector<Permission> permissions_of(std::string_view operation) {
 Scope scope_of(const Permission& permission, const PolicyNames& names) {
   const std::string& through = permission.through;
   std::string_view action = std::string_view(permission.action).substr(permission.action.find(':') + 1);
-  Scope scope{sid_word(permission.service), {"*"}, "", ""};
+  Scope scope{sid_word(permission.service), {"*"}, "", "", ""};
   for (const Narrowing& row : kScopes) {
     if (row.service != permission.service || !has_word(row.actions, action)) continue;
     scope.sid += row.sid;
@@ -318,13 +324,15 @@ Scope scope_of(const Permission& permission, const PolicyNames& names) {
   scope.sid += "For" + sid_word(through);
   if (permission.service == "kms") {
     scope.condition_key = "kms:ViaService";
-    scope.condition_value = fmt::format("{}.{}.{}", through, names.region, names.dns_suffix);
+    // The same ending in every partition. "AWS KMS condition keys" in the KMS guide
+    scope.condition_value = fmt::format("{}.{}.amazonaws.com", through, names.region);
   } else if (permission.service == "secretsmanager") {
     scope.resources = resources_of(kSecretsOfAService, names, through);
   } else if (action == "PassRole") {
     scope.condition_key = "iam:PassedToService";
-    // Of all services, EC2 alone is called otherwise in other partitions.
-    scope.condition_value = fmt::format("{}.{}", through, through == "ec2" ? names.dns_suffix : "amazonaws.com");
+    scope.condition_value = through + ".amazonaws.com";
+    // In China, EC2 has two names.
+    if (through == "ec2" && names.partition == "aws-cn") scope.other_condition_value = "ec2." + names.dns_suffix;
   } else if (action == "CreateServiceLinkedRole") {
     scope.condition_key = "iam:AWSServiceName";
     scope.condition_value = through + ".amazonaws.com";

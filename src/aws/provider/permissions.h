@@ -44,6 +44,7 @@ struct Scope {
   std::vector<std::string> resources;  // ARNs, or "*" alone
   std::string condition_key;           // empty: no condition
   std::string condition_value;
+  std::string other_condition_value;  // empty, or a second value that satisfies the condition
 };
 
 Scope scope_of(const Permission& permission, const PolicyNames& names);

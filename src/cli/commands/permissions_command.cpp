@@ -43,7 +43,8 @@ int permissions_command(Context& context, const Arguments& arguments) {
               "commands on the cluster. It reads only the configurations and needs no credentials.");
   flags.boolean("json", &json, "Has no effect: the policy is always JSON.");
   flags.boolean("only", &only, "Only the named stacks, without their dependencies.");
-  flags.boolean("read-only", &read_only, "Only the permissions that a plan needs.");
+  flags.boolean("read-only", &read_only,
+                "Only the permissions to plan, and to run the commands that change nothing and show no secret.");
   flags.boolean("split", &split, "Split the policy into documents within the size limit of a managed policy.");
   flags.text("out", &out, "DIR", "Write the documents, split, into files of this directory, and print their names.");
   Arguments rest;

@@ -78,7 +78,9 @@ TEST(Permissions, AccountsAndPartitionsAreTheClusters) {
   names = {"aws-cn", "amazonaws.com.cn", "cn-north-1", {"111111111111"}, "harbor"};
   EXPECT_THAT(scope_of({"iam", "iam:GetRole", ""}, names).resources,
               ElementsAre("arn:aws-cn:iam::111111111111:role/harbor-*"));
-  EXPECT_EQ(scope_of({"iam", "iam:PassRole", "ec2"}, names).condition_value, "ec2.amazonaws.com.cn");
+  EXPECT_EQ(scope_of({"iam", "iam:PassRole", "ec2"}, names).condition_value, "ec2.amazonaws.com");
+  EXPECT_EQ(scope_of({"iam", "iam:PassRole", "ec2"}, names).other_condition_value, "ec2.amazonaws.com.cn");
+  EXPECT_EQ(scope_of({"kms", "kms:Decrypt", "s3"}, names).condition_value, "s3." + names.region + ".amazonaws.com");
 }
 
 TEST(Permissions, WhatAServiceDoesForTheCallerIsBoundToIt) {

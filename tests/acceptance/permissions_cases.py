@@ -1,0 +1,282 @@
+"""What acceptance/permissions runs: every command, in the order of a cluster's life, with the printed policies."""
+import collections
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import shlex
+import signal
+import subprocess
+import tempfile
+import types
+import urllib.request
+from collections.abc import Callable
+
+import apps_engine
+import cluster
+import keys_test
+import menu_test
+import nodes
+import world
+
+COMPOSE = """
+services:
+  web: {image: "%s", secrets: [password, token]}
+secrets:
+  password: {file: ./password.txt}
+  token: {external: true}
+"""
+PROBE = 'resource "terraform_data" "%s" {}\n'
+
+
+class Scene:
+    """The users, and what commands need around them."""
+
+    def __init__(self, moto: world.Moto, made: cluster.Cluster) -> None:
+        self.moto, self.directory, self.owner = moto, made.directory, made.terrace
+        self.client = world.session(moto.endpoint)
+        self.cleanups = contextlib.ExitStack()
+        self.folder = pathlib.Path(self.cleanups.enter_context(tempfile.TemporaryDirectory(prefix="permissions-")))
+        self.running = self.cleanups.enter_context(contextlib.ExitStack())
+        self.users: dict[str, world.Terrace] = {}
+        agent = self.cleanups.enter_context(contextlib.closing(keys_test.Agent()))
+        self.write(self.folder / "ssh", '#!/bin/sh\necho ssh "$@"\n').chmod(0o755)
+        self.environment = {**made.terrace.environment, "TERRACE_CA_PASSPHRASE": "correct horse battery",
+                            "SSH_AUTH_SOCK": agent.socket, "PATH": f"{self.folder}:{os.environ['PATH']}"}
+        self.write("nodes/terraced.tar.gz", "the agent's archive")
+        self.write("stacks/probe/main.tf", PROBE % "a" + 'output "answer" {\n  value = 42\n}\n')
+        self.write("stacks/probe/main.tftest.hcl", 'run "plan" {\n  command = plan\n}\n')
+        self.add_user("operator")
+        self.add_user("reader", "-read-only")
+
+    def write(self, path: str | pathlib.Path, text: str) -> pathlib.Path:
+        file = self.directory / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        return file
+
+    def add_user(self, name: str, *options: str) -> None:
+        """One who may do what `terrace permissions` prints, and nothing else."""
+        iam = self.client("iam")
+        iam.create_user(UserName=name)
+        for path in map(pathlib.Path, self.owner("permissions", f"-out={self.folder}", *options, "all").split()):
+            made = iam.create_policy(PolicyName=path.stem, PolicyDocument=path.read_text())
+            iam.attach_user_policy(UserName=name, PolicyArn=made["Policy"]["Arn"])
+
+    def terrace(self, user: str) -> world.Terrace:
+        if user not in self.users:
+            key = self.client("iam").create_access_key(UserName=user)["AccessKey"]
+            credentials = {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+            self.users[user] = world.Terrace(self.directory, {**self.environment, **credentials})
+        return self.users[user]
+
+    def denied(self) -> collections.Counter[str]:
+        """The calls that IAM has denied so far, also those that a command did not mention."""
+        refused = self.moto.rules()["refused"]
+        return collections.Counter({call: count for call, count in refused.items()
+                                    if "AccessDenied" in call or "Unauthorized" in call})
+
+    def instance(self, role: str) -> tuple[str, str]:
+        """Id and address of a node."""
+        node = json.loads(self.owner("nodes", "-json", role))[0]
+        return node["id"], node["private_address"]
+
+    def start_etcd_node(self) -> None:
+        instance, address = self.instance("etcd")
+        node = nodes.Node(types.SimpleNamespace(moto=self.moto), "etcd", instance, address, self.folder,
+                          containers="10.240.0.0/13")
+        engine = self.running.enter_context(contextlib.closing(apps_engine.Engine(node.root, address)))
+        self.running.callback(node.close)
+        node.start(path=f"{engine.path}:{os.environ['PATH']}")
+        s3, bucket = self.client("s3"), f"{world.ACCOUNT}-harbor-cloudinit"
+        for key in ("etcd/status.json", "etcd/apps/status.json"):
+            nodes.until(key, lambda key=key: s3.list_objects_v2(Bucket=bucket, Prefix=key)["KeyCount"], 90)
+
+    def stop_etcd_node(self) -> None:
+        self.running.close()
+
+    def write_application(self, image: str) -> None:
+        self.write("apps/shop/compose.yaml", COMPOSE % image)
+        self.write("apps/shop/password.txt", f"the password of {image}")
+
+    def delete_deployment_key(self) -> None:
+        """AWS deletes no user that has one."""
+        key = self.terrace(DEPLOYMENT).environment["AWS_ACCESS_KEY_ID"]
+        self.client("iam").delete_access_key(UserName=DEPLOYMENT, AccessKeyId=key)
+
+    def close(self) -> None:
+        self.cleanups.close()
+
+
+def plainly(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
+    """Exit code and output. WORKER stands for a worker's id, and what follows " < " is the standard input."""
+    line, _, typed = line.partition(" < ")
+    words = [scene.instance("worker")[0] if word == "WORKER" else word for word in shlex.split(line)]
+    done = subprocess.run([terrace.program, *words], cwd=terrace.directory, env=terrace.environment, input=typed,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False)
+    return done.returncode, done.stdout
+
+
+def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
+    worker, _ = scene.instance("worker")
+    with terrace.start(*line.split()) as process:
+        try:
+            address = next(said.strip() for said in process.stdout if "http://" in said)
+
+            def complete_page() -> str:
+                with urllib.request.urlopen(address, timeout=60) as answer:
+                    page = answer.read().decode()
+                return page if worker in page else ""
+            page = nodes.until("the page shows the nodes", complete_page)
+        finally:
+            process.send_signal(signal.SIGINT)
+        return process.wait(60), page
+
+
+def on_terminal(_: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
+    with contextlib.closing(menu_test.Terminal(terrace.directory, terrace.environment)) as terminal:
+        terminal.keys(f"{terrace.program} {line}; echo code $? of it", "Enter")
+        screen = terminal.until("13 of 13")
+        terminal.keys("q")
+        terminal.until("code 0 of it")
+        return 0, screen
+
+
+OPERATOR, READER, DEPLOYMENT = "operator", "reader", "harbor-deployment"
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    line: str
+    codes: tuple[int, ...] = (0,)
+    says: str = ""
+    users: tuple[str, ...] = (OPERATOR,)
+    run: Callable[[Scene, world.Terrace, str], tuple[int, str]] = plainly
+
+
+def reads(line: str, **more: object) -> Case:
+    """A command that the read-only policy covers. The operator's policy includes that one."""
+    return Case(line, users=(READER,), **more)
+
+
+def deploys(line: str, **more: object) -> Case:
+    return Case(line, users=(DEPLOYMENT,), **more)
+
+
+IN_PROBE = "-chdir=stacks/probe"
+
+# A Case is run and checked; anything else is called with the Scene.
+CASES: list[Case | Callable[[Scene], object]] = [
+    reads("version"),
+    reads("new ../other -region=us-west-2 -allow-ssh-cidr=198.51.100.7/32"),
+    reads("permissions vpc"),
+    reads("upgrade -dry-run"),
+    reads("validate vpc"),
+    reads("fmt -check stacks/vpc"),
+    reads("graph vpc"),
+    reads("metadata functions -json"),
+    Case("doctor all", says="permissions checked"),
+    reads("plan all"),
+    Case("up -auto-approve all"),
+    reads("plan -detailed-exitcode all"),
+    lambda scene: cluster.node_file(scene.directory, "worker", "etc/motd", "Welcome.\n"),
+    reads("config diff worker", codes=(2,)),
+    Case("backend s3 -auto-approve"),
+    reads("backend show"),
+    reads("plan -lock=false -detailed-exitcode -only admiral"),
+    Case("session lock -why=test"),
+    reads("session show"),
+    Case("session unlock"),
+    reads("config show worker"),
+    Case("config push -auto-approve -now worker"),
+    Case("roll -auto-approve worker"),
+    Case("keys create"),
+    reads("keys exists"),
+    Case("keys add"),
+    Case("certs create"),
+    Case("certs show"),
+    Case("certs renew site"),
+    reads("nodes"),
+    reads("ssh WORKER true", says="core@"),
+    reads("image"),
+    reads("vpc-id"),
+    reads("elb-name elb-ci"),
+    Case("rds-passwords"),
+    reads("cloudtrail show"),
+    Case("cloudtrail delete -auto-approve"),
+    Case("cloudtrail create -auto-approve"),
+
+    Scene.start_etcd_node,
+    reads("machines"),
+    reads("etcd status"),
+    reads("etcd members"),
+    Case("etcd backup"),
+    reads("etcd snapshots", says="etcd/snapshots/"),
+    Case("apps secret set shop token < a-token"),
+    reads("apps secret list shop", says="token"),
+    Case("apps login registry.example.com ada < a-password"),
+    lambda scene: scene.write_application("web:1"),
+    deploys("apps deploy apps/shop", says="web is running"),
+    lambda scene: scene.write_application("web:2"),
+    Case("apps deploy apps/shop"),
+    Case("session lock -why=test"),
+    deploys("apps scale -detach shop web=2"),
+    Case("session unlock"),
+    Case("apps rollback -detach shop"),
+    Case("apps scale -detach shop web=1"),
+    reads("apps list", says="shop"),
+    reads("apps status shop"),
+    Case("apps logs shop", says="says hello"),
+    reads("status -html=status.html"),
+    reads("dashboard worker", run=in_browser),
+    reads("menu", run=on_terminal),
+    Case("apps remove -auto-approve -detach shop"),
+    Case("apps secret remove shop token"),
+    Case("apps logout registry.example.com"),
+    Case("etcd restore -auto-approve"),
+    Scene.stop_etcd_node,
+
+    # One root module, whose state is in the bucket.
+    reads(f"{IN_PROBE} init"),
+    reads(f"{IN_PROBE} get"),
+    reads(f"{IN_PROBE} modules"),
+    reads(f"{IN_PROBE} providers"),
+    reads(f"{IN_PROBE} test"),
+    reads(f"{IN_PROBE} output answer", says="42"),
+    reads(f"{IN_PROBE} show"),
+    Case(f"{IN_PROBE} console < 6 * 7", says="42"),
+    reads(f"{IN_PROBE} state list"),
+    reads(f"{IN_PROBE} state show terraform_data.a"),
+    reads(f"{IN_PROBE} state pull"),
+    lambda scene: scene.write("stacks/probe/pulled.json", scene.owner(IN_PROBE, "state", "pull")),
+    Case(f"{IN_PROBE} taint terraform_data.a"),
+    Case(f"{IN_PROBE} untaint terraform_data.a"),
+    Case(f"{IN_PROBE} state mv terraform_data.a terraform_data.b"),
+    Case(f"{IN_PROBE} state rm terraform_data.b"),
+    Case(f"{IN_PROBE} import terraform_data.a an-id"),
+    Case(f"{IN_PROBE} state replace-provider -auto-approve terraform.io/builtin/terraform example.com/a/b"),
+    Case(f"{IN_PROBE} state push -force pulled.json"),
+    Case(f"{IN_PROBE} refresh"),
+    Case(f"{IN_PROBE} destroy -auto-approve"),
+    Case(f"{IN_PROBE} apply -auto-approve"),
+    lambda scene: scene.client("s3").put_object(Bucket=f"{world.ACCOUNT}-harbor-states", Body=b'{"ID": "stuck"}',
+                                                Key="probe/terraform.tfstate.tflock"),
+    Case(f"{IN_PROBE} force-unlock -force stuck"),
+    Case(f"{IN_PROBE} workspace new second"),
+    reads(f"{IN_PROBE} workspace list", says="second"),
+    reads(f"{IN_PROBE} workspace show"),
+    Case(f"{IN_PROBE} workspace select default"),
+    Case(f"{IN_PROBE} workspace delete second"),
+
+    # A lab has an emulated AWS and credentials of its own. Only acceptance/lab starts one.
+    *(reads(f"lab {name} -help") for name in ("boot", "clock", "cut", "down", "exec", "heal", "hub", "kill", "reboot",
+                                              "replace", "roll", "scale", "status", "up", "wipe", "with-clock")),
+
+    Case("up -auto-approve worker"),
+    Case("certs delete -auto-approve"),
+    Case("keys delete -auto-approve"),
+    Case("backend local -auto-approve"),
+    Scene.delete_deployment_key,
+    Case("down -auto-approve all"),
+]
