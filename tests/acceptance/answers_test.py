@@ -205,7 +205,7 @@ class AnswersTest(unittest.TestCase):
                 never[kind] = missing
         self.assertEqual(never, {})
 
-    def test_a_launch_that_fails_ends_the_waiting(self):
+    def test_a_group_without_instances_names_its_failed_launch(self):
         reason = "You have requested more vCPU capacity than your current vCPU limit of 5 allows."
         rules = {"DescribeAutoScalingGroups": lambda _, __, answer: [group.update(Instances=[]) for group in answer["AutoScalingGroups"]],
                  "DescribeScalingActivities": lambda _, __, answer: answer.update(Activities=[{
@@ -213,6 +213,7 @@ class AnswersTest(unittest.TestCase):
                      "StatusMessage": reason, "Progress": 100}])}
         with tempfile.TemporaryDirectory(prefix="answers-") as folder:
             case = answers.Case("aws_autoscaling_group", rules=rules, steps=[], body=(
+                'wait_for_capacity_timeout = "1s"\n'
                 'name = "full"\nmin_size = 1\nmax_size = 1\nforce_delete = true\nvpc_zone_identifier = [local.subnet_a]\n' + answers_ec2.LAUNCHED))
             life = Life(self, folder, case, self.objects)
             life.put(life.write(1, ""))

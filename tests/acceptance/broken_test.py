@@ -50,7 +50,8 @@ class BrokenTest(unittest.TestCase):
 
     def test_every_stack(self):
         with self.refused("CreateVpc", "VpcLimitExceeded", "The maximum number of VPCs has been reached."):
-            self.breaks("vpc", ["VpcLimitExceeded", "Service Quotas", "run the same command again to continue"])
+            self.breaks("vpc", ["VpcLimitExceeded", "Service Quotas", "run the same command again to continue",
+                                ". creating EC2 VPC: VpcLimitExceeded All changes"])
         state = self.cluster.directory / "stacks" / "vpc" / "terraform.tfstate"
         old = state.read_bytes()
         self.up("vpc")

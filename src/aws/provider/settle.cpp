@@ -89,6 +89,8 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
     schema::ApplyResponse response = co_await apply_once(std::move(same), in_doubt);
     was_in_doubt = was_in_doubt || in_doubt;
     if (!response.diagnostics.has_errors() || !was_in_doubt) co_return response;
+    // Another round would only wait as long again.
+    if (response.is_resumable && !in_doubt) co_return response;
     // What may have been made and was never seen is looked for by the next run, too.
     response.unsettled = request.prior.is_null() && !response.new_state.has_content();
     if (round == kRounds) co_return response;
