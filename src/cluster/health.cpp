@@ -181,7 +181,7 @@ class Judge {
     if (facts_.now_s - launched_s < kBootTimeout_s)
       return add_outage(
           "etcd_no_report", "etcd has not reported yet",
-          fmt::format("Its newest node started {}. The first report takes a few minutes.", ago(launched_s)));
+          fmt::format("Its newest node started {}. Wait a few minutes for the first report.", ago(launched_s)));
     add_outage(
         "etcd_no_report", "etcd has no leader and has never reported",
         fmt::format("Its newest node started {}. etcd forms when all of its nodes have booted.", ago(launched_s)));
@@ -368,10 +368,9 @@ class Judge {
         add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports a change or a problem",
              text, "terrace apps"});
     }
-    sentences_.push_back(report.applications.empty()
-                             ? std::string("The swarm runs, without applications.")
-                             : fmt::format("The swarm runs {} of {}.", running,
-                                           count_text(std::ssize(report.applications), "application")));
+    const int64_t all = std::ssize(report.applications);
+    sentences_.push_back(all == 0 ? std::string("The swarm runs.")
+                                  : fmt::format("{} of {} ready.", running, count_text(all, "application")));
   }
 
   static std::optional<Problem> problem_of(const node::AppReport& app) {
@@ -452,6 +451,7 @@ const char* to_string(NodeStage stage) {
                                     "terminating",
                                     "stopped or unhealthy",
                                     "in service, not registered",
+                                    "in service, no recent report",
                                     "registered, not a voter of etcd",
                                     "registered, not in the swarm",
                                     "ready"};
@@ -464,9 +464,13 @@ Verdict judge_health(const HealthFacts& facts) {
 
 std::map<std::string, NodeStage> node_stages(const HealthFacts& facts) {
   const Observed observed(facts);
+  const bool is_recent = observed.is_recent(observed.etcd_reported_s());
   std::map<std::string, NodeStage> stages;
   for (const Group& group : facts.groups) {
-    for (const Node& node : group.nodes) stages[node.id] = observed.stage(node);
+    for (const Node& node : group.nodes) {
+      const NodeStage stage = observed.stage(node);
+      stages[node.id] = stage > NodeStage::kUnregistered && !is_recent ? NodeStage::kUnreported : stage;
+    }
   }
   return stages;
 }

@@ -53,6 +53,7 @@ enum class NodeStage : uint8_t {
   kTerminating,
   kFailed,  // stopped, or its group calls it unhealthy
   kUnregistered,
+  kUnreported,  // it has registered, but etcd's last report is too old to say more
   kJoiningEtcd,
   kJoiningSwarm,
   kReady,

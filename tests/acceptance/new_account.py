@@ -56,11 +56,14 @@ class NewAccount(lab.Lab):
 
     def become_operator(self) -> None:
         """From now on, shell() has only the policy that `terrace permissions` prints in the current directory."""
+        self.control("/late-answers?off")
         self.aws("iam create-user --user-name operator")
         for path in map(pathlib.Path, self.shell(f"terrace permissions -out={self.folder.name}/policy").split()):
             policy = self.aws(f"iam create-policy --policy-name {path.stem} --policy-document file://{path}")["Policy"]
             self.aws(f"iam attach-user-policy --user-name operator --policy-arn {policy['Arn']}")
         key = self.aws("iam create-access-key --user-name operator")["AccessKey"]
+        self.control("/settle")
+        self.control("/late-answers?on")
         self.variables |= {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
 
     def denied(self) -> list[str]:

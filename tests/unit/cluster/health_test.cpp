@@ -129,7 +129,7 @@ TEST(Health, AClusterWithoutFaultsIsHealthy) {
   EXPECT_THAT(codes_of(verdict), ElementsAre());
   EXPECT_EQ(verdict.observed,
             "etcd has 3 of 3 members healthy (reported 10 seconds ago). 5 of 5 nodes ready. "
-            "The swarm runs 1 of 1 application.");
+            "1 of 1 application ready.");
 }
 
 TEST(Health, EachFaultIsTheFirstProblem) {
@@ -192,6 +192,7 @@ TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
   HealthFacts facts = healthy_facts();
   facts.etcd->time = time_ago(600);
   EXPECT_EQ(judge_health(facts).problems[0].command, "terrace nodes -console i-e1");
+  EXPECT_EQ(node_stages(facts).at("i-w1"), NodeStage::kUnreported);
   facts.groups[0].nodes[0].id = "i-new1";
   facts.groups[0].nodes[1].id = "i-new2";
   EXPECT_EQ(judge_health(facts).problems[0].command, "terrace etcd restore");
