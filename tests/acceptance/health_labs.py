@@ -45,7 +45,9 @@ class Noticing(lab.LabCase):
         return time.monotonic() - began
 
     def until_healthy(self) -> float:
-        return self.until("the cluster is healthy", lambda code, _: code == 0, 480)
+        """The lab's own view comes first, so that no late sign of one fault counts for the next."""
+        joined = self.lab.until_joined(3, 480)
+        return joined + self.until("the cluster is healthy", lambda code, _: code == 0, 480)
 
     def notices(self, fault: str, expected: str, repair: str = "") -> None:
         """`expected` are the problems of which one must be reported. Without `repair` the cluster heals itself."""
