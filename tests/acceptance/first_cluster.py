@@ -1,15 +1,10 @@
 """The README's "A first cluster", typed as it stands, in a new account with real nodes."""
-import json
 import re
 
 import lab
 import new_account
 import nodes
 import world
-
-WEB = {"image": new_account.IMAGE,
-       "command": ["sh", "-c", "mkdir /www && echo hello >/www/index.html && exec httpd -f -p 8080 -h /www"],
-       "ports": [{"target": 8080, "published": 8080, "mode": "host"}], "deploy": {"endpoint_mode": "dnsrr"}}
 
 
 def readme_commands() -> list[str]:
@@ -28,8 +23,6 @@ class FirstClusterCase(lab.LabCase):
         for line in readme_commands():
             if line.startswith("cd "):
                 account.cwd /= line.split()[1]
-                (account.cwd / "FOLDER").mkdir()
-                (account.cwd / "FOLDER/compose.yaml").write_text(json.dumps({"name": "web", "services": {"web": WEB}}))
                 if with_policy:
                     account.become_operator()
                 continue

@@ -229,6 +229,10 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("apps status shop"),
     Case("apps logs shop", says="says hello"),
     reads("status -html=status.html"),
+    reads("status -check worker", codes=(2,), says="not registered"),
+    reads("etcd status -check", codes=(0, 2), says="etcd has 1 of 1 member healthy"),
+    reads("nodes -console WORKER"),
+    Case("up -auto-approve -wait -timeout=0s worker", codes=(1,), says="The end of the console"),
     reads("dashboard worker", run=in_browser),
     reads("menu", run=on_terminal),
     Case("apps remove -auto-approve -detach shop"),
@@ -272,6 +276,10 @@ CASES: list[Case | Callable[[Scene], object]] = [
     # A lab has an emulated AWS and credentials of its own. Only acceptance/lab starts one.
     *(reads(f"lab {name} -help") for name in ("boot", "clock", "cut", "down", "exec", "heal", "hub", "kill", "reboot",
                                               "replace", "roll", "scale", "status", "up", "wipe", "with-clock")),
+
+    # No node boots here, so it stops at its check of health, and removes its cluster. selftest_labs.py goes further.
+    Case("selftest -auto-approve -timeout=1s", codes=(1,), says="The self-test failed: health Checks"),
+    Case("selftest -clean"),
 
     Case("up -auto-approve worker"),
     Case("certs delete -auto-approve"),
