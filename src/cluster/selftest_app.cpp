@@ -19,13 +19,13 @@ using Json = nlohmann::json;
 
 // "$$" is Compose's way to write "$". etcd counts the writes of a key in its version, and a restore sets that back.
 constexpr const char* kProbe = R"sh(while true; do
-  etcd=$$(wget -qO- -T 5 --post-data '{"key":"c2VsZnRlc3Q=","value":"MQ==","prev_kv":true}' \
+  etcd=$$(timeout 5 wget -qO- --post-data '{"key":"c2VsZnRlc3Q=","value":"MQ==","prev_kv":true}' \
     http://127.0.0.1:2379/v3/kv/put 2>&1)
-  echo "etcd=$$etcd web=$$(wget -qO- -T 5 http://127.0.0.1:8080/ 2>&1) $$(grep MemAvailable /proc/meminfo)"
+  echo "etcd=$$etcd web=$$(timeout 5 wget -qO- http://127.0.0.1:8080/ 2>&1) $$(grep MemAvailable /proc/meminfo)"
   sleep 2
 done)sh";
 constexpr const char* kFetch =
-    R"sh(while true; do echo "fetched=$$(wget -qO- -T 10 http://server:8080/large | wc -c)"; sleep 2; done)sh";
+    R"sh(while true; do echo "fetched=$$(timeout 10 wget -qO- http://server:8080/large | wc -c)"; sleep 2; done)sh";
 
 Json service(const SelftestApp& app, const std::string& script, const std::string& constraint) {
   return {{"image", app.image},
