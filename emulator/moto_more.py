@@ -17,6 +17,10 @@ from moto.efs.models import FileSystem
 from moto.efs.responses import EFSResponse
 from moto.moto_api._internal import mock_random
 from moto.rds import models as rds
+from moto.s3.models import FakeDeleteMarker
+
+# Where versioning is suspended, moto disposes of every version of a deleted key, and a delete marker has no such method.
+FakeDeleteMarker.dispose = lambda _: None
 
 
 class PlacementGroup(TaggedEC2Resource):

@@ -27,7 +27,7 @@ from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 from werkzeug.test import Client
 
-from . import launches, moto_certificates, moto_more, moto_provider, shared_network, strict
+from . import launches, moto_certificates, moto_more, moto_provider, shared_network, strict, terminations
 from .account import Account
 from .controls import Controls
 from .request import Request
@@ -219,6 +219,7 @@ def main():
     launches.launch_from_versions()
     if options.nodes:
         shared_network.keep_addresses_unique()
+        terminations.list_nodes_until_they_end(options.nodes)
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     moto = DomainDispatcherApplication(create_backend_app)
     checked = strict.Strict(moto, Account())

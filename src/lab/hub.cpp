@@ -39,8 +39,8 @@ constexpr const char* kAutoscaling = "autoscaling";
 struct Group {
   std::string name;
   std::string role;
-  std::map<std::string, std::string> lifecycles;  // by instance
-  std::map<std::string, Json> templates;          // by instance: the version that it was launched from
+  // The instances that are not terminating, each with the template version that it was launched from.
+  std::map<std::string, Json> templates;
 };
 
 Group group_of(const Json& described) {
@@ -50,7 +50,7 @@ Group group_of(const Json& described) {
     if (text_at(tag, "Key") == "Role") group.role = text_at(tag, "Value");
   }
   for (const Json& each : list_at(described, "Instances")) {
-    group.lifecycles[text_at(each, "InstanceId")] = text_at(each, "LifecycleState");
+    if (text_at(each, "LifecycleState").starts_with("Terminating")) continue;
     group.templates[text_at(each, "InstanceId")] = object_at(each, "LaunchTemplate");
   }
   return group;
@@ -258,7 +258,7 @@ struct Hub::Impl {
   Task<void> take_in() {
     std::vector<std::string> wanted;
     for (const auto& [name, group] : groups_) {
-      for (const auto& [id, lifecycle] : group.lifecycles) {
+      for (const auto& [id, launched_from] : group.templates) {
         if (!nodes_.contains(id) && !broken_.contains(id)) wanted.push_back(id);
       }
     }
@@ -279,7 +279,7 @@ struct Hub::Impl {
 
   const Group* group_with(const std::string& id) const {
     for (const auto& [name, group] : groups_) {
-      if (group.lifecycles.contains(id)) return &group;
+      if (group.templates.contains(id)) return &group;
     }
     return nullptr;
   }
@@ -326,10 +326,7 @@ struct Hub::Impl {
     const Duration now = effects_.clock.monotonic();
     for (auto& [id, kept] : nodes_) {
       Node& node = *kept.node;
-      if (const Group* group = group_with(id); group != nullptr) {
-        if (group->lifecycles.at(id).starts_with("Terminating")) node.tell_of_its_end();
-        continue;
-      }
+      if (group_with(id) != nullptr) continue;
       if (!groups_.contains(node.instance().group)) {  // AWS deletes a group when its instances have ended
         over.push_back(id);
       } else if (kept.leaves_address) {
@@ -602,7 +599,7 @@ struct Hub::Impl {
     });
     Json groups = Json::array();
     for (const auto& [name, group] : groups_)
-      groups.push_back(Json{{"name", name}, {"role", group.role}, {"instances", group.lifecycles.size()}});
+      groups.push_back(Json{{"name", name}, {"role", group.role}, {"instances", group.templates.size()}});
     Json recent = Json::array();
     const size_t first = events_.size() > 12 ? events_.size() - 12 : 0;
     for (size_t i = first; i < events_.size(); ++i) recent.push_back(event_json(events_[i]));

@@ -17,6 +17,8 @@ using Json = nlohmann::json;
 
 namespace {
 
+// While this file is in its folder, the emulated AWS lists a terminated instance in its group (terminations.py).
+constexpr const char* kExistsMarker = "/exists";
 constexpr Duration kPatience = std::chrono::seconds(2);
 // Where the kernel counts what containers of the lab's nodes use (cgroups(7)): a group each, made by their engines.
 constexpr const char* kControlGroups = "/terrace-lab/";
@@ -118,11 +120,15 @@ Node::Node(const node::ProgramEffects& effects, Wires& wires, Instance instance,
 Node::~Node() {
   kill();
   wires_.remove(instance_.id);
+  (void)effects_.files.remove(folder_ + kExistsMarker);
 }
 
 Status<std::string> Node::start(const std::string& account, const std::string& region) {
   const Status<std::string> wired = wires_.add(instance_.id, instance_.address);
   if (!wired.ok()) return wired;
+  Status<FileError> marked = effects_.files.make_directories(folder_);
+  if (marked.ok()) marked = effects_.files.write_atomic(folder_ + kExistsMarker, "");
+  if (!marked.ok()) return Failure{marked.error().message};
   const Json identity = {{"accountId", account},
                          {"architecture", "x86_64"},
                          {"availabilityZone", instance_.zone},

@@ -10,7 +10,8 @@ import swarm
 class Containers(lab.LabCase):
     def test_an_application_answers_while_the_leader_is_away(self):
         with tempfile.TemporaryDirectory(prefix="lab-") as folder:
-            one = swarm.Swarm("-size=3", "-workers=1", f"-preload={swarm.save_image(pathlib.Path(folder, 'web.tar'), 1)}")
+            image = swarm.save_image(pathlib.Path(folder, "web.tar"), "web:1", ["httpd"], {"etc/answer": b"version 1\n"})
+            one = swarm.Swarm("-size=3", "-workers=1", f"-preload={image}")
         self.addCleanup(one.close)
         # `lab up` has waited for all of it.
         states = one.containers()

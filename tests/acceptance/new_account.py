@@ -1,39 +1,15 @@
 """An empty lab with containers, in an emulated AWS account that was opened today."""
-import hashlib
-import io
 import json
 import pathlib
 import shlex
-import subprocess
-import tarfile
 import tempfile
 
 import lab
+import swarm
 
+# What the example application and the self-test run.
 IMAGE = "busybox:1.37"
-
-
-def write_image(path: pathlib.Path) -> None:
-    """Writes Debian's BusyBox as IMAGE, in the format of `docker save`."""
-    def add(archive: tarfile.TarFile, name: str, content: bytes) -> None:
-        entry = tarfile.TarInfo(name)
-        entry.size = len(content)
-        archive.addfile(entry, io.BytesIO(content))
-
-    layer = io.BytesIO()
-    with tarfile.open(fileobj=layer, mode="w") as files:
-        files.add("/bin/busybox", "bin/busybox")
-        for name in set(subprocess.check_output(["/bin/busybox", "--list"], text=True).split()) - {"busybox"}:
-            link = tarfile.TarInfo(f"bin/{name}")
-            link.type, link.linkname = tarfile.SYMTYPE, "busybox"
-            files.addfile(link)
-    layers = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer.getvalue()).hexdigest()]}
-    config = {"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/bin"]}, "rootfs": layers}
-    with tarfile.open(path, "w") as archive:
-        add(archive, "layer.tar", layer.getvalue())
-        add(archive, "config.json", json.dumps(config).encode())
-        add(archive, "manifest.json",
-            json.dumps([{"Config": "config.json", "RepoTags": [IMAGE], "Layers": ["layer.tar"]}]).encode())
+PROGRAMS = ["sh", "grep", "head", "httpd", "mkdir", "sleep", "timeout", "wc", "wget"]
 
 
 class NewAccount(lab.Lab):
@@ -42,8 +18,8 @@ class NewAccount(lab.Lab):
     def __init__(self, *options: str) -> None:
         self.variables = {"TERRACE_CA_PASSPHRASE": "correct horse battery"}
         with tempfile.TemporaryDirectory(prefix="image-") as folder:
-            write_image(pathlib.Path(folder, "image.tar"))
-            super().__init__("-empty", "-containers", "-new-account", f"-preload={folder}/image.tar", *options)
+            image = swarm.save_image(pathlib.Path(folder, "image.tar"), IMAGE, PROGRAMS, {})
+            super().__init__("-empty", "-containers", "-new-account", f"-preload={image}", *options)
 
     def shell(self, line: str, typed: str = "", expect: int = 0) -> str:
         """Runs a command line as a user who answers with `typed`."""

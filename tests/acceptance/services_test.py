@@ -66,6 +66,13 @@ class Services(unittest.TestCase):
                 self.name_balancers(*names)
                 self.assertEqual(set(re.findall(r"elb-(ci|dockerhub)", self.terrace("graph", "admiral"))), set(names))
 
+    def test_options_and_the_environment_name_them_too(self) -> None:
+        for command in ("graph", "plan"):
+            self.assertIn("elb-ci", self.terrace(command, '-var=admiral_load_balancers=["ci"]', "admiral"))
+        self.terrace.environment["TF_VAR_admiral_load_balancers"] = '["ci"]'
+        for command in ("graph", "plan"):
+            self.assertIn("elb-ci", self.terrace(command, "admiral"))
+
     def test_up_and_down(self) -> None:
         self.name_balancers("dockerhub")
         refusal = self.terrace("up", "-auto-approve", "admiral", expect=1)

@@ -63,12 +63,13 @@ def tar_of(files: dict[str, bytes]) -> bytes:
     return content.getvalue()
 
 
-def save_image(path: pathlib.Path, version: int) -> pathlib.Path:
-    """Writes the image web:VERSION as `docker save` would, for `lab up -preload`."""
-    layer = tar_of({"bin/httpd": pathlib.Path("/bin/busybox").read_bytes(), "etc/answer": f"version {version}\n".encode()})
+def save_image(path: pathlib.Path, tag: str, programs: list[str], files: dict[str, bytes]) -> pathlib.Path:
+    """Writes an image with these programs of BusyBox as `docker save` would, for `lab up -preload`."""
+    busybox = pathlib.Path("/bin/busybox").read_bytes()
+    layer = tar_of({f"bin/{name}": busybox for name in programs} | files)
     config = {"architecture": "amd64", "os": "linux", "config": {},
               "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
-    manifest = [{"Config": "config.json", "RepoTags": [f"web:{version}"], "Layers": ["layer.tar"]}]
+    manifest = [{"Config": "config.json", "RepoTags": [tag], "Layers": ["layer.tar"]}]
     path.write_bytes(tar_of({"layer.tar": layer, "config.json": json.dumps(config).encode(),
                              "manifest.json": json.dumps(manifest).encode()}))
     return path

@@ -119,7 +119,8 @@ bool GraphRun::draw_root() {
 }
 
 bool GraphRun::draw_stacks(const Arguments& names) {
-  Checked<stacks::StackGraph> found = stacks::find_stacks(context_.files, providers_.backends());
+  Checked<stacks::StackGraph> found =
+      stacks::find_stacks(context_.files, providers_.backends(), context_.environment.all(), flags_.run.variables);
   context_.show(found.diagnostics);
   if (found.diagnostics.has_errors()) return false;
   Checked<std::vector<std::string>> selected = found.value.select(names, false, false);

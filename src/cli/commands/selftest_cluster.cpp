@@ -200,7 +200,9 @@ CommandRun SelftestCluster::run(const Arguments& arguments) {
     code = child.read(lines, 0);
     for (const std::string& line : lines) {
       run.output += line + "\n";
-      if (!trim(line).empty()) doing.say(fmt::format("terrace {}: {}", arguments[0], visible(trim(line))));
+      static const RE2 kProgress(R"(\s*(?:\[[^\]]*\] )?(\S.*))");  // without the command's own elapsed time
+      if (std::string step; RE2::FullMatch(line, kProgress, &step))
+        doing.say(fmt::format("terrace {}: {}", arguments[0], visible(step)));
     }
   }
   run.code = *code;

@@ -19,7 +19,8 @@ bool ClusterAccess::read(const std::vector<config::VariableOption>& options) {
     not_a_cluster(context_);
     return false;
   }
-  Checked<stacks::StackGraph> found = stacks::find_stacks(context_.files, aws_.backends);
+  Checked<stacks::StackGraph> found =
+      stacks::find_stacks(context_.files, aws_.backends, context_.environment.all(), options);
   context_.show(found.diagnostics);
   if (found.diagnostics.has_errors()) return false;
   stacks_ = std::move(found.value);
