@@ -27,6 +27,12 @@ done)sh";
 constexpr const char* kFetch =
     R"sh(while true; do echo "fetched=$$(timeout 10 wget -qO- http://server:8080/large | wc -c)"; sleep 2; done)sh";
 
+constexpr const char* kOnWorkers = "node.labels.role == worker";
+
+std::string on_node(const std::string& id) {
+  return "node.labels.instance == " + id;
+}
+
 Json service(const SelftestApp& app, const std::string& script, const std::string& constraint) {
   return {{"image", app.image},
           {"command", Json::array({"sh", "-c", script})},
@@ -46,16 +52,21 @@ std::string compose_file(const SelftestApp& app) {
       "mkdir -p /www && echo answers >/www/index.html && head -c {} /dev/urandom >/www/large && "
       "exec httpd -f -p 8080 -h /www",
       kLargeFileBytes);
-  Json services = {{"web", service(app, serve, "node.labels.role == worker")}};
+  Json services = {{"web", service(app, serve, kOnWorkers)}};
   services["web"]["ports"] =
       Json::array({{{"target", 8080}, {"published", 8080}, {"mode", app.uses_routing_mesh ? "ingress" : "host"}}});
-  if (app.pair.size() == 2) {
-    services["server"] = service(app, serve, "node.labels.instance == " + app.pair[0]);
-    services["client"] = service(app, kFetch, "node.labels.instance == " + app.pair[1]);
+  if (!app.pair.empty()) {
+    services["server"] = service(app, serve, on_node(app.pair[0]));
+    services["client"] = service(app, kFetch, on_node(app.pair[1]));
   }
   for (Json& each : services) each["deploy"]["endpoint_mode"] = app.uses_routing_mesh ? "vip" : "dnsrr";
-  services["probe"] = service(app, kProbe, "node.labels.role == worker");
-  services["probe"]["network_mode"] = "host";
+  // Logs name the tasks of a global service alike, so each worker of a pair has a service of its own.
+  const std::vector<std::string> places =
+      app.pair.empty() ? std::vector<std::string>{kOnWorkers} : std::vector{on_node(app.pair[0]), on_node(app.pair[1])};
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    Json& probe = services[fmt::format("probe{}", i + 1)] = service(app, kProbe, places[i]);
+    probe["network_mode"] = "host";
+  }
   return json_text({{"services", std::move(services)}}, 2) + "\n";
 }
 

@@ -151,7 +151,9 @@ int diff(Context& context, const Arguments& arguments) {
   if (!object) return config.fail(object.error());
 
   Signals signals(context);
-  ClusterRun run(context, config.access(), only_the_object());
+  RunFlags reading = only_the_object();
+  reading.lock = false;
+  ClusterRun run(context, config.access(), reading);
   if (!run.find(rest, false)) return 1;
   run.plan("OperationTypePlan");
   const Diagnostics& errors = run.plan_errors(rest[0]);
