@@ -49,11 +49,12 @@ struct Context {
   Loop& loop;
   CurlNetwork& network;
   Log& log;
-  Activity* activity = nullptr;                     // null where nobody would see it
-  Signals* signals = nullptr;                       // while there is one
-  std::function<void()> on_interrupt = nullptr;     // for programs that work for this one
-  std::set<std::string> shown_once = {};            // the causes
-  int parallelism = 0;                              // as the option of that name says; 0 without it
+  Activity* activity = nullptr;                  // null where nobody would see it
+  Signals* signals = nullptr;                    // while there is one
+  std::function<void()> on_interrupt = nullptr;  // for programs that work for this one
+  std::set<std::string> shown_once = {};         // the causes
+  int parallelism = 0;                           // as the option of that name says; 0 without it
+  std::optional<Duration> timeout = {};  // of `up`, where it is given: it also limits the wait for a group's instances
   std::shared_ptr<AppendFile> json_file = nullptr;  // of -json-into: takes the JSON lines
 
   // Diagnostics on standard error; warnings alone go to standard output, as Terraform's do.

@@ -71,25 +71,23 @@ void add_instance(Node& node, const Json& instance) {
 
 Task<Result<bool, aws::ApiError>> describe_instances(aws::Backend& backend, std::vector<Group>& groups) {
   std::map<std::string, Node*> nodes;
-  Json params = Json::object();
-  Json filter = Json::object();
-  filter["Name"] = "instance-id";
-  filter["Values"] = Json::array();
   for (Group& group : groups) {
-    for (Node& node : group.nodes) {
-      nodes[node.id] = &node;
-      filter["Values"].push_back(node.id);
-    }
+    for (Node& node : group.nodes) nodes[node.id] = &node;
   }
-  if (nodes.empty()) co_return true;
-  params["Filters"] = Json::array();
-  params["Filters"].push_back(std::move(filter));
-  aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeInstances", std::move(params));
-  if (!answer) co_return Failure<aws::ApiError>{answer.error()};
-  for (const Json& reservation : answer->value("Reservations", Json::array())) {
-    for (const Json& instance : reservation.value("Instances", Json::array())) {
-      auto node = nodes.find(text_at(instance, "InstanceId"));
-      if (node != nodes.end()) add_instance(*node->second, instance);
+  constexpr std::size_t kMostFilterValues = 200;  // EC2's limit for one request
+  for (auto next = nodes.begin(); next != nodes.end();) {
+    Json params = Json::object();
+    Json& filter = params["Filters"][0];
+    filter["Name"] = "instance-id";
+    for (; next != nodes.end() && filter["Values"].size() < kMostFilterValues; ++next)
+      filter["Values"].push_back(next->first);
+    aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeInstances", std::move(params));
+    if (!answer) co_return Failure<aws::ApiError>{answer.error()};
+    for (const Json& reservation : answer->value("Reservations", Json::array())) {
+      for (const Json& instance : reservation.value("Instances", Json::array())) {
+        auto node = nodes.find(text_at(instance, "InstanceId"));
+        if (node != nodes.end()) add_instance(*node->second, instance);
+      }
     }
   }
   co_return true;

@@ -46,7 +46,7 @@ struct Group {
 };
 
 // The groups of a cluster, by role: those tagged Cluster = `cluster`, or, where `role` is given, the one of that role.
-// Four requests at most, however many nodes.
+// Sends one request for the groups, one for each 200 nodes, and one for each launch template.
 Task<Result<std::vector<Group>, aws::ApiError>> read_groups(aws::Backend& backend, std::string cluster,
                                                             std::string role = {});
 

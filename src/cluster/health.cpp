@@ -172,7 +172,7 @@ class Judge {
 
   void judge_unformed(const Group& group) {
     if (facts_.marker && !is_running(facts_.marker->seed))
-      return add_outage("etcd_data_lost", "etcd has no leader",
+      return add_outage(kDataLost, "etcd has no leader",
                         fmt::format("The node that formed etcd, {}, is gone. The other nodes wait for a restore.",
                                     facts_.marker->seed),
                         "terrace etcd restore");
@@ -201,8 +201,11 @@ class Judge {
     }
     const int64_t reported_s = observed_.etcd_reported_s();
     const std::string counted = fmt::format("{} of {} healthy", healthy, count_text(voters, "member"));
-    if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s)) {
-      add_outage("etcd_data_lost", "etcd has lost its quorum",
+    // After a restore the marker names the new cluster before its first report is there.
+    const bool is_replaced =
+        facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id;
+    if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s) && !is_replaced) {
+      add_outage(kDataLost, "etcd has lost its quorum",
                  fmt::format("Only {} of its {} still run as instances. Unless the others come back, etcd needs a "
                              "restore, which loses what was written after the snapshot.",
                              existing, count_text(voters, "member")),
@@ -221,7 +224,7 @@ class Judge {
     } else {
       sentences_.push_back(fmt::format("etcd has {} (reported {}).", counted, ago(reported_s)));
       if (!unhealthy.empty()) add_unhealthy_members(counted, unhealthy, healthy - voters / 2 - 1);
-      if (facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id)
+      if (is_replaced)
         add({Level::kWarning, HealthArea::kEtcd, "etcd_other_cluster", "The bucket names another etcd cluster",
              "etcd/cluster.json and the last report have different cluster IDs. After a restore the next report ends "
              "this. Otherwise the object is a wrong copy, and new members cannot join.",

@@ -29,6 +29,9 @@ struct Problem {
   std::vector<std::string> nodes = {};  // the instances that it is about
 };
 
+// The code of the one problem that does not go away by waiting.
+inline constexpr const char* kDataLost = "etcd_data_lost";
+
 enum class HealthState : uint8_t { kHealthy, kDegraded, kCritical, kUnknown };
 
 struct Verdict {

@@ -143,6 +143,12 @@ class Health(unittest.TestCase):
         self.assertEqual((last["health"]["status"], list(last["consoles"])), ("degraded", self.workers))
         self.terrace(*command[:-1], "etcd")  # the workers are not its concern
 
+    def test_up_does_not_wait_for_members_that_are_gone(self) -> None:
+        self.etcd = ["i-gone1", "i-gone2", "i-gone3"]
+        self.report(age=600)
+        said = self.terrace("up", "-auto-approve", "-wait", "worker", expect=1, timeout=60)
+        self.assertRegex(said, "(?s)Run: terrace etcd restore.*etcd cannot form by itself")
+
     def test_ctrl_c_ends_the_wait_and_changes_nothing(self) -> None:
         with self.terrace.start("up", "-auto-approve", "-wait", "worker") as up:
             self.addCleanup(up.kill)
@@ -165,6 +171,23 @@ class Health(unittest.TestCase):
         worst = self.problems("status", expect=2)[0]
         self.assertEqual(worst["summary"], "The worker group has 0 of 1 node in service")
         self.assertIn("vCPU limit of 5", worst["cause"])
+
+    def test_the_time_limit_covers_launches_that_fail(self) -> None:
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        moto.new_account(pending_verification=True)
+        new = cluster.Cluster(moto.endpoint)
+        self.addCleanup(new.close)
+        said = words(new.terrace("up", "-auto-approve", "-wait", "-timeout=2s", "worker", expect=1, timeout=120))
+        self.assertRegex(said, "Critical.*The etcd group has 0 of 1 node in service. A launch failed .*being validated")
+
+    def test_more_nodes_than_one_request_can_name(self) -> None:
+        moto = self.moto.copy()
+        self.addCleanup(moto.close)
+        world.session(moto.endpoint)("autoscaling").update_auto_scaling_group(
+            AutoScalingGroupName="harbor-worker", MaxSize=200, DesiredCapacity=200)
+        terrace = world.Terrace(self.cluster.directory, world.environment(moto.endpoint))
+        self.assertIn("200 worker nodes are in service but not registered", terrace("status", "-check", "s3", expect=2))
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -57,7 +58,8 @@ class Backend {
   std::string account_id;
   nlohmann::json caller_identity;
   std::string working_directory;
-  std::function<bool()> is_interrupted;  // may be empty
+  std::function<bool()> is_interrupted;           // may be empty
+  std::optional<Duration> longest_capacity_wait;  // of a group, whatever its wait_for_capacity_timeout says
   std::map<std::string, std::string> default_tags;
   std::set<std::string> ignored_tags;
   std::vector<std::string> ignored_tag_prefixes;

@@ -596,6 +596,7 @@ Task<Checked<std::shared_ptr<Backend>>> ProviderPool::open(Json config) {
   if (result.diagnostics.has_errors()) co_return result;
   result.value = std::make_shared<Backend>(entry->result.value, effects_.random, effects_.files);
   take_tags(config, *result.value);
+  result.value->longest_capacity_wait = longest_capacity_wait;
   co_return result;
 }
 

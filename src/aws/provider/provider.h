@@ -26,6 +26,7 @@ class ProviderPool {
   Task<Checked<std::shared_ptr<Backend>>> open(nlohmann::json config);
   // Whether Ctrl-C was pressed; may be empty.
   std::function<bool()> is_interrupted;
+  std::optional<Duration> longest_capacity_wait;
 
  private:
   struct Entry {

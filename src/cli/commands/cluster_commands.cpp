@@ -68,6 +68,7 @@ namespace {
 struct Applied {
   std::vector<std::string> stacks;
   std::vector<std::string> roles_to_roll;  // their nodes keep what they were launched with
+  bool has_failed = false;                 // in the apply itself, and not by an interrupt
 };
 
 int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,
@@ -80,9 +81,10 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   int code = run.show_plans(listing);
   if (code == 0 && run.has_changes() && (!run.makes_nothing_twice() || !run.show_node_changes() || !run.approved()))
     code = 1;
-  if (code == 0 && (run.has_changes() || listing == Listing::kFull)) code = run.apply(signals);
+  const bool applies = code == 0 && (run.has_changes() || listing == Listing::kFull);
+  if (applies) code = run.apply(signals);
   run.close();
-  applied = {run.selected(), run.roles_to_roll()};
+  applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
   return code;
 }
 
@@ -109,7 +111,8 @@ int up_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   bool wait = false;
   bool no_wait = false;
-  Duration timeout = std::chrono::minutes(15);
+  constexpr Duration kNotGiven = Duration::min();
+  Duration timeout = kNotGiven;
   Flags flags(
       "up [options] [STACK...|all]",
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
@@ -121,17 +124,24 @@ int up_command(Context& context, const Arguments& arguments) {
                 "\"terrace roll\" does.");
   flags.boolean("no-wait", &no_wait, "Don't wait until the cluster works. This overrides -wait.");
   flags.boolean("wait", &wait, "Wait even if the endpoint is an emulator, where instances usually don't boot.");
-  flags.duration("timeout", &timeout, "DURATION", "How long to wait until the cluster works. Defaults to 15m.");
+  flags.duration(
+      "timeout", &timeout, "DURATION",
+      "How long to wait until the cluster works; 15m by default. Also limits the wait for each group's instances.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (timeout < Duration{0}) return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
+  if (timeout != kNotGiven) context.timeout = timeout;
+  if (context.timeout && timeout < Duration{0})
+    return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
   if (!is_cluster_directory(context)) return not_a_cluster(context);
   if (run.destroy) return apply_stacks(context, run, rest, Listing::kCompact);
   ClusterAccess access(context);
   Applied applied;
   const int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
-  if (code != 0 || no_wait || run.refresh_only) return code;
-  return wait_for_cluster(context, access, {applied.stacks, timeout, wait, run.json});
+  if (no_wait || run.refresh_only || (code != 0 && !applied.has_failed)) return code;
+  const HealthWait options{applied.stacks, context.timeout.value_or(std::chrono::minutes(15)), wait, run.json};
+  if (code == 0) return wait_for_cluster(context, access, options);
+  show_missing_nodes(context, access, options);
+  return code;
 }
 
 int output_stacks(Context& context, bool json, const Arguments& names) {

@@ -30,7 +30,7 @@ constexpr Command kCommands[] = {
     {"destroy", "Destroy previously-created infrastructure", destroy_command, true, Place::kBoth},
     {"up", "Create or update stacks and the stacks they depend on", up_command, true},
     {"down", "Destroy stacks and the stacks that depend on them", down_command, true},
-    {"status", "Show the status of all stacks and node groups", status_command, true},
+    {"status", "Show the cluster's health, stacks and node groups", status_command, true},
     {"nodes", "List the cluster's nodes", nodes_command, true},
     {"ssh", "Open a shell on a node", ssh_command, true},
     {"menu", "Work with the cluster in a full-screen menu", menu_command, true},

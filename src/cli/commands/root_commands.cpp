@@ -11,6 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/each_stack.h"
+#include "cli/run/etcd_replacement.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
@@ -92,6 +93,7 @@ class RootRun {
     start();
     bool good = make_plan("OperationTypeApply");
     if (good && plan::applyable(operation_->run().plan()) && !flags_.auto_approve) good = approved();
+    if (good) good = approved_for_etcd();
     if (good) good = carry_out(signals);
     close();
     return good ? 0 : 1;
@@ -213,6 +215,17 @@ class RootRun {
                   "'yes' will be accepted to confirm."
                 : "  terrace will perform the actions described above.\n  Only 'yes' will be accepted to approve.");
     if (!yes) context_.print(destroy ? "Destroy cancelled.\n" : "Apply cancelled.\n");
+    return yes;
+  }
+
+  // In the folder of a cluster's stack etcd, deleting the group needs the same approval as in the cluster's directory.
+  bool approved_for_etcd() {
+    if (flags_.destroy || !working_directory().ends_with("/stacks/etcd")) return true;
+    Diagnostics said;
+    const bool yes = holds_in_cluster(context_, [&](ClusterAccess& access) {
+      return approve_etcd_replacement(context_, access, operation_->run().plan(), flags_.auto_approve, said);
+    });
+    view_->diagnostics(said);
     return yes;
   }
 

@@ -320,7 +320,7 @@ CheckResult SelftestChecks::second_plan() {
   Arguments plan = {"plan", "-detailed-exitcode"};
   plan.insert(plan.end(), created_.begin(), created_.end());
   const CommandRun run = cluster_.run(plan);
-  if (run.code == 2) return failed("The second plan has changes", run.failure().details);
+  if (run.code == 2) return failed("The second plan has changes", run.output);
   return run.code == 0 ? passed("A second plan of " + joined(created_) + " has no changes") : run.failure();
 }
 

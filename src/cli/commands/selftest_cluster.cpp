@@ -46,10 +46,14 @@ Task<void> sleep_for(Loop& loop, Duration length) {
 
 CheckResult CommandRun::failure() const {
   constexpr std::size_t kDetailLines = 120;
+  static const RE2 kError(R"((?m)^(?:│ )?Error: (.*?)(?:: operation error .*)?$)");
+  static const RE2 kRoutine(R"((?m)^(?: +[-+] \S+|.*: (?:Creating|Destroying)\.\.\..*|.* complete after .*)$)");
   std::string error;
-  if (!RE2::PartialMatch(output, R"((?m)^(?:│ )?Error: (.*)$)", &error)) error = fmt::format("exit code {}", code);
+  if (!RE2::PartialMatch(output, kError, &error)) error = fmt::format("exit code {}", code);
+  std::string details = output;
+  RE2::GlobalReplace(&details, kRoutine, "");
   return {CheckResult::Outcome::kFailed, fmt::format("\"{}\" failed: {}", command, error),
-          cluster::last_lines(output, kDetailLines, "")};
+          cluster::last_lines(details, kDetailLines, "")};
 }
 
 std::string selftest_name(const std::string& parent, Random& random) {

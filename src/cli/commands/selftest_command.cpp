@@ -112,7 +112,7 @@ class Selftest {
         "The self-test creates the cluster {} in {}, account {}:\n"
         "  a VPC, buckets, IAM roles and a private DNS zone\n"
         "  up to {} t3.micro nodes, a load balancer, and two db.t3.micro databases\n"
-        "It costs about ${:.2f} an hour (prices of {}). It removes everything at the end, also after a failed check.\n"
+        "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",
         cluster_.values().name, cluster_.values().region, cluster_.aws().account_id, has_spare_node ? 3 : 2, dollars,
         cluster::kPricesOf);

@@ -44,6 +44,7 @@ AwsAccess::AwsAccess(Context& context)
       s3(backends::make_s3_backend(pool, context.loop, context.random, waiting_identity(context))),
       backends(context.loop, context.random, {{"s3", s3.get()}}, backend_options(context)) {
   pool.is_interrupted = [&context] { return context.signals != nullptr && context.signals->interrupt.requested; };
+  pool.longest_capacity_wait = context.timeout;
 }
 
 }  // namespace terrace::cli

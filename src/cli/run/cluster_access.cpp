@@ -121,14 +121,22 @@ bool ClusterAccess::is_free() {
   return false;
 }
 
-bool cluster_is_free(Context& context) {
+bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)>& check) {
   constexpr const char* kCluster = "../..";
   if (!context.files.exists(join_path(kCluster, cluster::kValuesFile))) return true;
   const std::filesystem::path here = std::filesystem::current_path();
   std::filesystem::current_path(kCluster);
-  const bool is_free = !is_cluster_directory(context) || ClusterAccess(context).check_session_lock();
+  bool holds = true;
+  if (is_cluster_directory(context)) {
+    ClusterAccess access(context);
+    holds = check(access);
+  }
   std::filesystem::current_path(here);
-  return is_free;
+  return holds;
+}
+
+bool cluster_is_free(Context& context) {
+  return holds_in_cluster(context, [](ClusterAccess& access) { return access.check_session_lock(); });
 }
 
 bool ClusterAccess::refuse(const std::string& what, const aws::ApiError& error) const {

@@ -2,6 +2,7 @@
 // and region. Every command on a cluster opens one.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -76,6 +77,10 @@ class ClusterAccess {
   std::map<std::string, state::State> states_;
   std::set<std::string> unreadable_;  // of them
 };
+
+// Where the working directory is the folder of a stack, returns what `check` says in its cluster's directory. Returns
+// true elsewhere.
+bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)>& check);
 
 // For commands on one root module that change AWS: where it is the folder of a stack in a cluster, somebody else's lock
 // on the cluster is honoured there, too. False after an error was shown.

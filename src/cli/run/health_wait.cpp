@@ -37,14 +37,14 @@ class ClusterWait {
     verdict_.problems.push_back({cluster::Problem::Level::kUnknown, cluster::HealthArea::kEtcd, "unreadable",
                                  "AWS does not answer", "No poll of the cluster has finished.", "terrace status"});
     for (Duration pause = kFirstPoll;; pause = std::min(pause + pause / 4, kLongestPoll)) {
-      std::optional<cluster::HealthFacts> facts =
-          within(std::max(left(), kReadTimeout),
-                 cluster::read_health_facts(access_.aws(), access_.values(), access_.bucket("cloudinit"),
-                                            cluster::HealthDepth::kFormation));
+      poll(std::max(left(), kReadTimeout));
       if (signals_.interrupt.requested) return interrupted();
-      if (facts) observe(std::move(*facts));
+      // A cluster that works already gets one line.
+      if (verdict_.state() != cluster::HealthState::kHealthy || !shown_.empty()) show_progress();
       if (verdict_.state() == cluster::HealthState::kHealthy) return succeed();
       if (is_denied()) return fail("terrace cannot tell whether the cluster works", "AWS denies a request.");
+      if (verdict_.problems[0].code == cluster::kDataLost)
+        return fail("etcd cannot form by itself", "The nodes that had its data are gone.");
       if (left() <= Duration{0})
         return fail("The cluster is not healthy after " + elapsed_text(options_.timeout),
                     verdict_.problems[0].summary + ".");
@@ -52,6 +52,13 @@ class ClusterWait {
       within(left(), sleep(pause));
       if (signals_.interrupt.requested) return interrupted();
     }
+  }
+
+  void show_missing_nodes() {
+    poll(kReadTimeout);
+    if (std::any_of(facts_.groups.begin(), facts_.groups.end(),
+                    [](const cluster::Group& group) { return group.in_service() < group.desired; }))
+      show_verdict("A group lacks instances");
   }
 
  private:
@@ -77,15 +84,18 @@ class ClusterWait {
     return run_until(context_.loop, std::move(task), ended);
   }
 
-  void observe(cluster::HealthFacts facts) {
-    std::erase_if(facts.groups, [&](const cluster::Group& group) {
+  // Keeps the earlier verdict if AWS does not answer within `limit`.
+  void poll(Duration limit) {
+    std::optional<cluster::HealthFacts> facts =
+        within(limit, cluster::read_health_facts(access_.aws(), access_.values(), access_.bucket("cloudinit"),
+                                                 cluster::HealthDepth::kFormation));
+    if (!facts) return;
+    facts_ = std::move(*facts);
+    std::erase_if(facts_.groups, [&](const cluster::Group& group) {
       return group.role != "etcd" && std::count(options_.stacks.begin(), options_.stacks.end(), group.role) == 0;
     });
-    facts_ = std::move(facts);
     verdict_ = cluster::judge_health(facts_).about(
         {cluster::HealthArea::kEtcd, cluster::HealthArea::kNodes, cluster::HealthArea::kSwarm});
-    // A cluster that works already gets one line.
-    if (verdict_.state() != cluster::HealthState::kHealthy || !shown_.empty()) show_progress();
   }
 
   void show_progress() {
@@ -162,7 +172,7 @@ class ClusterWait {
     return end.empty() ? "(EC2 has no output yet)" : end;
   }
 
-  int fail(const std::string& summary, const std::string& cause) {
+  void show_verdict(const std::string& summary) {
     nlohmann::ordered_json consoles = nlohmann::ordered_json::object();
     std::string text = "\n" + verdict_text(verdict_, context_.terminal.color());
     for (const std::string& id : silent_nodes()) {
@@ -171,6 +181,10 @@ class ClusterWait {
       text += fmt::format("\nThe end of the console of {}:\n{}", id, cluster::last_lines(end, kConsoleLines, "    "));
     }
     emit("error", summary, "health", {{"health", verdict_json(verdict_)}, {"consoles", consoles}}, text);
+  }
+
+  int fail(const std::string& summary, const std::string& cause) {
+    show_verdict(summary);
     if (options_.json) return 1;
     return context_.fail(summary, fmt::format("{} All changes are applied and saved. Fix the first problem above, "
                                               "then run the same command again to wait once more.",
@@ -187,9 +201,16 @@ class ClusterWait {
   std::map<std::string, std::string> shown_;  // the last line about each node and each failed launch
 };
 
-bool has_nodes(const state::State& state) {
+bool has_group(const state::State& state) {
   return std::any_of(state.resources.begin(), state.resources.end(), [](const auto& each) {
     return each.first.mode == state::Mode::kManaged && each.first.type == "aws_autoscaling_group";
+  });
+}
+
+bool has_nodes(ClusterAccess& access, const std::vector<std::string>& stacks) {
+  return std::any_of(stacks.begin(), stacks.end(), [&](const std::string& stack) {
+    const std::optional<state::State> state = access.root_state(stack).read();
+    return !state || has_group(*state);
   });
 }
 
@@ -203,14 +224,15 @@ bool is_emulated(aws::Backend& backend) {
 }
 
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options) {
-  if (std::none_of(options.stacks.begin(), options.stacks.end(), [&](const std::string& stack) {
-        const std::optional<state::State> state = access.root_state(stack).read();
-        return !state || has_nodes(*state);
-      }))
-    return 0;
+  if (!has_nodes(access, options.stacks)) return 0;
   if (!access.connect()) return 1;
   if (!options.also_emulated && is_emulated(access.aws())) return 0;
   return ClusterWait(context, access, options).run();
+}
+
+void show_missing_nodes(Context& context, ClusterAccess& access, const HealthWait& options) {
+  if (has_nodes(access, options.stacks) && access.connect() && (options.also_emulated || !is_emulated(access.aws())))
+    ClusterWait(context, access, options).show_missing_nodes();
 }
 
 }  // namespace terrace::cli

@@ -23,4 +23,7 @@ bool is_emulated(aws::Backend& backend);
 // not wait where none of the stacks has nodes.
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options);
 
+// After an apply that failed: shows the verdict if a group lacks instances, and else nothing.
+void show_missing_nodes(Context& context, ClusterAccess& access, const HealthWait& options);
+
 }  // namespace terrace::cli

@@ -196,6 +196,8 @@ TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
   facts.groups[0].nodes[0].id = "i-new1";
   facts.groups[0].nodes[1].id = "i-new2";
   EXPECT_EQ(judge_health(facts).problems[0].command, "terrace etcd restore");
+  set_marker(facts, node::Marker::Kind::kFormed, "i-new1", 2);
+  EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_old_report") << "it was restored a moment ago";
   facts.etcd.reset();
   set_marker(facts, node::Marker::Kind::kFormed, "i-e1", 1);
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_data_lost");

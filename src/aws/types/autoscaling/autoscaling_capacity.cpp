@@ -134,7 +134,11 @@ bool give_up_waiting(Context& c, const std::string& why, const std::string& last
 
 Task<bool> poll_capacity(Context& c, Capacity wanted) {
   Loop& loop = c.backend.loop();
-  const Duration until = loop.clock().monotonic() + capacity_timeout(c.planned);
+  const Duration limit =
+      std::min(capacity_timeout(c.planned), c.backend.longest_capacity_wait.value_or(Duration::max()));
+  const Duration until = loop.clock().monotonic() + limit;
+  const std::string waited = limit < capacity_timeout(c.planned) ? "the time that -timeout allows"
+                                                                 : text_at(c.planned, "wait_for_capacity_timeout");
   FailedLaunches failed;
   // AWS keeps activities for six weeks.
   if (!c.prior.is_null() && !resumes_capacity_wait(c)) failed.since = loop.clock().wall() - kPropagation;
@@ -155,8 +159,7 @@ Task<bool> poll_capacity(Context& c, Capacity wanted) {
             ? fmt::format("{} of {} instances are in service", has.in_service, wanted.in_service)
             : fmt::format("{} of {} instances are healthy behind load balancers", has.balanced, wanted.balanced);
     const Duration left = until - loop.clock().monotonic();
-    if (left <= Duration{0})
-      co_return give_up_waiting(c, missing + " after " + text_at(c.planned, "wait_for_capacity_timeout"), failed.last);
+    if (left <= Duration{0}) co_return give_up_waiting(c, missing + " after " + waited, failed.last);
     const Duration pause = std::min<Duration>(left, std::chrono::seconds(std::min(1 << std::min(attempt, 4), 10)));
     const bool goes_on = co_await sleep_unless_interrupted(loop, pause, c.backend.is_interrupted);
     if (!goes_on) co_return give_up_waiting(c, "interrupted while " + missing, failed.last);
