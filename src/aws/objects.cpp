@@ -24,10 +24,14 @@ Json request(std::string bucket, std::string key, Json more = Json::object()) {
 
 }  // namespace
 
+Task<ApiResult> call_s3(Backend& backend, std::string operation, Json params, bool every_page) {
+  return backend.young().call(backend.client(), "s3", std::move(operation), std::move(params), "", every_page);
+}
+
 Task<Result<std::optional<StoredObject>, ApiError>> read_object(Backend& backend, std::string bucket, std::string key,
                                                                 Json more) {
   Json params = request(std::move(bucket), std::move(key), std::move(more));
-  ApiResult answer = co_await backend.client().call("s3", "GetObject", std::move(params));
+  ApiResult answer = co_await call_s3(backend, "GetObject", std::move(params));
   std::optional<StoredObject> found;
   if (!answer) {
     if (!is_absent(answer.error())) co_return Failure<ApiError>{answer.error()};
@@ -55,7 +59,7 @@ Task<Result<std::optional<std::string>, ApiError>> write_object(Backend& backend
                                                                 std::string body, Json more) {
   Json params = request(std::move(bucket), std::move(key), std::move(more));
   params["Body"] = bytes_value(body);
-  ApiResult answer = co_await backend.client().call("s3", "PutObject", std::move(params));
+  ApiResult answer = co_await call_s3(backend, "PutObject", std::move(params));
   std::optional<std::string> etag;
   if (answer) {
     etag = text_at(*answer, "ETag");
@@ -85,7 +89,7 @@ Task<Status<ApiError>> delete_objects(Backend& backend, std::string bucket, std:
     Json params = Json::object();
     params["Bucket"] = bucket;
     params["Delete"] = Json::object({{"Objects", std::move(objects)}, {"Quiet", true}});
-    ApiResult done = co_await backend.client().call("s3", "DeleteObjects", std::move(params));
+    ApiResult done = co_await call_s3(backend, "DeleteObjects", std::move(params));
     if (!done) co_return Failure<ApiError>{done.error()};
     const Json errors = done->value("Errors", Json::array());
     if (errors.empty()) continue;
@@ -104,7 +108,7 @@ Task<Result<bool, ApiError>> remove_object(Backend& backend, std::string bucket,
   Json params = Json::object();
   params["Bucket"] = bucket;
   params["Prefix"] = key;
-  ApiResult listed = co_await backend.client().call_all("s3", "ListObjectVersions", std::move(params));
+  ApiResult listed = co_await call_s3(backend, "ListObjectVersions", std::move(params), true);
   if (!listed) {
     if (is_absent(listed.error())) co_return false;
     co_return Failure<ApiError>{listed.error()};
@@ -118,7 +122,7 @@ Task<Result<bool, ApiError>> remove_object(Backend& backend, std::string bucket,
       // "null" is the version of what was written before the bucket had any.
       std::string id = text_at(version, "VersionId");
       if (!id.empty()) one["VersionId"] = id;
-      ApiResult done = co_await backend.client().call("s3", "DeleteObject", std::move(one));
+      ApiResult done = co_await call_s3(backend, "DeleteObject", std::move(one));
       if (!done && !is_absent(done.error())) co_return Failure<ApiError>{done.error()};
       removed = true;
     }
@@ -131,7 +135,7 @@ Task<Result<std::vector<std::string>, ApiError>> list_objects(Backend& backend, 
   Json params = Json::object();
   params["Bucket"] = std::move(bucket);
   params["Prefix"] = std::move(prefix);
-  ApiResult listed = co_await backend.client().call_all("s3", "ListObjectsV2", std::move(params));
+  ApiResult listed = co_await call_s3(backend, "ListObjectsV2", std::move(params), true);
   std::vector<std::string> keys;
   if (!listed) {
     if (!is_absent(listed.error())) co_return Failure<ApiError>{listed.error()};

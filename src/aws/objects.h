@@ -19,6 +19,9 @@ struct StoredObject {
   std::string modified;    // RFC 3339
 };
 
+// Sends a request to S3, and again while S3 does not know a bucket yet that this run has created.
+Task<ApiResult> call_s3(Backend& backend, std::string operation, nlohmann::json params, bool every_page = false);
+
 // Nothing where the object does not exist, nor its bucket. `more` has further members of the request.
 Task<Result<std::optional<StoredObject>, ApiError>> read_object(Backend& backend, std::string bucket, std::string key,
                                                                 nlohmann::json more);

@@ -28,7 +28,7 @@ S3StateStore::S3StateStore(Loop& loop, Random& random, state::Identity identity,
 
 Task<Result<bool, aws::ApiError>> S3StateStore::is_listed() {
   Json params = Json::object({{"Bucket", place_.bucket}, {"Prefix", place_.key}, {"MaxKeys", 1}});
-  aws::ApiResult answer = co_await place_.aws->client().call("s3", "ListObjectsV2", std::move(params));
+  aws::ApiResult answer = co_await aws::call_s3(*place_.aws, "ListObjectsV2", std::move(params));
   if (!answer) co_return Failure<aws::ApiError>{answer.error()};
   // The keys come in order, and the prefix itself is the first that has it.
   const Json found = answer->value("Contents", Json::array());

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "aws/objects.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -28,7 +30,6 @@ Json setting(const std::string& bucket, const char* member, Json value) {
 }  // namespace
 
 Task<Result<bool, aws::ApiError>> make_state_bucket(aws::Backend& backend, std::string bucket, std::string cluster) {
-  aws::Client& client = backend.client();
   Json place = Json::object({{"Bucket", bucket}});
   if (backend.region() != "us-east-1") place["CreateBucketConfiguration"]["LocationConstraint"] = backend.region();
   const Json access = {{"BlockPublicAcls", true},
@@ -45,14 +46,15 @@ Task<Result<bool, aws::ApiError>> make_state_bucket(aws::Backend& backend, std::
   tags["TagSet"][0] = Json::object({{"Key", "Cluster"}, {"Value", cluster}});
   Json tagged = setting(bucket, "Tagging", std::move(tags));
 
-  aws::ApiResult done = co_await client.call("s3", "CreateBucket", std::move(place));
+  aws::ApiResult done = co_await aws::call_s3(backend, "CreateBucket", std::move(place));
   const bool is_new = done.ok();
   if (!is_new && done.error().code != "BucketAlreadyOwnedByYou") co_return Failure<aws::ApiError>{done.error()};
-  done = co_await client.call("s3", "PutPublicAccessBlock", std::move(closed));
-  if (done) done = co_await client.call("s3", "PutBucketVersioning", std::move(versioned));
-  if (done) done = co_await client.call("s3", "PutBucketEncryption", std::move(encrypted));
-  if (done) done = co_await client.call("s3", "PutBucketPolicy", std::move(guarded));
-  if (done) done = co_await client.call("s3", "PutBucketTagging", std::move(tagged));
+  backend.young().add({"aws_s3_bucket", bucket, "bucket", {}, {bucket}});
+  done = co_await aws::call_s3(backend, "PutPublicAccessBlock", std::move(closed));
+  if (done) done = co_await aws::call_s3(backend, "PutBucketVersioning", std::move(versioned));
+  if (done) done = co_await aws::call_s3(backend, "PutBucketEncryption", std::move(encrypted));
+  if (done) done = co_await aws::call_s3(backend, "PutBucketPolicy", std::move(guarded));
+  if (done) done = co_await aws::call_s3(backend, "PutBucketTagging", std::move(tagged));
   if (!done) co_return Failure<aws::ApiError>{done.error()};
   co_return is_new;
 }

@@ -184,8 +184,10 @@ class Health(unittest.TestCase):
     def test_more_nodes_than_one_request_can_name(self) -> None:
         moto = self.moto.copy()
         self.addCleanup(moto.close)
-        world.session(moto.endpoint)("autoscaling").update_auto_scaling_group(
-            AutoScalingGroupName="harbor-worker", MaxSize=200, DesiredCapacity=200)
+        client = world.session(moto.endpoint)
+        roomy = next(each for each in client("ec2").describe_subnets()["Subnets"] if each["DefaultForAz"])
+        client("autoscaling").update_auto_scaling_group(
+            AutoScalingGroupName="harbor-worker", VPCZoneIdentifier=roomy["SubnetId"], MaxSize=200, DesiredCapacity=200)
         terrace = world.Terrace(self.cluster.directory, world.environment(moto.endpoint))
         self.assertIn("200 worker nodes are in service but not registered", terrace("status", "-check", "s3", expect=2))
 

@@ -76,6 +76,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
     def test_no_call_of_any_command_is_denied(self):
         scene = permissions_cases.Scene(self.moto, self.cluster)
         self.addCleanup(scene.close)
+        self.moto.late_answers()  # each command must also cope with "not found" about what it has just created
         for case in permissions_cases.CASES:
             if not isinstance(case, permissions_cases.Case):
                 case(scene)
@@ -83,6 +84,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
             for user in case.users:
                 before = scene.denied()
                 code, output = case.run(scene, scene.terrace(user), case.line)
+                self.moto.settle()
                 with self.subTest(user=user, line=case.line):
                     self.assertEqual(scene.denied() - before, {}, output)
                     self.assertIn(code, case.codes, output)

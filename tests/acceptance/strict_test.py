@@ -8,7 +8,7 @@ import boto3
 import world
 from botocore.config import Config
 from botocore.exceptions import ClientError
-from strict_account import GroupsTest, LateAnswersTest, NewAccountTest, ServicesTest  # noqa: F401: they run with this file
+from strict_account import GroupsTest, LateAnswersTest, NewAccountTest, ServicesTest  # noqa: F401 (they run with this file)
 
 IMAGE, ARM = "ami-0f1a7ca4000000001", "ami-0f1a7ca4000000002"
 TRUST = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"}]})

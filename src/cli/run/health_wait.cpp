@@ -56,6 +56,8 @@ class ClusterWait {
 
   void show_missing_nodes() {
     poll(kReadTimeout);
+    // AWS may not know a launch template yet that was created seconds ago.
+    if (!facts_.has(cluster::Unreadable::Part::kGroups) && within(kReadTimeout, sleep(kFirstPoll))) poll(kReadTimeout);
     if (std::any_of(facts_.groups.begin(), facts_.groups.end(),
                     [](const cluster::Group& group) { return group.in_service() < group.desired; }))
       show_verdict("A group lacks instances");
