@@ -171,7 +171,10 @@ class Judge {
   }
 
   void judge_unformed(const Group& group) {
-    if (facts_.marker && !is_running(facts_.marker->seed))
+    // A node that has registered was a member, and has the data even if the seed is gone.
+    const bool has_members = std::any_of(running_.begin(), running_.end(),
+                                         [&](const std::string& id) { return observed_.machine(id) != nullptr; });
+    if (facts_.marker && !is_running(facts_.marker->seed) && !has_members && facts_.has(Part::kMachines))
       return add_outage(kDataLost, "etcd has no leader",
                         fmt::format("The node that formed etcd, {}, is gone. The other nodes wait for a restore.",
                                     facts_.marker->seed),

@@ -200,6 +200,8 @@ TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_old_report") << "it was restored a moment ago";
   facts.etcd.reset();
   set_marker(facts, node::Marker::Kind::kFormed, "i-e1", 1);
+  EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_no_report") << "i-e3 has the data";
+  facts.machines.clear();
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_data_lost");
 }
 
