@@ -36,6 +36,7 @@ class Selftest(unittest.TestCase):
         self.assert_nothing_is_left()
         report = (self.cluster.directory / "terrace-selftest.txt").read_text()
         self.assertIn("etcd has not reported yet", report)
+        self.assertIn("Trails of the account: 0", report)
         for private in (world.ACCOUNT, "AKIA", "test-secret-key"):
             self.assertNotIn(private, report)
 

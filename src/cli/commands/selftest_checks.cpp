@@ -154,9 +154,13 @@ CheckResult SelftestChecks::account() {
   if (!roles) return failed(roles.error());
   std::vector<std::string> names;
   for (const Json& role : list_at(*roles, "Roles")) names.push_back(text_at(role, "RoleName"));
+  // AWS charges for each further copy of an account's events, so the stack cloudtrail costs more where a trail exists.
+  const aws::ApiResult trails =
+      context_.loop.run(cluster_.aws().client().call("cloudtrail", "DescribeTrails", Json::object()));
   return passed(fmt::format("The plan, the quotas and trial launches allow {} nodes", has_spare_node_ ? 3 : 2),
-                fmt::format("{}{}Service-linked roles before the test: {}\n", doctor.output, image.output,
-                            names.empty() ? "none" : joined(names)));
+                fmt::format("{}{}Service-linked roles before the test: {}\nTrails of the account: {}\n", doctor.output,
+                            image.output, names.empty() ? "none" : joined(names),
+                            trails ? std::to_string(list_at(*trails, "trailList").size()) : trails.error().code));
 }
 
 CheckResult SelftestChecks::create() {
