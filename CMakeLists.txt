@@ -186,7 +186,7 @@ set_target_properties(terraced PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINAR
 set(AGENT_ARCHIVE ${CMAKE_BINARY_DIR}/terraced.tar.gz)
 add_custom_command(OUTPUT ${AGENT_ARCHIVE} COMMAND ${PROJECT_SOURCE_DIR}/tools/pack-agent $<TARGET_FILE:terraced> ${AGENT_ARCHIVE}
   DEPENDS terraced ${PROJECT_SOURCE_DIR}/tools/pack-agent VERBATIM)
-add_custom_target(agent DEPENDS ${AGENT_ARCHIVE})
+add_custom_target(agent ALL DEPENDS ${AGENT_ARCHIVE})
 install(TARGETS terraced RUNTIME DESTINATION bin COMPONENT terraced)
 install(FILES ${AGENT_ARCHIVE} DESTINATION share/terrace OPTIONAL)
 

@@ -15,8 +15,7 @@ namespace {
 // What the commands on a cluster send by themselves, and every run where states are in S3. The first list changes
 // nothing and reveals no secret.
 constexpr const char* kCommandReads =
-    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities cloudtrail:DescribeTrails "
-    "ec2:DescribeAvailabilityZones "
+    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities ec2:DescribeAvailabilityZones "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
     "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
