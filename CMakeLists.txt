@@ -173,7 +173,7 @@ add_executable(terraced ${INSTANCES} src/terraced.cpp)
 # Its API models are those of the operations that it calls: this model_files() stands in the place of the one in `aws`.
 set(agent_services autoscaling cloudwatch ec2 s3 ssm sts partitions)
 list(TRANSFORM agent_services REPLACE "(.+)" "${PROJECT_BINARY_DIR}/agent_models/\\1.gz" OUTPUT_VARIABLE agent_models)
-file(GLOB agent_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cpp ${PROJECT_SOURCE_DIR}/src/aws/*.cpp)
+file(GLOB_RECURSE agent_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/node/*.cpp ${PROJECT_SOURCE_DIR}/src/aws/*.cpp)
 add_custom_command(OUTPUT ${agent_models}
   COMMAND ${PROJECT_SOURCE_DIR}/tools/agent-models ${PROJECT_BINARY_DIR}/agent_models ${agent_services}
   DEPENDS ${PROJECT_SOURCE_DIR}/tools/agent-models ${model_files} ${agent_sources} VERBATIM)

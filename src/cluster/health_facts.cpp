@@ -10,8 +10,8 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/documents.h"
-#include "node/snapshots.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/snapshots.h"
 
 namespace terrace::cluster {
 

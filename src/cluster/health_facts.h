@@ -13,10 +13,10 @@
 #include "cluster/images.h"
 #include "cluster/stack_status.h"
 #include "cluster/values.h"
-#include "node/apps_report.h"
-#include "node/cluster_report.h"
-#include "node/machines.h"
-#include "node/membership.h"
+#include "node/apps/report.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/membership.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::cluster {
 

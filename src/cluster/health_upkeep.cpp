@@ -5,7 +5,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
-#include "node/snapshots.h"
+#include "node/etcd/snapshots.h"
 
 namespace terrace::cluster {
 

@@ -15,9 +15,9 @@
 #include "base/json_fields.h"
 #include "lab/launch.h"
 #include "lab/wires.h"
-#include "node/journal.h"
-#include "node/no_processes.h"
-#include "node/supervisor.h"
+#include "node/runtime/journal.h"
+#include "node/runtime/no_processes.h"
+#include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "node/http_server.h"
+#include "node/runtime/http_server.h"
 
 namespace terrace::lab {
 

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "base/descriptor.h"
-#include "node/supervisor.h"
+#include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
 

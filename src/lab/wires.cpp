@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "lab/namespaces.h"
-#include "node/supervisor.h"
+#include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
 

@@ -1,6 +1,6 @@
 #include "node/client_node.h"
 
-#include "node/duty.h"
+#include "node/runtime/duty.h"
 
 namespace terrace::node {
 

@@ -2,15 +2,15 @@
 // the registry. node/program.cpp makes one for workers and admiral.
 #pragma once
 
-#include "node/certificate_requests.h"
 #include "node/containers.h"
-#include "node/forwarder.h"
-#include "node/journal.h"
-#include "node/machines.h"
-#include "node/member_list.h"
+#include "node/etcd/forwarder.h"
+#include "node/etcd/member_list.h"
+#include "node/etcd/reboot_lock.h"
 #include "node/program.h"
-#include "node/reboot_lock.h"
 #include "node/role_node.h"
+#include "node/runtime/certificate_requests.h"
+#include "node/runtime/journal.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/duty.h"
-#include "node/swarm_documents.h"
+#include "node/runtime/duty.h"
+#include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
 

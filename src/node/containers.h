@@ -8,17 +8,17 @@
 #include <vector>
 
 #include "aws/client.h"
-#include "node/applications.h"
-#include "node/complaints.h"
-#include "node/departures.h"
-#include "node/docker_engine.h"
-#include "node/docker_swarm.h"
+#include "node/apps/applications.h"
 #include "node/exporter.h"
-#include "node/journal.h"
-#include "node/machines.h"
 #include "node/program.h"
-#include "node/report_page.h"
-#include "node/swarm_agent.h"
+#include "node/runtime/complaints.h"
+#include "node/runtime/journal.h"
+#include "node/runtime/report_page.h"
+#include "node/swarm/departures.h"
+#include "node/swarm/docker_engine.h"
+#include "node/swarm/docker_swarm.h"
+#include "node/swarm/machines.h"
+#include "node/swarm/swarm_agent.h"
 
 namespace terrace::node {
 

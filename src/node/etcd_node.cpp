@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/duty.h"
+#include "node/runtime/duty.h"
 
 namespace terrace::node {
 

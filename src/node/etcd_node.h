@@ -4,19 +4,19 @@
 
 #include <memory>
 
-#include "node/agent.h"
-#include "node/certificates.h"
 #include "node/containers.h"
-#include "node/image_ages.h"
-#include "node/journal.h"
+#include "node/etcd/agent.h"
+#include "node/etcd/local_etcd.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/etcd/scaling_group.h"
+#include "node/etcd/snapshots.h"
 #include "node/leader_duties.h"
-#include "node/local_etcd.h"
 #include "node/program.h"
-#include "node/reboot_lock.h"
-#include "node/report_page.h"
 #include "node/role_node.h"
-#include "node/scaling_group.h"
-#include "node/snapshots.h"
+#include "node/runtime/certificates.h"
+#include "node/runtime/image_ages.h"
+#include "node/runtime/journal.h"
+#include "node/runtime/report_page.h"
 
 namespace terrace::node {
 

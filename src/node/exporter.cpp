@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/effects.h"
+#include "node/etcd/effects.h"
 
 namespace terrace::node {
 

@@ -9,9 +9,9 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "node/complaints.h"
-#include "node/http_server.h"
-#include "node/swarm.h"
+#include "node/runtime/complaints.h"
+#include "node/runtime/http_server.h"
+#include "node/swarm/swarm.h"
 
 namespace terrace::node {
 

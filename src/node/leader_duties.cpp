@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/documents.h"
-#include "node/duty.h"
-#include "node/reboot_lock.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/runtime/duty.h"
 
 namespace terrace::node {
 

@@ -6,12 +6,12 @@
 #include <memory>
 #include <string>
 
-#include "node/agent.h"
-#include "node/certificate_requests.h"
-#include "node/cluster_report.h"
-#include "node/complaints.h"
-#include "node/machines.h"
-#include "node/snapshots.h"
+#include "node/etcd/agent.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/snapshots.h"
+#include "node/runtime/certificate_requests.h"
+#include "node/runtime/complaints.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 

@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/application_sync.h"
-#include "node/bootstrap.h"
+#include "node/boot/application_sync.h"
+#include "node/boot/bootstrap.h"
 #include "node/client_node.h"
+#include "node/etcd/reboot_lock.h"
 #include "node/etcd_node.h"
-#include "node/http_server.h"
-#include "node/no_processes.h"
-#include "node/reboot_lock.h"
-#include "node/settings.h"
+#include "node/runtime/http_server.h"
+#include "node/runtime/no_processes.h"
+#include "node/runtime/settings.h"
 
 namespace terrace::node {
 

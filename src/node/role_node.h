@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/task.h"
-#include "node/reboot_lock.h"
-#include "node/report_page.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/runtime/report_page.h"
 
 namespace terrace::node {
 

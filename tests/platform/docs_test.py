@@ -63,7 +63,7 @@ class DocsTest(unittest.TestCase):
 
     def test_the_agents_page_has_every_metric_and_setting(self):
         page = (ROOT / "docs/node.md").read_text()
-        sources = {path.name: path.read_text() for path in (ROOT / "src/node").glob("*.cpp")}
+        sources = {path.name: path.read_text() for path in (ROOT / "src/node").rglob("*.cpp")}
         metrics = re.findall(r'\b(?:gauge|counter)\("(\w+)"', "".join(sources.values()))
         [keys] = re.findall(r"kKeys\[\] = \{(.*?)\}", sources["settings.cpp"], re.DOTALL)
         self.assertGreater(len(metrics), 10)

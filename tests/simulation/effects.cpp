@@ -1,6 +1,6 @@
 #include "simulation/effects.h"
 
-#include "node/documents.h"
+#include "node/etcd/documents.h"
 
 namespace terrace::simulation {
 

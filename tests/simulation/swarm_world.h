@@ -12,7 +12,7 @@
 
 #include "base/loop.h"
 #include "base/random.h"
-#include "node/swarm_agent.h"
+#include "node/swarm/swarm_agent.h"
 
 namespace terrace::simulation {
 

@@ -1,7 +1,7 @@
 # The etcd agent's decisions in simulated groups. Built with optimisation, for thousands of scenarios in seconds.
 set(node_source ${PROJECT_SOURCE_DIR}/src)
 add_executable(simulate simulation/simulate.cpp simulation/world.cpp simulation/etcd_model.cpp simulation/effects.cpp
-  ${node_source}/node/agent.cpp ${node_source}/node/membership.cpp ${node_source}/node/documents.cpp ${node_source}/base/json_fields.cpp
+  ${node_source}/node/etcd/agent.cpp ${node_source}/node/etcd/membership.cpp ${node_source}/node/etcd/documents.cpp ${node_source}/base/json_fields.cpp
   ${node_source}/base/ordered_reader.cpp  ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp ${node_source}/base/fmt_instances.cpp)
 target_include_directories(simulate PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${node_source})
 target_compile_options(simulate PRIVATE -O2)
@@ -13,7 +13,7 @@ set_tests_properties(node/simulation_mutations PROPERTIES COST 100) # one of the
 
 # The swarm agent's, the same way.
 add_executable(simulate-swarm simulation/simulate_swarm.cpp simulation/swarm_world.cpp simulation/swarm_model.cpp
-  ${node_source}/node/swarm.cpp ${node_source}/node/swarm_keeper.cpp ${node_source}/node/swarm_agent.cpp ${node_source}/node/membership.cpp
+  ${node_source}/node/swarm/swarm.cpp ${node_source}/node/swarm/swarm_keeper.cpp ${node_source}/node/swarm/swarm_agent.cpp ${node_source}/node/etcd/membership.cpp
   ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp ${node_source}/base/fmt_instances.cpp)
 target_include_directories(simulate-swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${node_source})
 target_compile_options(simulate-swarm PRIVATE -O2)

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "node/documents.h"
+#include "node/etcd/documents.h"
 #include "simulation/effects.h"
 
 namespace terrace::simulation {

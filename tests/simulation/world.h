@@ -12,7 +12,7 @@
 
 #include "base/loop.h"
 #include "base/random.h"
-#include "node/agent.h"
+#include "node/etcd/agent.h"
 
 namespace terrace::simulation {
 

@@ -9,8 +9,8 @@
 
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
-#include "node/apps_report.h"
-#include "node/bucket_store.h"
+#include "node/apps/report.h"
+#include "node/runtime/bucket_store.h"
 
 namespace terrace::cli {
 

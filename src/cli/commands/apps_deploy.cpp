@@ -9,9 +9,9 @@
 
 #include "cli/commands/apps_access.h"
 #include "cluster/parameters.h"
-#include "node/apps_compose.h"
-#include "node/apps_deployment.h"
-#include "node/apps_parameters.h"
+#include "node/apps/compose.h"
+#include "node/apps/deployment.h"
+#include "node/apps/parameters.h"
 
 namespace terrace::cli {
 

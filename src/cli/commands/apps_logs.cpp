@@ -9,7 +9,7 @@
 #include "aws/timestamp.h"
 #include "cli/commands/apps_access.h"
 #include "cli/run/signals.h"
-#include "node/apps_logs.h"
+#include "node/apps/logs.h"
 
 namespace terrace::cli {
 

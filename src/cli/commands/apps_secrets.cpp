@@ -10,8 +10,8 @@
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/parameters.h"
-#include "node/apps_compose.h"
-#include "node/apps_parameters.h"
+#include "node/apps/compose.h"
+#include "node/apps/parameters.h"
 
 namespace terrace::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/views/line_diff.h"
-#include "node/bootstrap.h"
+#include "node/boot/bootstrap.h"
 
 namespace terrace::cli {
 

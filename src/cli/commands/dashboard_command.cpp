@@ -8,7 +8,7 @@
 #include "cli/views/page.h"
 #include "cli/views/status_page.h"
 #include "cli/views/status_report.h"
-#include "node/http_server.h"
+#include "node/runtime/http_server.h"
 
 namespace terrace::cli {
 

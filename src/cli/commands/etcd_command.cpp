@@ -13,10 +13,10 @@
 #include "cli/run/cluster_access.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
-#include "node/bucket_store.h"
-#include "node/cluster_report.h"
-#include "node/documents.h"
-#include "node/snapshots.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/snapshots.h"
+#include "node/runtime/bucket_store.h"
 
 namespace terrace::cli {
 

@@ -8,7 +8,7 @@
 #include "cli/commands/nodes.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
-#include "node/machines.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::cli {
 

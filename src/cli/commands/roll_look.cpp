@@ -5,9 +5,9 @@
 #include "aws/objects.h"
 #include "cli/commands/nodes.h"
 #include "cluster/health_facts.h"
-#include "node/apps_report.h"
-#include "node/cluster_report.h"
-#include "node/machines.h"
+#include "node/apps/report.h"
+#include "node/etcd/cluster_report.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::cli {
 

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
-#include "node/snapshots.h"
+#include "node/etcd/snapshots.h"
 
 namespace terrace::cli {
 

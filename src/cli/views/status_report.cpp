@@ -12,7 +12,7 @@
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
 #include "cluster/roll.h"
-#include "node/bootstrap.h"
+#include "node/boot/bootstrap.h"
 
 namespace terrace::cli {
 

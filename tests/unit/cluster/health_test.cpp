@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "cluster/console.h"
-#include "node/snapshots.h"
+#include "node/etcd/snapshots.h"
 
 namespace terrace::cluster {
 namespace {

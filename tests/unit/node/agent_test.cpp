@@ -1,10 +1,10 @@
 // The agent beside effects that answer at once, each as the test wants it.
-#include "node/agent.h"
+#include "node/etcd/agent.h"
 
 #include <gtest/gtest.h>
 
-#include "node/documents.h"
-#include "node/journal.h"
+#include "node/etcd/documents.h"
+#include "node/runtime/journal.h"
 
 namespace terrace::node {
 namespace {

@@ -1,5 +1,5 @@
 // Which service is placed again for a node without work.
-#include "node/apps_balance.h"
+#include "node/apps/balance.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,12 +1,12 @@
 // How many workers the services need.
-#include "node/apps_capacity.h"
+#include "node/apps/capacity.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
-#include "node/apps_workers.h"
-#include "node/journal.h"
+#include "node/apps/workers.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

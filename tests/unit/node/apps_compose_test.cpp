@@ -1,5 +1,5 @@
 // Compose files as people write them, and what is refused.
-#include "node/apps_compose.h"
+#include "node/apps/compose.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps_yaml.h"
+#include "node/apps/yaml.h"
 
 namespace terrace::node {
 namespace {

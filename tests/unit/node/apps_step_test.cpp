@@ -1,14 +1,14 @@
 // What Docker is given, what its answers mean, and what the keeper does next.
-#include "node/apps_step.h"
+#include "node/apps/step.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps_logs.h"
-#include "node/apps_report.h"
-#include "node/apps_repository.h"
+#include "node/apps/logs.h"
+#include "node/apps/report.h"
+#include "node/apps/repository.h"
 
 namespace terrace::node {
 namespace {

@@ -1,5 +1,5 @@
 // What goes between a file and the bucket without passing through memory as a whole.
-#include "node/bucket_store.h"
+#include "node/runtime/bucket_store.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/encoding.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

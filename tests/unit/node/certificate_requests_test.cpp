@@ -1,12 +1,12 @@
 // A node that asks for its certificate through the bucket.
-#include "node/certificate_requests.h"
+#include "node/runtime/certificate_requests.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
 #include "base/loop.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 #include "support/memory_file_system.h"
 #include "support/scripted_network.h"
 

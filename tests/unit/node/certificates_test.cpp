@@ -1,4 +1,4 @@
-#include "node/certificates.h"
+#include "node/runtime/certificates.h"
 
 #include <gtest/gtest.h>
 

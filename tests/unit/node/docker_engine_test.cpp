@@ -1,5 +1,5 @@
 // Docker's API over a socket of the test's own, answered as an engine does (recorded from Docker 20.10.24).
-#include "node/docker_engine.h"
+#include "node/swarm/docker_engine.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -13,7 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "base/curl_network.h"
-#include "node/docker_swarm.h"
+#include "node/swarm/docker_swarm.h"
 
 namespace terrace::node {
 namespace {

@@ -1,5 +1,5 @@
 // What applications on a node may ask of etcd through its loopback, in the bytes that clients send.
-#include "node/etcd_calls.h"
+#include "node/etcd/etcd_calls.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

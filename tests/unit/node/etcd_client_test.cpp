@@ -1,10 +1,10 @@
 // The client against answers as etcd 3.4's gateway writes them.
-#include "node/etcd_client.h"
+#include "node/etcd/etcd_client.h"
 
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

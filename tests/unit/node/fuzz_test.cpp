@@ -1,17 +1,17 @@
 // What the agent reads: documents in the bucket and in etcd, its configuration, applications, and calls of clients.
 #include <gtest/gtest.h>
 
-#include "node/apps_documents.h"
-#include "node/apps_logs.h"
-#include "node/apps_render.h"
-#include "node/apps_report.h"
-#include "node/cluster_report.h"
-#include "node/documents.h"
-#include "node/etcd_calls.h"
-#include "node/ignition.h"
-#include "node/machines.h"
-#include "node/reboot_lock.h"
-#include "node/swarm_documents.h"
+#include "node/apps/documents.h"
+#include "node/apps/logs.h"
+#include "node/apps/render.h"
+#include "node/apps/report.h"
+#include "node/boot/ignition.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/etcd_calls.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/swarm/machines.h"
+#include "node/swarm/swarm_documents.h"
 #include "support/fuzz.h"
 
 namespace terrace::node {

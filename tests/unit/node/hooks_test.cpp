@@ -1,5 +1,5 @@
 // Hooks as people save them.
-#include "node/hooks.h"
+#include "node/boot/hooks.h"
 
 #include <filesystem>
 #include <fstream>
@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "base/curl_network.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 
 namespace terrace::node {
 namespace {

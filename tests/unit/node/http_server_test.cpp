@@ -1,4 +1,4 @@
-#include "node/http_server.h"
+#include "node/runtime/http_server.h"
 
 #include <gtest/gtest.h>
 

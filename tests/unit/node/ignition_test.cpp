@@ -1,4 +1,4 @@
-#include "node/ignition.h"
+#include "node/boot/ignition.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

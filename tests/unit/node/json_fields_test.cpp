@@ -4,12 +4,12 @@
 
 #include <gtest/gtest.h>
 
-#include "node/bootstrap.h"
-#include "node/cluster_report.h"
-#include "node/documents.h"
-#include "node/ignition.h"
-#include "node/machines.h"
-#include "node/reboot_lock.h"
+#include "node/boot/bootstrap.h"
+#include "node/boot/ignition.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 namespace {

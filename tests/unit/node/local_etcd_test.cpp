@@ -1,5 +1,5 @@
 // etcd's files on a disk, under a supervisor that starts etcd again when it has ended.
-#include "node/local_etcd.h"
+#include "node/etcd/local_etcd.h"
 
 #include <filesystem>
 #include <fstream>
@@ -9,8 +9,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "node/certificates.h"
-#include "node/journal.h"
+#include "node/runtime/certificates.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

@@ -1,9 +1,9 @@
 // The decision table of docs/node-design.md, a row a test; the simulation judges what follows from them together.
-#include "node/membership.h"
+#include "node/etcd/membership.h"
 
 #include <gtest/gtest.h>
 
-#include "node/documents.h"
+#include "node/etcd/documents.h"
 
 namespace terrace::node {
 namespace {

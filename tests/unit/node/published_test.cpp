@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "base/stream.h"
-#include "node/certificate_requests.h"
-#include "node/cluster_report.h"
-#include "node/machines.h"
-#include "node/report_page.h"
+#include "node/etcd/cluster_report.h"
+#include "node/runtime/certificate_requests.h"
+#include "node/runtime/report_page.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/reboot_lock.h"
+#include "node/etcd/reboot_lock.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/encoding.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

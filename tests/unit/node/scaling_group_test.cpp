@@ -1,11 +1,11 @@
 // The autoscaling group as AWS's API and instance metadata tell of it.
-#include "node/scaling_group.h"
+#include "node/etcd/scaling_group.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
-#include "node/journal.h"
+#include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

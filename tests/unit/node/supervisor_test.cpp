@@ -1,5 +1,5 @@
 // Units, by a systemctl of the test's that keeps what it is asked.
-#include "node/supervisor.h"
+#include "node/runtime/supervisor.h"
 
 #include <cstdlib>
 #include <filesystem>

@@ -1,10 +1,10 @@
 // The rows of the decision table, one view each. tests/simulation runs them together.
-#include "node/swarm.h"
+#include "node/swarm/swarm.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/swarm_documents.h"
+#include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
 namespace {

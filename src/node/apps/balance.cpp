@@ -1,0 +1,71 @@
+#include "node/apps/balance.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "node/apps/placement.h"
+#include "node/apps/render.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kOptOut = "terrace.rebalance";
+
+bool is_quiet(const Json& service) {
+  const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
+  const Json& labels = object_at(object_at(service, "Spec"), "Labels");
+  return (update.empty() || update == "completed") && labels.contains(kDeployLabel) &&
+         text_at(labels, kOptOut) != "false" && object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
+}
+
+// The service's own specification, to be placed again. Its ports on the nodes themselves can't be taken twice.
+Json placed_again(const Json& service) {
+  Json spec = service["Spec"];
+  spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
+  if (!has_host_ports(service)) spec["UpdateConfig"]["Order"] = "start-first";
+  return spec;
+}
+
+}  // namespace
+
+std::optional<BalanceStep> next_balance_step(
+    const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
+    const std::function<bool(const std::string& service, const std::string& node)>& was_tried) {
+  for (const Json& service : docker.services) {
+    if (!is_quiet(service)) continue;
+    const std::string id = text_at(service, "ID");
+    std::map<std::string, uint64_t> load;  // tasks by node
+    for (const Json& node : docker.nodes) {
+      if (is_open(node) && allows(service, node)) load[text_at(node, "ID")] = 0;
+    }
+    uint64_t tasks = 0;
+    for (const Json& task : docker.tasks) {
+      const auto place = load.find(text_at(task, "NodeID"));
+      if (text_at(task, "ServiceID") != id || text_at(task, "DesiredState") != "running" || place == load.end())
+        continue;
+      ++place->second;
+      ++tasks;
+    }
+    if (load.size() < 2) continue;
+    const auto by_load = [](const auto& a, const auto& b) { return a.second < b.second; };
+    const uint64_t most = std::max_element(load.begin(), load.end(), by_load)->second;
+    const bool is_crowded = most * load.size() >= tasks + 2 * load.size();  // two more than the mean
+    const bool is_alone = tasks >= 2 && most == tasks;                      // one node's end would end the service
+    if (!is_crowded && !is_alone) continue;
+    for (const auto& [node, count] : load) {
+      if (count > 0 || !is_settled(node) || was_tried(id, node)) continue;
+      const uint64_t version = number_at(object_at(service, "Version"), "Index");
+      return BalanceStep{id, text_at(object_at(service, "Spec"), "Name"), node,
+                         fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", id, version),
+                         placed_again(service)};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace terrace::node

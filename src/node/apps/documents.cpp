@@ -1,0 +1,110 @@
+#include "node/apps/documents.h"
+
+#include <array>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::array kPhases = {"deploying", "going back", "running", "rolled back", "failed", "removing"};
+
+// Every reader throws std::invalid_argument for what is missing, and nlohmann's exceptions for another type.
+template <typename Document, typename Read>
+Result<Document, std::string> parse_as(const std::string& text, const char* what, Read read) {
+  try {
+    return read(need_object(text));
+  } catch (const std::exception& error) {
+    return Failure{std::string(what) + " can't be read: " + error.what()};
+  }
+}
+
+Json to_json(const AppTarget& target) {
+  return Json{{"version", target.version}, {"scales", target.scales}};
+}
+
+AppTarget target_in(const Json& document) {
+  return {text_at(document, "version"), object_at(document, "scales").get<Scales>()};
+}
+
+AppPhase phase_of(const std::string& word) {
+  for (size_t i = 0; i < kPhases.size(); ++i) {
+    if (word == kPhases[i]) return static_cast<AppPhase>(i);
+  }
+  throw std::invalid_argument("its phase is \"" + word + "\"");
+}
+
+}  // namespace
+
+std::string to_string(AppPhase phase) {
+  return kPhases.at(static_cast<size_t>(phase));
+}
+
+std::string to_text(const AppVersion& version) {
+  Json files = Json::object();
+  for (const auto& [path, text] : version.files) files[path] = base64_encode(text);
+  return json_text(Json{{"who", version.who}, {"time", version.time}, {"files", std::move(files)}}, 2) + "\n";
+}
+
+Result<AppVersion, std::string> parse_app_version(const std::string& text) {
+  return parse_as<AppVersion>(text, "a version", [](const Json& document) {
+    AppVersion version{{}, text_at(document, "who"), text_at(document, "time")};
+    for (const auto& [path, content] : document.at("files").items()) {
+      const std::optional<std::string> bytes = base64_decode(content.get<std::string>());
+      if (!bytes) throw std::invalid_argument(path + " is not in base64");
+      version.files[path] = *bytes;
+    }
+    return version;
+  });
+}
+
+std::string to_text(const WantedApp& wanted) {
+  Json document{{"request", wanted.request},
+                {"version", wanted.version},
+                {"scales", wanted.scales},
+                {"who", wanted.who},
+                {"time", wanted.time}};
+  if (wanted.is_removed) document["removed"] = true;
+  if (!wanted.repository.empty()) document["repository"] = wanted.repository;
+  return json_text(document, 2) + "\n";
+}
+
+Result<WantedApp, std::string> parse_wanted_app(const std::string& text) {
+  return parse_as<WantedApp>(text, "the desired state", [](const Json& document) {
+    return WantedApp{
+        need_text(document, "request"), need_text(document, "version"), object_at(document, "scales").get<Scales>(),
+        flag_at(document, "removed"),   text_at(document, "who"),       text_at(document, "time"),
+        text_at(document, "repository")};
+  });
+}
+
+std::string to_text(const AppRecord& record) {
+  Json document{{"request", record.request}, {"phase", to_string(record.phase)}, {"target", to_json(record.target)},
+                {"deploy", record.deploy},   {"services", record.services},      {"secrets", record.secrets},
+                {"since", record.since},     {"good", to_json(record.good)}};
+  if (!record.failed.empty()) document["failed"] = Json{{"version", record.failed}, {"why", record.why}};
+  return json_text(document);
+}
+
+Result<AppRecord, std::string> parse_app_record(const std::string& text) {
+  return parse_as<AppRecord>(text, "the record of an application", [](const Json& document) {
+    AppRecord record;
+    record.request = need_text(document, "request");
+    record.phase = phase_of(need_text(document, "phase"));
+    record.target = target_in(object_at(document, "target"));
+    record.deploy = text_at(document, "deploy");
+    record.services = list_at(document, "services").get<std::vector<std::string>>();
+    record.secrets = object_at(document, "secrets").get<Stamps>();
+    record.since = static_cast<int64_t>(number_at(document, "since"));
+    record.good = target_in(object_at(document, "good"));
+    record.failed = text_at(object_at(document, "failed"), "version");
+    record.why = text_at(object_at(document, "failed"), "why");
+    return record;
+  });
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,50 @@
+#include "node/apps/files.h"
+
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr size_t kMostBytes = 4U << 20U;  // in all
+
+}  // namespace
+
+std::optional<std::string> FolderReader::read(const std::string& path) {
+  namespace fs = std::filesystem;
+  const std::string name = clean_path(path);
+  if (const auto known = taken_.find(name); known != taken_.end()) return known->second;
+  std::error_code error;
+  const fs::path folder = fs::canonical(folder_, error);
+  const fs::path file = fs::canonical(fs::path(folder_) / path, error);
+  const fs::path relative = file.lexically_relative(folder);
+  if (error || fs::path(path).is_absolute() || relative.empty() || *relative.begin() == "..") return std::nullopt;
+  if (!fs::is_regular_file(file, error)) return std::nullopt;
+  const uintmax_t size = fs::file_size(file, error);
+  if (error || size + size_ > kMostBytes)
+    throw AppProblem{
+        fmt::format("{} is too large", name),
+        fmt::format("The limit for all files of an application is {} MiB. Put large data into the image or a volume.",
+                    kMostBytes >> 20U)};
+  Result<std::string, FileError> text = files_.read(file.string());
+  if (!text.ok()) throw AppProblem{fmt::format("{} can't be read", name), text.error().message + "."};
+  const auto [place, is_new] = taken_.emplace(name, std::move(*text));
+  if (is_new) size_ += place->second.size();
+  return place->second;
+}
+
+std::string short_hash(const std::string& text) {
+  return hex_encode(sha256(text)).substr(0, 12);
+}
+
+std::string version_of(const AppFiles& files) {
+  std::string identity;
+  for (const auto& [path, text] : files) identity += fmt::format("{}\n{}\n", path, hex_encode(sha256(text)));
+  return short_hash(identity);
+}
+
+}  // namespace terrace::node

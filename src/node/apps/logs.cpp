@@ -1,0 +1,114 @@
+#include "node/apps/logs.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kMostLogBytes = 1U << 20U;
+constexpr size_t kFrameHead = 8;  // stream, three zeros, length (Docker's API, "Attach to a container")
+
+// Docker sends the two streams of a program in frames, and that of a terminal as it is.
+std::string without_frames(const std::string& bytes) {
+  std::string text;
+  size_t at = 0;
+  while (at + kFrameHead <= bytes.size()) {
+    const std::string_view head(bytes.data() + at, kFrameHead);
+    if (static_cast<unsigned char>(head[0]) > 2 || head.substr(1, 3) != std::string_view("\0\0\0", 3)) break;
+    size_t length = 0;
+    for (const char c : head.substr(4)) length = length << 8U | static_cast<unsigned char>(c);
+    text.append(bytes, at + kFrameHead, length);
+    at += kFrameHead + length;
+  }
+  return at == 0 ? bytes : text;
+}
+
+// "TIME KEY=VALUE,... TEXT"
+LogLine line_of(std::string_view text, const std::string& service, const std::map<std::string, std::string>& tasks) {
+  constexpr std::string_view kTask = "com.docker.swarm.task.id=";
+  LogLine line;
+  const size_t time = std::min(text.find(' '), text.size());
+  line.time = text.substr(0, time);
+  text.remove_prefix(std::min(time + 1, text.size()));
+  const size_t details = std::min(text.find(' '), text.size());
+  const std::string_view words = text.substr(0, details);
+  const size_t task = words.find(kTask);
+  line.task = service;
+  if (task != std::string_view::npos) {
+    const std::string id(words.substr(task + kTask.size(), words.find(',', task) - task - kTask.size()));
+    const auto known = tasks.find(id);
+    if (known != tasks.end()) line.task = known->second;
+  }
+  text.remove_prefix(std::min(details + 1, text.size()));
+  while (text.ends_with('\r')) text.remove_suffix(1);
+  line.text = to_utf8(std::string(text));
+  return line;
+}
+
+}  // namespace
+
+std::string to_text(const LogRequest& request) {
+  return json_text(
+      Json{{"app", request.app}, {"service", request.service}, {"tail", request.tail}, {"since", request.since}});
+}
+
+Result<LogRequest, std::string> parse_log_request(const std::string& text) {
+  try {
+    const Json document = need_object(text);
+    return LogRequest{need_text(document, "app"), text_at(document, "service"), number_at(document, "tail"),
+                      text_at(document, "since")};
+  } catch (const std::exception& error) {
+    return Failure{std::string("the request for logs can't be read: ") + error.what()};
+  }
+}
+
+std::string to_text(const LogAnswer& answer) {
+  Json lines = Json::array();
+  for (const LogLine& each : answer.lines) lines.push_back(Json::array({each.time, each.task, each.text}));
+  return json_text(Json{{"lines", std::move(lines)}, {"error", answer.error}});
+}
+
+Result<LogAnswer, std::string> parse_log_answer(const std::string& text) {
+  try {
+    const Json document = need_object(text);
+    LogAnswer answer;
+    for (const Json& each : document.at("lines")) answer.lines.push_back({each.at(0), each.at(1), each.at(2)});
+    answer.error = text_at(document, "error");
+    return answer;
+  } catch (const std::exception& error) {
+    return Failure{std::string("the logs can't be read: ") + error.what()};
+  }
+}
+
+std::vector<LogLine> log_lines(const std::string& bytes, const std::string& service,
+                               const std::map<std::string, std::string>& tasks) {
+  std::vector<LogLine> lines;
+  const std::string text = without_frames(bytes);
+  size_t at = 0;
+  while (at < text.size()) {
+    const size_t end = std::min(text.find('\n', at), text.size());
+    if (end > at) lines.push_back(line_of(std::string_view(text).substr(at, end - at), service, tasks));
+    at = end + 1;
+  }
+  return lines;
+}
+
+void arrange(std::vector<LogLine>* lines) {
+  std::stable_sort(lines->begin(), lines->end(), [](const LogLine& a, const LogLine& b) { return a.time < b.time; });
+  size_t size = 0;
+  size_t kept = lines->size();
+  while (kept > 0 && size + (*lines)[kept - 1].text.size() + (*lines)[kept - 1].task.size() <= kMostLogBytes) {
+    --kept;
+    size += (*lines)[kept].text.size() + (*lines)[kept].task.size();
+  }
+  lines->erase(lines->begin(), lines->begin() + static_cast<std::ptrdiff_t>(kept));
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,109 @@
+#include "node/apps/render.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kLongestName = 64;  // of a config or secret in Docker
+
+std::string name_in_docker(const std::string& app, const std::string& key, const std::string& content) {
+  const std::string hash = short_hash(content);
+  return fmt::format("{}_{}_{}", app, key.substr(0, kLongestName - app.size() - hash.size() - 2), hash);
+}
+
+// Docker looks for variables, too: everything is put in already.
+void escape(Json& value) {
+  if (value.is_string()) {
+    std::string text;
+    for (const char c : value.get<std::string>()) text.append(c == '$' ? 2 : 1, c);
+    value = std::move(text);
+  } else if (value.is_structured()) {
+    for (Json& each : value) escape(each);
+  }
+}
+
+// The oldest format of Compose files that has all that is used: engines refuse newer ones than they know.
+std::string format_of(const Json& services) {
+  const bool is_new = std::any_of(services.begin(), services.end(), [](const Json& service) {
+    const Json& networks = object_at(service, "networks");
+    return service.contains("oom_score_adj") || object_at(service, "healthcheck").contains("start_interval") ||
+           std::any_of(networks.begin(), networks.end(),
+                       [](const Json& network) { return network.is_object() && network.contains("driver_opts"); });
+  });
+  const bool limits_processes = std::any_of(services.begin(), services.end(), [](const Json& service) {
+    const Json& resources = object_at(object_at(service, "deploy"), "resources");
+    return object_at(resources, "limits").contains("pids");
+  });
+  return is_new ? "3.13" : limits_processes ? "3.10" : "3.9";
+}
+
+void scale(const std::string& app, Json& services, const Scales& scales) {
+  for (const auto& [name, count] : scales) {
+    if (!services.contains(name)) continue;  // a later version may have lost it
+    Json& deploy = services[name]["deploy"];
+    if (text_at(deploy, "mode") == "global")
+      throw AppProblem{fmt::format("{} of {} can't be scaled", name, app),
+                       "It has mode: global, which runs one task on each node."};
+    deploy["replicas"] = count;
+  }
+}
+
+void label(Json& services, const char* label, const std::string& value) {
+  for (Json& service : services) service["deploy"]["labels"][label] = value;
+}
+
+Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
+                   const Stamps& stamps) {
+  Rendering rendering;
+  Json& document = composition.document;
+  Json& services = document["services"];
+  scale(app, services, scales);
+  for (const auto& [name, service] : services.items()) rendering.services.push_back(name);
+  for (const auto& [key, text] : composition.configs) {
+    const std::string name = name_in_docker(app, key, text);
+    document["configs"][key]["name"] = name;
+    const std::string file = short_hash(text);
+    document["configs"][key]["file"] = "./" + file;
+    rendering.configs[file] = text;
+  }
+  for (const auto& [key, secret] : composition.secrets) {
+    const auto stamp = stamps.find(secret.parameter);
+    if (stamp == stamps.end())
+      throw AppProblem{fmt::format("{} has no secret {}", app, secret.parameter),
+                       fmt::format("Set it with \"terrace apps secret set {} {}\".", app, secret.parameter)};
+    const std::string name = name_in_docker(app, key, stamp->second);
+    document["secrets"][key] = Json{{"external", true}, {"name", name}};
+    rendering.secrets.push_back({name, secret.parameter, secret.template_driver});
+  }
+  document["version"] = format_of(services);
+  escape(document);
+  label(services, kVersionLabel, version);
+  rendering.deploy = short_hash(json_text(document));
+  label(services, kDeployLabel, rendering.deploy);
+  rendering.compose = json_text(document, 2) + "\n";
+  return rendering;
+}
+
+}  // namespace
+
+Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
+                                     const Scales& scales, const Stamps& stamps) {
+  try {
+    return rendered(app, version, std::move(composition), scales, stamps);
+  } catch (const AppProblem& problem) {
+    return Failure{problem};
+  } catch (const Json::exception& error) {
+    return Failure{
+        AppProblem{fmt::format("The Compose file of {} can't be read", app), std::string(error.what()) + "."}};
+  }
+}
+
+}  // namespace terrace::node

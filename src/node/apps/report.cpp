@@ -1,0 +1,151 @@
+#include "node/apps/report.h"
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+std::string state_of(const AppReport& report, AppPhase phase) {
+  if (phase == AppPhase::kGoingBack) return to_string(AppPhase::kDeploying);
+  if (phase == AppPhase::kRunning && report.running() < report.wanted()) return "degraded";
+  return to_string(phase);
+}
+
+Json to_json(const ServiceView& service) {
+  Json document{{"name", service.name},
+                {"image", service.image},
+                {"ports", service.ports},
+                {"version", service.version},
+                {"tasks", service.wanted},
+                {"running", service.running},
+                {"state", to_string(service.phase)},
+                {"faults", service.faults}};
+  if (!service.why.empty()) document["why"] = service.why;
+  return document;
+}
+
+ServiceView service_in(const Json& document) {
+  ServiceView service;
+  service.name = need_text(document, "name");
+  service.image = text_at(document, "image");
+  service.ports = list_at(document, "ports").get<std::vector<std::string>>();
+  service.version = text_at(document, "version");
+  service.wanted = number_at(document, "tasks");
+  service.running = number_at(document, "running");
+  for (const ServicePhase each : {ServicePhase::kRunning, ServicePhase::kDone, ServicePhase::kFailed}) {
+    if (text_at(document, "state") == to_string(each)) service.phase = each;
+  }
+  service.faults = list_at(document, "faults").get<std::vector<std::string>>();
+  service.why = text_at(document, "why");
+  return service;
+}
+
+Json to_json(const AppReport& app) {
+  Json services = Json::array();
+  for (const ServiceView& each : app.services) services.push_back(to_json(each));
+  Json document{{"name", app.name},
+                {"version", app.version},
+                {"state", app.state},
+                {"tasks", app.wanted()},
+                {"running", app.running()},
+                {"from", app.who},
+                {"since", rfc3339(std::chrono::seconds(app.since))},
+                {"services", std::move(services)},
+                {"scales", app.scales},
+                {"request", app.request},
+                {"ended", app.is_ended}};
+  if (!app.failed.empty()) document["failed"] = Json{{"version", app.failed}, {"why", app.why}};
+  return document;
+}
+
+AppReport app_in(const Json& document) {
+  AppReport app;
+  app.name = need_text(document, "name");
+  app.version = text_at(document, "version");
+  app.state = need_text(document, "state");
+  app.request = text_at(document, "request");
+  app.who = text_at(document, "from");
+  const Duration since = aws::parse_timestamp(text_at(document, "since")).value_or(Duration{0});
+  app.since = std::chrono::duration_cast<std::chrono::seconds>(since).count();
+  app.scales = object_at(document, "scales").get<Scales>();
+  app.failed = text_at(object_at(document, "failed"), "version");
+  app.why = text_at(object_at(document, "failed"), "why");
+  app.is_ended = flag_at(document, "ended");
+  for (const Json& each : list_at(document, "services")) app.services.push_back(service_in(each));
+  return app;
+}
+
+}  // namespace
+
+// What has ended by design is not missing.
+uint64_t AppReport::running() const {
+  uint64_t sum = 0;
+  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.wanted : each.running;
+  return sum;
+}
+
+uint64_t AppReport::wanted() const {
+  uint64_t sum = 0;
+  for (const ServiceView& each : services) sum += each.wanted;
+  return sum;
+}
+
+std::string node_down_text(const std::string& instance, bool is_manager) {
+  return (is_manager ? "The manager " : "The node ") + instance + " is down.";
+}
+
+AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,
+                    std::vector<ServiceView> services) {
+  AppReport report;
+  report.name = name;
+  report.version = record.target.version;
+  report.request = record.request;
+  report.who = wanted.repository.empty() ? wanted.who : "repository";
+  report.since = record.since;
+  report.failed = record.failed;
+  report.why = record.why;
+  report.scales = record.target.scales;
+  report.services = std::move(services);
+  // Until Docker has taken the new version the services are those of the one before.
+  const bool is_under_way = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kGoingBack;
+  for (ServiceView& each : report.services) {
+    if (!is_under_way || each.deploy == record.deploy) continue;
+    each.phase = ServicePhase::kStarting;
+    each.why.clear();
+  }
+  report.state = state_of(report, record.phase);
+  report.is_ended =
+      record.phase == AppPhase::kRunning || record.phase == AppPhase::kRolledBack || record.phase == AppPhase::kFailed;
+  return report;
+}
+
+std::string to_text(const AppsReport& report) {
+  Json applications = Json::array();
+  for (const AppReport& each : report.applications) applications.push_back(to_json(each));
+  return json_text(Json{{"time", report.time},
+                        {"applications", std::move(applications)},
+                        {"problems", report.problems},
+                        {"instances", report.instances}},
+                   2) +
+         "\n";
+}
+
+Result<AppsReport, std::string> parse_apps_report(const std::string& text) {
+  try {
+    const Json document = need_object(text);
+    AppsReport report;
+    report.time = need_text(document, "time");
+    for (const Json& each : list_at(document, "applications")) report.applications.push_back(app_in(each));
+    report.problems = list_at(document, "problems").get<std::vector<std::string>>();
+    report.instances = list_at(document, "instances").get<std::vector<std::string>>();
+    return report;
+  } catch (const std::exception& error) {
+    return Failure{std::string("the state of the applications can't be read: ") + error.what()};
+  }
+}
+
+}  // namespace terrace::node

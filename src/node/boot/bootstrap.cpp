@@ -1,0 +1,437 @@
+#include "node/boot/bootstrap.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/boot/hooks.h"
+#include "node/runtime/bucket_store.h"
+#include "node/runtime/duty.h"
+#include "node/runtime/supervisor.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kCommandLimit = std::chrono::minutes(1);
+constexpr Duration kMarkerPause = std::chrono::seconds(20);  // and up to as long again
+constexpr const char* kUnits = "/etc/systemd/system/";
+constexpr const char* kHooks = "/etc/terrace/hooks.d";
+constexpr const char* kOwnUnit = "terraced.service";
+constexpr const char* kEtcdUnit = "terrace-etcd.service";
+constexpr uint32_t kPermissions = 07777;
+
+std::string sha256_of(const std::string& bytes) {
+  return hex_encode(sha256(bytes));
+}
+
+std::string applied_text(const Applied& applied) {
+  const Json document = {
+      {"version", applied.version}, {"boot", applied.boot}, {"files", applied.files}, {"unsettled", applied.unsettled}};
+  return json_text(document, 2) + "\n";
+}
+
+Applied parse_applied(const std::string& text) {
+  Applied applied;
+  const Json document = checked_json(text);
+  applied.version = text_at(document, "version");
+  applied.boot = text_at(document, "boot");
+  for (const auto& [path, hash] : object_at(document, "files").items())
+    if (hash.is_string()) applied.files[path] = hash;
+  for (const Json& path : list_at(document, "unsettled"))
+    if (path.is_string()) applied.unsettled.push_back(path);
+  return applied;
+}
+
+// The unit that a file under /etc/systemd/system is of; empty for other files.
+std::string unit_name(const std::string& path) {
+  if (!path.starts_with(kUnits)) return {};
+  std::string name = path.substr(std::string_view(kUnits).size());
+  const size_t slash = name.find('/');
+  if (slash == std::string::npos) return name;
+  name.resize(slash);
+  return name.ends_with(".d") ? name.substr(0, name.size() - 2) : std::string();
+}
+
+// Whether it is a unit itself, not a drop-in of one.
+bool is_unit(const std::string& path) {
+  return !unit_name(path).empty() && path == kUnits + unit_name(path);
+}
+
+// Whether etcd stops with it: its own unit, what its container runs in, and the disks of both.
+bool carries_etcd(const std::string& unit) {
+  return unit == kEtcdUnit || unit.ends_with(".mount") || unit.starts_with("docker.") ||
+         unit.starts_with("containerd.");
+}
+
+}  // namespace
+
+std::string node_configuration_version(const std::string& text) {
+  return sha256_of(text).substr(0, 32);
+}
+
+std::string apply_marker_key(const std::string& configuration_key) {
+  return configuration_key.substr(0, configuration_key.rfind('/') + 1) + "apply.json";
+}
+
+std::string apply_marker(const std::string& version) {
+  return json_text(Json{{"version", version}}) + "\n";
+}
+
+Bootstrap::Bootstrap(const BootstrapEffects& effects, std::string root, bool systemd)
+    : effects_(effects),
+      root_(root.ends_with('/') ? root.substr(0, root.size() - 1) : std::move(root)),
+      systemd_(systemd),
+      folder_(NodePaths(root_.empty() ? "/" : root_).state + "/configuration") {
+  const Result<std::string, FileError> text = effects_.files.read(applied_path());
+  if (text.ok()) applied_ = parse_applied(*text);
+}
+
+Task<Result<std::string, std::string>> Bootstrap::fetch(ObjectAddress object) {
+  BucketStore store(effects_.client, object.bucket);
+  const Result<std::optional<StoredObject>, std::string> found = co_await store.get(object.key);
+  if (!found.ok()) co_return Failure{found.error()};
+  if (!*found) co_return Failure{fmt::format("s3://{}/{} does not exist", object.bucket, object.key)};
+  co_return (*found)->content;
+}
+
+Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
+  const std::string path = "user-data";
+  const Result<std::optional<std::string>, std::string> user_data = co_await effects_.metadata.get(path);
+  if (!user_data.ok()) co_return Failure{user_data.error()};
+  if (!*user_data) co_return Failure{std::string("this instance has no user-data")};
+  const Result<std::string, std::string> where = replacement_of(**user_data);
+  if (!where.ok()) co_return Failure{"user-data: " + where.error()};
+  Source source;
+  source.text = **user_data;
+  if (!where->empty()) {
+    source_ = parse_s3_url(*where);
+    if (!source_) co_return Failure{"user-data: its configuration is not in S3: " + *where};
+    ObjectAddress object = *source_;
+    Result<std::string, std::string> text = co_await fetch(std::move(object));
+    if (!text.ok()) co_return Failure{text.error()};
+    source.text = std::move(*text);
+  }
+  Result<NodeConfiguration, std::string> parsed = parse_ignition(source.text);
+  if (!parsed.ok()) co_return Failure{"the configuration cannot be used: " + parsed.error()};
+  source.configuration = std::move(*parsed);
+  co_return source;
+}
+
+Task<Result<Bootstrap::Source, std::string>> Bootstrap::newest() {
+  Result<Source, std::string> source = co_await read_source();
+  problem_ = source.ok() ? "" : source.error();
+  if (source.ok()) co_return source;
+  const Result<std::string, FileError> kept = effects_.files.read(kept_path());
+  if (!kept.ok()) co_return source;
+  Result<NodeConfiguration, std::string> parsed = parse_ignition(*kept);
+  if (!parsed.ok()) co_return source;
+  effects_.log.write(LogLevel::kWarn, problem_ + "; using the last good configuration");
+  Source last;
+  last.text = *kept;
+  last.configuration = std::move(*parsed);
+  co_return last;
+}
+
+Task<Result<std::string, std::string>> Bootstrap::content_of(ConfiguredFile file) {
+  // What was fetched once and is still whole is not fetched again.
+  if (!file.sha512.empty()) {
+    Result<std::string, FileError> here = effects_.files.read(root_ + file.path);
+    if (here.ok() && hex_encode(sha512(*here)) == file.sha512) co_return std::move(*here);
+  }
+  Result<std::string, std::string> content = std::string();
+  if (const std::optional<ObjectAddress> object = parse_s3_url(file.source)) {
+    ObjectAddress address = *object;
+    content = co_await fetch(std::move(address));
+  } else if (!file.source.empty()) {
+    content = data_of(file.source);
+  }
+  if (!content.ok()) co_return Failure{file.path + ": " + content.error()};
+  if (!file.sha512.empty() && hex_encode(sha512(*content)) != file.sha512)
+    co_return Failure{fmt::format("{}: the SHA-512 of {} does not match the configuration", file.path,
+                                  file.source.starts_with("data:") ? "the configuration" : file.source)};
+  co_return content;
+}
+
+void Bootstrap::unsettle(const std::string& path) {
+  applied_.version.clear();
+  if (std::find(applied_.unsettled.begin(), applied_.unsettled.end(), path) == applied_.unsettled.end())
+    applied_.unsettled.push_back(path);
+  save();
+}
+
+Result<bool, std::string> Bootstrap::write(const std::string& path, const std::string& content, uint32_t mode) {
+  const std::string whole = root_ + path;
+  const std::string hash = sha256_of(content);
+  wanted_.insert(path);
+  const Result<FileInfo, FileError> info = effects_.files.info(whole);
+  if (info.ok() && (info->mode & kPermissions) == mode) {
+    const Result<std::string, FileError> here = effects_.files.read(whole);
+    if (here.ok() && *here == content) {
+      applied_.files[path] = hash;
+      return false;
+    }
+  }
+  unsettle(path);
+  Status<FileError> done = effects_.files.make_directories(directory_of(whole), 0755);
+  if (done.ok()) done = effects_.files.write_atomic(whole, content, mode);
+  if (!done.ok()) return Failure{done.error().message};
+  applied_.files[path] = hash;
+  return true;
+}
+
+// One that could not be run, or took too long, counts as failed.
+Task<int> Bootstrap::run_tool(std::vector<std::string> arguments, Duration limit) {
+  const Result<int, std::string> code = co_await run_to_end(effects_.loop, std::move(arguments), limit);
+  if (!code.ok()) effects_.log.write(LogLevel::kError, code.error());
+  co_return code.ok() ? *code : 127;
+}
+
+Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
+  const std::string home = user.name == "root" ? "/root" : "/home/" + user.name;
+  if (systemd_) {
+    std::vector<std::string> ask = {"id", user.name};
+    const int known = co_await run_tool(std::move(ask), kCommandLimit);
+    std::vector<std::string> make = {"useradd", "--create-home", user.name};
+    const int made = known == 0 ? 0 : co_await run_tool(std::move(make), kCommandLimit);
+    if (made != 0) co_return Failure{"the user " + user.name + " cannot be created"};
+  }
+  // Flatcar puts authorized_keys together from this folder (update-ssh-keys).
+  const std::string path = home + "/.ssh/authorized_keys.d/ignition";
+  const Result<bool, std::string> written = write(path, fmt::format("{}\n", fmt::join(user.ssh_keys, "\n")), 0600);
+  if (!written.ok()) co_return Failure{written.error()};
+  if (systemd_ && *written) {
+    std::vector<std::string> own = {"chown", "-R", user.name, home + "/.ssh"};
+    std::vector<std::string> update = {"update-ssh-keys", "-u", user.name};
+    const int owned = co_await run_tool(std::move(own), kCommandLimit);
+    const int updated = owned != 0 ? owned : co_await run_tool(std::move(update), kCommandLimit);
+    if (updated != 0) co_return Failure{"the keys of " + user.name + " could not be installed"};
+  }
+  co_return Status<std::string>();
+}
+
+// Units that changed, and those of whose files one did; this agent's own last, for it ends this process.
+Task<void> Bootstrap::restart(std::vector<std::string> changed) {
+  std::set<std::string> units;
+  bool own = false;
+  for (const std::string& path : changed) {
+    const std::string unit = unit_name(path);
+    const bool went = is_unit(path) && !effects_.files.exists(root_ + path);
+    if (!unit.empty() && unit != kOwnUnit && !went) units.insert(unit);
+    own = own || unit == kOwnUnit || path.starts_with("/etc/terrace/") || path.starts_with("/opt/terrace/");
+  }
+  std::set<std::string> enabled;
+  for (const ConfiguredUnit& unit : configuration_.units) {
+    if (!unit.enabled) continue;
+    if (*unit.enabled) enabled.insert(unit.name);
+    std::vector<std::string> enable = {"systemctl", *unit.enabled ? "enable" : "disable", unit.name};
+    (void)co_await run_tool(std::move(enable), kCommandLimit);
+  }
+  for (const std::string& unit : units) {
+    if (is_member_ && carries_etcd(unit)) {
+      effects_.log.write(LogLevel::kInfo, unit + " has changed and waits for the next reboot: etcd needs it");
+      continue;
+    }
+    effects_.log.write(LogLevel::kInfo, "restarting " + unit);
+    // What others start when it is needed, a timer's service for one, is not started by a change.
+    std::vector<std::string> again = {"systemctl", enabled.contains(unit) ? "restart" : "try-restart", unit};
+    const int code = co_await run_tool(std::move(again), kCommandLimit);
+    if (code != 0) note(unit + " could not be restarted");
+  }
+  if (!own) co_return;
+  effects_.log.write(LogLevel::kInfo, "restarting the agent itself");
+  std::vector<std::string> myself = {"systemctl", "restart", "--no-block", kOwnUnit};
+  (void)co_await run_tool(std::move(myself), kCommandLimit);
+}
+
+void Bootstrap::note(std::string problem) {
+  effects_.log.write(LogLevel::kError, problem);
+  problem_ = std::move(problem);
+}
+
+void Bootstrap::save() {
+  const Status<FileError> written = effects_.files.write_atomic(applied_path(), applied_text(applied_), 0600);
+  if (!written.ok()) effects_.log.write(LogLevel::kError, written.error().message);
+}
+
+// Gives why the node is not all as the configuration says; empty where it is.
+std::string Bootstrap::write_all(const NodeConfiguration& configuration, const std::vector<std::string>& contents,
+                                 std::vector<std::string>& changed) {
+  std::string missing;
+  wanted_.clear();
+  const auto fail = [&](const std::string& why) {
+    note(why);
+    if (missing.empty()) missing = why;
+  };
+  const auto put = [&](const std::string& path, const std::string& content, uint32_t mode) {
+    const Result<bool, std::string> written = write(path, content, mode);
+    if (!written.ok()) {
+      fail(written.error());
+    } else if (*written) {
+      changed.push_back(path);
+    }
+  };
+  for (const std::string& directory : configuration.directories) {
+    const Status<FileError> made = effects_.files.make_directories(root_ + directory, 0755);
+    if (!made.ok()) fail(made.error().message);
+  }
+  for (size_t i = 0; i < configuration.files.size(); ++i)
+    put(configuration.files[i].path, contents[i], configuration.files[i].mode);
+  for (const ConfiguredUnit& unit : configuration.units) {
+    if (unit.contents) put(kUnits + unit.name, *unit.contents, 0644);
+    for (const ConfiguredUnit::DropIn& drop_in : unit.drop_ins)
+      put(kUnits + unit.name + ".d/" + drop_in.name, drop_in.contents, 0644);
+  }
+  return missing;
+}
+
+// Removes what an earlier configuration wrote and this one does not have, unless somebody has changed it.
+Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
+  // Every member takes up a configuration within the same minute: stopped by it, etcd could lose its quorum.
+  const std::string etcd = std::string(kUnits) + kEtcdUnit;
+  is_member_ = effects_.files.exists(root_ + etcd) ||
+               std::find(applied_.unsettled.begin(), applied_.unsettled.end(), etcd) != applied_.unsettled.end();
+  const std::map<std::string, std::string> known = applied_.files;
+  for (const auto& [path, hash] : known) {
+    if (wanted_.contains(path)) continue;
+    const Result<std::string, FileError> here = effects_.files.read(root_ + path);
+    if (here.ok() && sha256_of(*here) == hash) {
+      unsettle(path);
+      if (systemd_ && is_unit(path)) {
+        std::string unit = unit_name(path);
+        co_await end_unit(std::move(unit));
+      }
+      if (effects_.files.remove(root_ + path).ok()) changed.push_back(path);
+    }
+    applied_.files.erase(path);
+  }
+}
+
+Task<Status<std::string>> Bootstrap::apply() {
+  Result<Source, std::string> source = co_await newest();
+  if (!source.ok()) co_return Failure{source.error()};
+  const NodeConfiguration& configuration = source->configuration;
+
+  // Everything is at hand before anything is written.
+  std::vector<std::string> contents;
+  for (const ConfiguredFile& file : configuration.files) {
+    ConfiguredFile copy = file;
+    Result<std::string, std::string> content = co_await content_of(std::move(copy));
+    if (!content.ok()) {
+      problem_ = content.error();
+      co_return Failure{content.error()};
+    }
+    contents.push_back(std::move(*content));
+  }
+
+  const Status<FileError> place = effects_.files.make_directories(folder_, 0700);
+  if (!place.ok()) note(place.error().message);
+  std::vector<std::string> changed;
+  const std::string missing = write_all(configuration, contents, changed);
+  for (const ConfiguredUser& user : configuration.users) {
+    ConfiguredUser copy = user;
+    const Status<std::string> kept = co_await keep_user(std::move(copy));
+    if (!kept.ok()) note(kept.error());
+  }
+  co_await remove_unwanted(changed);
+  if (!missing.empty()) {
+    applied_.version.clear();
+    save();
+    co_return Failure{missing};
+  }
+
+  const std::string version = node_configuration_version(source->text);
+  const Status<FileError> kept = effects_.files.write_atomic(kept_path(), source->text, 0600);
+  if (!kept.ok()) note(kept.error().message);
+  applied_.boot = boot_identity(effects_.files);
+  applied_.version = version;
+  configuration_ = std::move(source->configuration);
+  save();
+  effects_.log.write(LogLevel::kInfo, changed.empty()
+                                          ? "the node now has configuration " + version
+                                          : fmt::format("configuration {}: {}", version, fmt::join(changed, ", ")));
+  if (systemd_ && !applied_.unsettled.empty()) {
+    std::vector<std::string> reload = {"systemctl", "daemon-reload"};
+    (void)co_await run_tool(std::move(reload), kCommandLimit);
+  }
+  co_return Status<std::string>();
+}
+
+// Without its file systemd could not end it properly any more.
+Task<void> Bootstrap::end_unit(std::string unit) {
+  std::vector<std::string> end = {"systemctl", "disable", "--now", unit};
+  if (is_member_ && carries_etcd(unit)) {
+    std::erase(end, "--now");
+    effects_.log.write(LogLevel::kInfo, unit + " was removed, and stops at the next reboot: etcd needs it");
+  }
+  (void)co_await run_tool(std::move(end), kCommandLimit);
+}
+
+Task<void> Bootstrap::apply_after_boot() {
+  const bool whole = !applied_.version.empty() && applied_.unsettled.empty();
+  if (whole && applied_.boot == boot_identity(effects_.files)) co_return;
+  const Status<std::string> done = co_await caught(apply());
+  if (!done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + done.error());
+}
+
+Task<void> Bootstrap::settle() {
+  if (applied_.version.empty()) co_return;
+  std::string folder = root_ + kHooks;
+  std::string version = applied_.version;
+  std::string record = folder_ + "/hooks";
+  const std::string problems = co_await run_hooks_once(effects_.loop, effects_.files, effects_.log, std::move(folder),
+                                                       std::move(version), std::move(record));
+  if (!problems.empty()) note(problems);
+  if (applied_.unsettled.empty()) co_return;
+  std::vector<std::string> changed = std::move(applied_.unsettled);
+  applied_.unsettled.clear();
+  save();
+  if (systemd_) co_await restart(std::move(changed));
+}
+
+// The version that the operator wants nodes to take up at once; empty for none.
+Task<std::string> Bootstrap::asked_for() {
+  if (!source_) (void)co_await read_source();  // learns where the configuration is
+  if (!source_) co_return std::string();
+  BucketStore store(effects_.client, source_->bucket);
+  std::string key = apply_marker_key(source_->key);
+  const Result<std::optional<StoredObject>, std::string> marker = co_await store.get(key);
+  if (!marker.ok() || !*marker) co_return std::string();
+  const Json document = checked_json((*marker)->content);
+  co_return text_at(document, "version");
+}
+
+Task<void> Bootstrap::follow() {
+  const Status<std::string> settled = co_await caught(settle());
+  if (!settled.ok()) note(settled.error());
+  std::string complaint;  // the last one
+  while (true) {
+    Duration pause = kMarkerPause + std::chrono::duration_cast<Duration>(kMarkerPause * effects_.random.uniform());
+    co_await effects_.loop.sleep(pause);
+    const Status<std::string> done = co_await caught(look());
+    const std::string say = done.ok() ? "" : done.error();
+    if (say != complaint && !done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + say);
+    complaint = say;
+  }
+}
+
+Task<Status<std::string>> Bootstrap::look() {
+  const std::string wanted = co_await asked_for();
+  const bool half = applied_.version.empty();
+  if (!half && (wanted.empty() || wanted == applied_.version || wanted == gone_)) co_return Status<std::string>();
+  if (!half) effects_.log.write(LogLevel::kInfo, "the operator requested configuration " + wanted);
+  const Status<std::string> done = co_await apply();
+  if (!done.ok()) co_return done;
+  co_await settle();
+  // The bucket holds another version than the marker names: somebody pushed again, and will ask again.
+  if (applied_.version != wanted) gone_ = wanted;
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,64 @@
+// etcd on this node, for real: its configuration file, its data on the disk, its process by a supervisor.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "base/file_system.h"
+#include "base/network.h"
+#include "node/etcd/effects.h"
+#include "node/runtime/bucket_store.h"
+#include "node/runtime/settings.h"
+#include "node/runtime/supervisor.h"
+
+namespace terrace::node {
+
+class LocalEtcd final : public EtcdProcess {
+ public:
+  // The supervisor runs etcd with `paths.etcd_config`. `tls` are the files that etcd shows and trusts.
+  LocalEtcd(Loop& loop, FileSystem& files, BucketStore& store, Supervisor& supervisor, NodePaths paths, TlsFiles tls,
+            std::string instance, std::string address);
+
+  Result<bool, std::string> has_data() override;
+  Result<std::optional<Record>, std::string> record() override;
+  Status<std::string> write_record(const Record& record) override;
+  Task<Status<std::string>> start(EtcdStart how) override;
+  Task<void> stop() override { return supervisor_.stop(); }
+  Task<bool> running() override { return supervisor_.running(); }
+  bool serves_privately() override;
+  bool is_named() override;
+  Task<Status<std::string>> put_aside() override;
+  Task<Status<std::string>> restore(Record record, std::string key) override;
+
+  // Whether it would begin with other certificates to trust, or with other peers to accept, than it did: etcd reads
+  // both at its start alone.
+  bool is_outdated();
+  // From its next start on, peers must show a certificate that names them as members.
+  void be_strict() { strict_ = true; }
+  bool is_strict();
+
+ private:
+  // The error says that the disk of etcd's data was there and is not any more.
+  Status<std::string> find_disk();
+  Status<std::string> make_place();
+  Status<std::string> write_configuration(const EtcdStart& how);
+  Status<std::string> write_trusted();
+  nlohmann::json security(bool of_peers) const;
+
+  Loop& loop_;
+  FileSystem& files_;
+  BucketStore& store_;
+  Supervisor& supervisor_;
+  NodePaths paths_;
+  TlsFiles tls_;
+  std::string instance_;
+  std::string address_;
+  std::string data_;
+  std::string record_;
+  std::string trusted_;  // whom etcd trusts since its start: ca.pem of then
+  bool strict_ = false;
+  bool has_own_disk_ = false;  // it has been seen at paths_.etcd
+};
+
+}  // namespace terrace::node

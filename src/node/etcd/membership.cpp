@@ -1,0 +1,465 @@
+#include "node/etcd/membership.h"
+
+#include <algorithm>
+
+namespace terrace::node {
+
+bool Instance::leaving() const {
+  return lifecycle.starts_with("Terminat") || lifecycle.starts_with("Detach");
+}
+
+const Instance* GroupView::find(const std::string& id) const {
+  for (const Instance& instance : instances)
+    if (instance.id == id) return &instance;
+  return nullptr;
+}
+
+const std::string& name_of(const Member& member) {
+  return member.name.empty() ? member.address : member.name;
+}
+
+bool can_spare_one(const std::vector<Member>& members) {
+  const bool all_serve =
+      std::all_of(members.begin(), members.end(), [](const Member& each) { return !each.learner && each.healthy; });
+  return all_serve && members.size() != 2;
+}
+
+void Absences::observe(const GroupView& group, const std::string& me, const std::vector<Member>& members,
+                       const Policy& policy, Duration now) {
+  if (group.find(me) == nullptr) return;
+  // Nobody looked for a while: an instance that was missing before may have been there since.
+  if (now - last_ > policy.listing_gap) absent_.clear();
+  last_ = now;
+  const auto present = [&](const Member& member) {
+    return std::any_of(group.instances.begin(), group.instances.end(), [&](const Instance& each) {
+      return (each.id == member.name || each.address == name_of(member)) && (member.healthy || !each.leaving());
+    });
+  };
+  std::map<std::string, Absence> absent;
+  for (const Member& member : members) {
+    if (present(member)) continue;
+    const std::string& name = name_of(member);
+    auto known = absent_.find(name);
+    Absence absence = known == absent_.end() ? Absence{now, 0} : known->second;
+    ++absence.listings;
+    absent.emplace(name, absence);
+  }
+  absent_ = std::move(absent);
+}
+
+bool Absences::gone(const std::string& instance, const Policy& policy) const {
+  auto found = absent_.find(instance);
+  return found != absent_.end() && found->second.listings >= policy.absences &&
+         last_ - found->second.since >= policy.grace;
+}
+
+bool changes_membership(const Action& action) {
+  using Kind = Action::Kind;
+  return action.kind == Kind::kAddMe || action.kind == Kind::kPromoteMe || action.kind == Kind::kRemove;
+}
+
+const char* to_string(Action::Kind kind) {
+  using Kind = Action::Kind;
+  switch (kind) {
+    case Kind::kWait:
+      return "wait";
+    case Kind::kReport:
+      return "report";
+    case Kind::kSeed:
+      return "seed";
+    case Kind::kRestoreData:
+      return "restore-data";
+    case Kind::kStartPrivately:
+      return "start-privately";
+    case Kind::kCommit:
+      return "commit";
+    case Kind::kConfirm:
+      return "confirm";
+    case Kind::kRewriteMarker:
+      return "rewrite-marker";
+    case Kind::kAddMe:
+      return "add-me";
+    case Kind::kJoin:
+      return "join";
+    case Kind::kStart:
+      return "start";
+    case Kind::kPromoteMe:
+      return "promote-me";
+    case Kind::kRemove:
+      return "remove";
+    case Kind::kStop:
+      return "stop";
+    case Kind::kPutAside:
+      return "put-aside";
+    case Kind::kSave:
+      return "save";
+    case Kind::kRelease:
+      return "release";
+  }
+  return "";
+}
+
+namespace {
+
+// Whether the marker names the cluster that my record is of.
+bool is_marked(const View& view) {
+  return view.marker && view.marker->kind == Marker::Kind::kFormed && view.record &&
+         view.record->token == view.marker->token;
+}
+
+}  // namespace
+
+Report report_of(const View& view) {
+  const bool counts = is_marked(view) || (view.record && view.record->phase == Phase::kMember);
+  if (!counts) return Report{view.me, view.address, false, {}, 0, view.named};
+  return Report{view.me, view.address, true, view.record->token, view.record->generation, view.named};
+}
+
+namespace {
+
+using Kind = Action::Kind;
+
+constexpr const char* kCure = "delete that object, and the members write their own again";
+
+size_t quorum(size_t voters) {
+  return voters / 2 + 1;
+}
+
+// One decision over one view; the functions are the rows of the table.
+class Decision {
+ public:
+  Decision(const Policy& policy, const View& view) : policy_(policy), view_(view) {}
+
+  Action decide() const {
+    // It may come back with the data that this node is a member by.
+    const bool disk_away = policy_.wait_for_disk && !view_.disk_fault.empty();
+    const bool may_end = view_.released || view_.terminating_for >= policy_.leave_timeout;
+    if (disk_away && !(view_.terminating && may_end)) return wait("etcd's data cannot be read: " + view_.disk_fault);
+    if (view_.terminating) return leave();
+    if (view_.has_data && policy_.own_data_only && (!view_.record || view_.record->instance != view_.me))
+      return discard("the data on this disk belongs to another instance");
+    if (!view_.store_answers) return without_store();
+    const bool silently = !policy_.report_before_serving && is_seeding() && view_.marker;
+    if (!reported() && !silently) return report();
+    if (!view_.marker) return without_marker();
+    if (view_.marker->kind == Marker::Kind::kRestore) return restore();
+    return formed(*view_.marker);
+  }
+
+ private:
+  static Action act(Kind kind, std::string why, uint64_t member = 0) { return Action{kind, std::move(why), member}; }
+  static Action wait(std::string why) { return Action{Kind::kWait, std::move(why), 0}; }
+
+  bool is_member_data() const { return view_.record && view_.record->phase == Phase::kMember; }
+  bool is_seeding() const { return view_.record && view_.record->phase == Phase::kSeeding; }
+
+  bool reported() const {
+    const Report mine = report_of(view_);
+    return std::any_of(view_.reports.begin(), view_.reports.end(), [&](const Report& each) { return each == mine; });
+  }
+
+  static Action report() { return act(Kind::kReport, "the other nodes are waiting for this node's report"); }
+  static Action confirm() { return act(Kind::kConfirm, "the marker names the cluster that this node seeded"); }
+
+  // Stop first, then move the data away.
+  Action discard(std::string why) const { return act(view_.running ? Kind::kStop : Kind::kPutAside, std::move(why)); }
+
+  // My etcd runs as a member serves; it did not if it still is as it was for seeding.
+  Action serve(std::string why) const {
+    if (view_.running && view_.serves_privately) return act(Kind::kStop, "it served privately until now");
+    if (!view_.running) return act(Kind::kStart, std::move(why));
+    return wait("etcd is starting");
+  }
+
+  // The store is away: a member goes on with what its disk says, nobody begins anything.
+  Action without_store() const {
+    if (!view_.has_data || !is_member_data()) return wait("the store does not answer");
+    if (!view_.running && view_.store_silent_for < policy_.store_patience)
+      return wait("the store does not answer; starting without it soon");
+    if (!view_.running) return act(Kind::kStart, "the store is unreachable, and this disk has a member's data");
+    return member(record_as_marker(), "etcd is starting, and the store does not answer");
+  }
+
+  Marker record_as_marker() const {
+    Marker known;
+    known.token = view_.record->token;
+    known.generation = view_.record->generation;
+    known.cluster_id = view_.record->cluster_id;
+    return known;
+  }
+
+  // Who has told of data of a cluster, which the marker has named once.
+  const Report* formed_before() const {
+    const auto found =
+        std::find_if(view_.reports.begin(), view_.reports.end(), [](const Report& each) { return each.has_data; });
+    return found == view_.reports.end() ? nullptr : &*found;
+  }
+
+  // Whether I am the first of those who could seed; says what is missing otherwise. With `from_nothing` the whole group
+  // must be there, and nobody, not even an instance of old, may have had data of a cluster. Without, data are there to
+  // restore, and who cannot restore them is passed over in time: the marker takes one of two who have.
+  std::optional<std::string> seed_must_wait(bool from_nothing) const {
+    if (!view_.group) return "the group does not answer";
+    if (view_.group->find(view_.me) == nullptr) return "the group does not list this instance yet";
+    if (view_.other_cluster_answers) return "a cluster answers already";
+    if (!view_.unread_report.empty() && !policy_.wait_for_unread_reports) return std::nullopt;
+    if (!view_.unread_report.empty())
+      return view_.unread_report +
+             " cannot be read and may report data: restart terraced on that instance, or delete " +
+             "the object if the instance is gone";
+    if (from_nothing) {
+      if (const Report* report = formed_before())
+        return report->instance + " had data of a cluster: its marker is missing (docs/node.md, A lost marker)";
+    }
+    int staying = 0;
+    Duration patience{0};
+    for (const Instance& instance : view_.group->instances) {
+      if (instance.leaving()) continue;
+      ++staying;
+      const bool heard = std::any_of(view_.reports.begin(), view_.reports.end(),
+                                     [&](const Report& each) { return each.instance == instance.id; });
+      if (!heard && from_nothing) return instance.id + " has not reported";
+      if (!heard || instance.id >= view_.me) continue;
+      patience += policy_.restore_patience;
+      if (from_nothing || view_.restore_for < patience) return instance.id + " seeds the cluster";
+    }
+    if (from_nothing && staying != view_.group->desired)
+      return std::to_string(staying) + " of " + std::to_string(view_.group->desired) + " instances are running";
+    return std::nullopt;
+  }
+
+  // What I have made privately: bring it up, and commit it.
+  Action go_on_seeding() const {
+    if (!policy_.commit_before_serving && !view_.running) return act(Kind::kStart, "seeding");
+    if (!view_.running) return act(Kind::kStartPrivately, "the cluster that this node seeds");
+    if (!view_.answers) return wait("the seeded etcd is starting");
+    return act(Kind::kCommit, "the seeded etcd answers");
+  }
+
+  static Action rewrite_marker() {
+    return act(Kind::kRewriteMarker, "the marker is lost, and the cluster of this node's data answers");
+  }
+
+  Action without_marker() const {
+    if (view_.has_data && is_member_data()) {
+      if (view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id) return rewrite_marker();
+      return serve("the marker is lost, and this disk holds a member's data");
+    }
+    if (is_seeding() && !view_.record->restore.empty())
+      return discard("the restore that this data belongs to was cancelled");
+    if (view_.has_data && is_seeding()) {
+      if (policy_.wait_for_whole_group && formed_before())
+        return discard("another cluster was formed before this one was committed");
+      return go_on_seeding();
+    }
+    if (view_.running) return act(Kind::kStop, "its data is lost");
+    if (view_.has_data) return discard("the owner of this data is unknown");
+    if (policy_.wait_for_whole_group) {
+      if (std::optional<std::string> why = seed_must_wait(true)) return wait(*why);
+    } else if (std::optional<std::string> why = seed_must_wait(false)) {
+      return wait(*why);
+    }
+    return act(Kind::kSeed, "the whole group is up, has no data, and this instance is the first");
+  }
+
+  Action restore() const {
+    const Marker& marker = *view_.marker;
+    if (is_seeding() && view_.record->restore == marker.restore && view_.has_data) return go_on_seeding();
+    if (view_.has_data) {
+      // Each restore counts one up: this one is over, and somebody has put an old version of the marker back.
+      const bool is_over = policy_.newer_restore_only && view_.record && view_.record->generation >= marker.generation;
+      if (is_member_data() && is_over) return serve_beside(marker);
+      return discard("the cluster is restored from " + marker.snapshot);
+    }
+    if (view_.running) return act(Kind::kStop, "the cluster is restored from " + marker.snapshot);
+    for (const Report& each : view_.reports) {
+      if (policy_.newer_restore_only && each.has_data && each.generation >= marker.generation)
+        return wait("etcd/cluster.json asks for a restore that is over, for " + each.instance +
+                    " has newer data: " + kCure);
+    }
+    if (std::optional<std::string> why = seed_must_wait(false)) return wait(*why);
+    return act(Kind::kRestoreData, "the operator asks for it: " + marker.snapshot);
+  }
+
+  // The marker is not of the cluster whose member this node is. Nothing that lies in the store is a reason to give up
+  // what the members have: they serve on while they are a quorum.
+  Action serve_beside(const Marker& marker) const {
+    const std::string why = "etcd/cluster.json names a different cluster than this node's data";
+    const std::string cure = std::string(": ") + kCure;
+    // A restore was made while this node was away: its cluster has taken the place of the one that these data are of.
+    const bool replaced = view_.marked_cluster_answers && marker.generation > view_.record->generation;
+    if (replaced) return discard("the cluster was restored while this node was down");
+    if (!view_.cluster) return wait(why + ", and no quorum of that one answers" + cure);
+    Action action = member(record_as_marker(), {});
+    if (action.kind == Kind::kWait) action.why = why + cure;
+    return action;
+  }
+
+  Action formed(const Marker& marker) const {
+    if (view_.has_data && view_.record && policy_.marked_cluster_only) {
+      if (view_.record->token != marker.token) {
+        if (!policy_.never_form_again && is_seeding()) return go_on_seeding();
+        if (is_member_data() && policy_.keep_member_data) return serve_beside(marker);
+        return discard("the marker names a different cluster than this data");
+      }
+      if (is_seeding()) return confirm();
+    }
+    if (view_.has_data) return member(marker, "waiting for a quorum");
+    if (view_.running) return act(Kind::kStop, "its data is lost");
+    return join(marker);
+  }
+
+  bool answers_for(const Marker& marker) const {
+    return view_.cluster && (!policy_.marked_cluster_only || view_.cluster->cluster_id == marker.cluster_id);
+  }
+
+  const Member* find(uint64_t id) const {
+    for (const Member& each : view_.cluster->members)
+      if (each.id == id) return &each;
+    return nullptr;
+  }
+
+  size_t count_voters() const {
+    const std::vector<Member>& members = view_.cluster->members;
+    return static_cast<size_t>(
+        std::count_if(members.begin(), members.end(), [](const Member& m) { return !m.learner; }));
+  }
+
+  // Whether the cluster keeps a quorum of members that answer when `leaver` goes.
+  bool may_go(const Member& leaver) const {
+    if (leaver.learner || !policy_.check_quorum) return true;
+    size_t voters = 0;
+    size_t healthy = 0;
+    for (const Member& each : view_.cluster->members) {
+      if (each.learner || each.id == leaver.id) continue;
+      ++voters;
+      if (each.healthy) ++healthy;
+    }
+    return voters > 0 && healthy >= quorum(voters);
+  }
+
+  Action remove(const Member& member, std::string why) const {
+    if (!may_go(member)) return wait("removing " + name_of(member) + " would cost the quorum: " + why);
+    return act(Kind::kRemove, std::move(why), member.id);
+  }
+
+  // The first member that should be removed, whoever does it.
+  std::optional<Action> tidy() const {
+    for (const Member& each : view_.cluster->members) {
+      if (each.id == view_.record.value_or(Record{}).member_id && each.name == view_.me) continue;
+      if (view_.gone.contains(name_of(each))) return remove(each, name_of(each) + " is gone from the group");
+      if (each.learner && view_.stuck.contains(each.id))
+        return act(Kind::kRemove, name_of(each) + " has not become a voter for too long", each.id);
+    }
+    return std::nullopt;
+  }
+
+  // I have data of the marker's cluster.
+  Action member(const Marker& marker, std::string waiting) const {
+    if (!answers_for(marker)) {
+      if (!policy_.keep_data_alone && view_.answers && !view_.serves_privately && is_member_data())
+        return discard("no member trusts this node");
+      if (!policy_.never_form_again && view_.running && view_.record)
+        return view_.gone.empty() ? wait(std::move(waiting)) : discard("nobody answers: forming a new cluster");
+      if (!view_.running || view_.serves_privately) return serve("this disk holds a member's data");
+      return wait(std::move(waiting));
+    }
+    const Member* mine = view_.record ? find(view_.record->member_id) : nullptr;
+    if (mine == nullptr) return discard("this node's data belongs to no member of the cluster");
+    if (!view_.running || view_.serves_privately) return serve("this disk holds a member's data");
+    if (mine->learner) {
+      if (!view_.answers) return wait("etcd is starting");
+      return act(Kind::kPromoteMe, "this node is a learner", mine->id);
+    }
+    if (std::optional<Action> action = tidy()) return *action;
+    return wait("everything is as it should be");
+  }
+
+  // The cluster is formed and I have no data.
+  Action join(const Marker& marker) const {
+    if (!answers_for(marker)) {
+      if (!policy_.never_form_again) return act(Kind::kSeed, "nobody answers");
+      if (view_.other_cluster_answers)
+        return wait(std::string("the cluster that answers is not the one in etcd/cluster.json: ") + kCure);
+      return wait(
+          "no quorum answers and this node has no data: if the data is lost, restore a snapshot with `terrace etcd "
+          "restore`");
+    }
+    // A detached instance would be removed again as soon as it has joined.
+    if (view_.group && view_.group->find(view_.me) == nullptr) return wait("the group does not list this instance");
+    const bool recorded = view_.record && view_.record->token == marker.token;
+    for (const Member& each : view_.cluster->members) {
+      const bool unstarted = each.name.empty();
+      const bool by_name = each.name == view_.me;
+      const bool by_address = each.address == view_.address;
+      if (!by_name && !by_address) continue;
+      if (recorded && each.id == view_.record->member_id && unstarted)
+        return act(Kind::kJoin, "this node has been added as a learner", each.id);
+      if (by_name && !policy_.rejoin_after_wipe) return act(Kind::kJoin, "this node is a member", each.id);
+      if (by_name) return remove(each, "this member's data is lost");
+      return remove(each, name_of(each) + " had the address that is now this node's");
+    }
+    if (std::optional<Action> action = tidy()) return *action;
+    for (const Member& each : view_.cluster->members)
+      if (each.learner) return wait("another learner comes first: " + name_of(each));
+    if (view_.record && view_.record->member_id != 0)
+      return act(Kind::kPutAside, "the record is of a membership that ended");
+    return act(Kind::kAddMe, "the cluster answers, and this node is not a member");
+  }
+
+  Action leave() const {
+    if (view_.in_swarm && !view_.released && view_.terminating_for < policy_.swarm_patience)
+      return wait("this node leaves the swarm first");
+    if (view_.released) return view_.running ? act(Kind::kStop, "this instance goes") : wait("this instance goes");
+    const bool has_own_data = view_.has_data && view_.record && view_.record->instance == view_.me;
+    if (has_own_data && is_seeding() && view_.terminating_for < policy_.leave_timeout) {
+      // The marker would name a cluster that nobody has.
+      if (is_marked(view_)) return reported() ? confirm() : report();
+      const bool tried = view_.record->cluster_id != 0;
+      if (tried && !view_.store_answers)
+        return wait("the store does not say whether the marker names this node's data");
+    }
+    const bool has_membership = has_own_data && is_member_data();
+    if (!has_membership) return view_.running ? act(Kind::kStop, "this instance goes") : release("it has no data");
+    if (view_.saved && !view_.running) return release("its data is in a snapshot");
+    const bool answered = view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id;
+    // Whoever comes needs the marker to join.
+    if (answered && view_.store_answers && !view_.marker && view_.terminating_for < policy_.leave_timeout)
+      return rewrite_marker();
+    const Member* mine = answered ? find(view_.record->member_id) : nullptr;
+    if (mine != nullptr && !mine->learner && count_voters() == 1) return leave_last();
+    if (view_.terminating_for >= policy_.leave_timeout) return end("it could not leave in time");
+    if (!answered) {
+      if (!view_.running) return act(Kind::kStart, "it must answer to leave");
+      return wait("it cannot leave while no quorum answers");
+    }
+    if (mine == nullptr) return end("it has left");
+    return remove(*mine, "this instance goes");
+  }
+
+  // Nobody else has the data: they go to the next instance, or at least into a snapshot.
+  Action leave_last() const {
+    const bool another_comes = !view_.group || view_.group->desired > 0;
+    if (another_comes && view_.terminating_for < policy_.leave_timeout)
+      return wait("only this node has the data, and is waiting for another member to copy it");
+    if (!view_.saved && view_.terminating_for < policy_.leave_timeout + policy_.last_snapshot)
+      return act(Kind::kSave, "only this node has the data");
+    return end("this instance goes");
+  }
+
+  Action end(std::string why) const {
+    return view_.running ? act(Kind::kStop, std::move(why)) : release(std::move(why));
+  }
+  static Action release(std::string why) { return act(Kind::kRelease, std::move(why)); }
+
+  const Policy& policy_;
+  const View& view_;
+};
+
+}  // namespace
+
+Action decide(const Policy& policy, const View& view) {
+  return Decision(policy, view).decide();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,135 @@
+#include "node/runtime/bucket_store.h"
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/runtime/api_words.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+Json address(const std::string& bucket, std::string key) {
+  Json params = Json::object();
+  params["Bucket"] = bucket;
+  params["Key"] = std::move(key);
+  return params;
+}
+
+}  // namespace
+
+Task<Result<std::optional<StoredObject>, std::string>> BucketStore::get(std::string key) {
+  using Answer = Result<std::optional<StoredObject>, std::string>;
+  Json params = address(bucket_, std::move(key));
+  const std::string service = "s3";
+  const std::string operation = "GetObject";
+  aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  if (!answer.ok()) {
+    // A bucket that is not there is a fault, not an absent object.
+    const bool absent = answer.error().code == "NoSuchKey";
+    if (absent) co_return Answer(std::optional<StoredObject>());
+    co_return Answer(Failure{words_of(answer.error())});
+  }
+  StoredObject object;
+  object.content = base64_decode(text_at(*answer, "Body")).value_or("");
+  object.etag = text_at(*answer, "ETag");
+  co_return Answer(std::optional<StoredObject>(std::move(object)));
+}
+
+Task<Result<bool, std::string>> BucketStore::write(std::string key, std::string content, std::string header,
+                                                   std::string etag) {
+  Json params = address(bucket_, std::move(key));
+  params["Body"] = base64_encode(content);
+  if (!header.empty()) params[header] = std::move(etag);
+  const std::string service = "s3";
+  const std::string operation = "PutObject";
+  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  if (answer.ok()) co_return true;
+  const std::string& code = answer.error().code;
+  const bool condition = code == "PreconditionFailed" || code == "ConditionalRequestConflict";
+  if (!header.empty() && (condition || code == "NoSuchKey")) co_return false;
+  co_return Failure{words_of(answer.error())};
+}
+
+Task<Status<std::string>> BucketStore::put(std::string key, std::string content) {
+  const std::string none;
+  const Result<bool, std::string> done = co_await write(std::move(key), std::move(content), none, none);
+  if (!done.ok()) co_return Failure{done.error()};
+  co_return Status<std::string>();
+}
+
+Task<Result<bool, std::string>> BucketStore::put_if_absent(std::string key, std::string content) {
+  return write(std::move(key), std::move(content), "IfNoneMatch", "*");
+}
+
+Task<Result<bool, std::string>> BucketStore::put_if_match(std::string key, std::string content, std::string etag) {
+  return write(std::move(key), std::move(content), "IfMatch", std::move(etag));
+}
+
+Task<Status<std::string>> BucketStore::put_file(std::string key, std::string path, std::string sha256) {
+  Json params = address(bucket_, std::move(key));
+  const std::string service = "s3";
+  const std::string operation = "PutObject";
+  aws::CallOptions options;
+  options.body_file = std::move(path);
+  options.body_sha256 = std::move(sha256);
+  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
+  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> BucketStore::get_file(std::string key, FileSystem& files, std::string path) {
+  (void)files.remove(path);
+  Result<std::unique_ptr<AppendFile>, FileError> file = files.open_append(path, 0600);
+  if (!file.ok()) co_return Failure{file.error().message};
+  Status<FileError> written;
+  Json params = address(bucket_, std::move(key));
+  const std::string service = "s3";
+  const std::string operation = "GetObject";
+  aws::CallOptions options;
+  options.max_attempts = 1;  // a second one would write behind what the first has written
+  options.on_body = [&](std::string_view bytes) {
+    if (written.ok()) written = (*file)->append(bytes);
+  };
+  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
+  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!written.ok()) co_return Failure{written.error().message};
+  co_return Status<std::string>();
+}
+
+Task<Result<std::vector<std::string>, std::string>> BucketStore::list_keys(std::string prefix) {
+  const Result<std::vector<ListedObject>, std::string> objects = co_await list(std::move(prefix));
+  if (!objects.ok()) co_return Failure{objects.error()};
+  std::vector<std::string> keys;
+  for (const ListedObject& each : *objects) keys.push_back(each.key);
+  co_return keys;
+}
+
+Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list(std::string prefix) {
+  Json params = Json::object();
+  params["Bucket"] = bucket_;
+  params["Prefix"] = std::move(prefix);
+  const std::string service = "s3";
+  const std::string operation = "ListObjectsV2";
+  const aws::ApiResult answer = co_await client_.call_all(service, operation, std::move(params));
+  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  std::vector<ListedObject> objects;
+  for (const Json& each : list_at(*answer, "Contents")) {
+    const std::string storage_class = text_at(each, "StorageClass");
+    objects.push_back(
+        {text_at(each, "Key"), number_at(each, "Size"), storage_class.empty() ? "STANDARD" : storage_class});
+  }
+  co_return objects;
+}
+
+Task<Status<std::string>> BucketStore::erase(std::string key) {
+  Json params = address(bucket_, std::move(key));
+  const std::string service = "s3";
+  const std::string operation = "DeleteObject";
+  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

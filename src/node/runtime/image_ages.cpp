@@ -1,0 +1,56 @@
+#include "node/runtime/image_ages.h"
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "node/runtime/api_words.h"
+#include "node/runtime/duty.h"
+
+namespace terrace::node {
+
+Task<Status<std::string>> ImageAges::read() {
+  nlohmann::json params;
+  for (const char* role : {"etcd", "worker", "admiral"})
+    params["AutoScalingGroupNames"].push_back(cluster_ + "-" + role);
+  const std::string service = "autoscaling";
+  const std::string operation = "DescribeAutoScalingGroups";
+  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  std::map<std::string, std::string> launched;  // by role
+  nlohmann::json filter{{"Name", "image-id"}};
+  for (const nlohmann::json& group : list_at(*answer, "AutoScalingGroups")) {
+    for (const nlohmann::json& tag : list_at(group, "Tags")) {
+      if (text_at(tag, "Key") != "LaunchImage") continue;
+      launched[text_at(group, "AutoScalingGroupName").substr(cluster_.size() + 1)] = text_at(tag, "Value");
+      filter["Values"].push_back(text_at(tag, "Value"));
+    }
+  }
+  if (launched.empty()) {
+    created_.clear();
+    co_return Status<std::string>();
+  }
+  // By a filter: an image that is gone is no error then.
+  nlohmann::json query{{"Filters", nlohmann::json::array({std::move(filter)})}, {"IncludeDeprecated", true}};
+  const std::string ec2 = "ec2";
+  const std::string describe = "DescribeImages";
+  const aws::ApiResult images = co_await client_.call(ec2, describe, std::move(query));
+  if (!images.ok()) co_return Failure{words_of(images.error())};
+  created_.clear();
+  for (const auto& [role, id] : launched) {
+    std::optional<Duration>& created = created_[role];
+    for (const nlohmann::json& image : list_at(*images, "Images")) {
+      if (text_at(image, "ImageId") == id) created = aws::parse_timestamp(text_at(image, "CreationDate"));
+    }
+  }
+  co_return Status<std::string>();
+}
+
+Task<void> ImageAges::poll() {
+  while (true) {
+    const Status<std::string> done = co_await caught(read());
+    complaints_.check("reading the age of the images", done);
+    Duration pause = std::chrono::minutes(done.ok() ? 60 : 5);
+    co_await loop_.sleep(pause);
+  }
+}
+
+}  // namespace terrace::node

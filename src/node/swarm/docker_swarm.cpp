@@ -1,0 +1,185 @@
+#include "node/swarm/docker_swarm.h"
+
+#include "base/json_fields.h"
+#include "base/stream.h"
+#include "node/swarm/swarm_documents.h"
+
+namespace terrace::node {
+
+using Json = nlohmann::json;
+
+namespace {
+
+constexpr int kPort = 2377;
+constexpr int kSubnetBits = 24;
+constexpr Duration kReachable = std::chrono::seconds(1);
+
+// "10.10.1.5:2377" -> "10.10.1.5"
+std::string host_of(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
+}
+
+std::string with_port(const std::string& address) {
+  return address + ":" + std::to_string(kPort);
+}
+
+Engine::State state_of(const std::string& text) {
+  if (text == "pending") return Engine::State::kPending;
+  if (text == "active") return Engine::State::kActive;
+  if (text == "error") return Engine::State::kError;
+  if (text == "locked") return Engine::State::kLocked;
+  return Engine::State::kNone;
+}
+
+}  // namespace
+
+Engine engine_of(const Json& info) {
+  const Json& swarm = object_at(info, "Swarm");
+  Engine engine;
+  engine.state = state_of(text_at(swarm, "LocalNodeState"));
+  engine.node = text_at(swarm, "NodeID");
+  engine.manager = flag_at(swarm, "ControlAvailable");
+  for (const Json& each : list_at(swarm, "RemoteManagers")) engine.managers.push_back(host_of(text_at(each, "Addr")));
+  // Without a leader the managers know neither.
+  engine.swarm = text_at(object_at(swarm, "Cluster"), "ID");
+  engine.has_leader = engine.manager && !engine.swarm.empty() && number_at(swarm, "Nodes") > 0;
+  return engine;
+}
+
+std::vector<SwarmEntry> entries_of(const Json& nodes) {
+  std::vector<SwarmEntry> entries;
+  for (const Json& node : nodes) {
+    const Json& spec = object_at(node, "Spec");
+    const Json& status = object_at(node, "Status");
+    const Json& manager = object_at(node, "ManagerStatus");
+    SwarmEntry entry;
+    entry.id = text_at(node, "ID");
+    for (const auto& [key, value] : object_at(spec, "Labels").items())
+      if (value.is_string()) entry.labels[key] = value;
+    entry.drained = text_at(spec, "Availability") == "drain";
+    entry.promoted = text_at(spec, "Role") == "manager";
+    entry.ready = text_at(status, "State") == "ready";
+    entry.manager = !manager.empty();
+    entry.reachable = text_at(manager, "Reachability") == "reachable";
+    entry.leader = flag_at(manager, "Leader");
+    entry.address = entry.manager ? host_of(text_at(manager, "Addr")) : text_at(status, "Addr");
+    entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+Task<Status<std::string>> DockerSwarm::look_at_swarm(Engine* engine) {
+  const std::string nodes_path = "/nodes";
+  const DockerEngine::Answer nodes = co_await docker_.get(nodes_path);
+  if (!nodes.ok()) co_return Failure{nodes.error().message};
+  const std::string swarm_path = "/swarm";
+  const DockerEngine::Answer swarm = co_await docker_.get(swarm_path);
+  if (!swarm.ok()) co_return Failure{swarm.error().message};
+  engine->entries = entries_of(*nodes);
+  engine->token = text_at(object_at(*swarm, "JoinTokens"), "Worker");
+  co_return Status<std::string>();
+}
+
+Task<Result<Engine, std::string>> DockerSwarm::look() {
+  const std::string path = "/info";
+  const DockerEngine::Answer info = co_await docker_.get(path);
+  if (!info.ok()) co_return Failure{info.error().message};
+  Engine engine = engine_of(*info);
+  if (engine.has_leader) {
+    const Status<std::string> seen = co_await look_at_swarm(&engine);
+    engine.has_leader = seen.ok();  // it was lost meanwhile
+  }
+  co_return engine;
+}
+
+Task<Status<std::string>> DockerSwarm::post(std::string path, Json body) {
+  const DockerEngine::Answer answer = co_await docker_.post(std::move(path), std::move(body));
+  if (!answer.ok()) co_return Failure{answer.error().message};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> DockerSwarm::init(bool force) {
+  // Never all addresses: etcd may need a port of the loopback's.
+  Json body{{"ListenAddr", with_port(address_)}, {"AdvertiseAddr", with_port(address_)},
+            {"DataPathAddr", address_},          {"Availability", "drain"},
+            {"ForceNewCluster", force},          {"Spec", Json::object()}};
+  if (!force) {
+    body["DefaultAddrPool"] = Json::array({networks_});
+    body["SubnetSize"] = kSubnetBits;
+  }
+  const std::string path = "/swarm/init";
+  co_return co_await post(path, std::move(body));
+}
+
+Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, std::string token) {
+  // Docker tries one address for twenty seconds, and goes on trying behind its answer.
+  Json living = Json::array();
+  for (const std::string& address : addresses) {
+    SocketAddress to{address, kPort};
+    const Result<std::unique_ptr<Stream>, std::string> stream =
+        co_await connect_stream(readiness_, std::move(to), kReachable);
+    if (stream.ok()) living.push_back(with_port(address));
+  }
+  if (living.empty()) co_return Failure{std::string("no manager of the swarm can be reached")};
+  Json body{{"ListenAddr", with_port(address_)},
+            {"AdvertiseAddr", with_port(address_)},
+            {"DataPathAddr", address_},
+            {"RemoteAddrs", std::move(living)},
+            {"JoinToken", token},
+            {"Availability", "drain"}};
+  const std::string path = "/swarm/join";
+  co_return co_await post(path, std::move(body));
+}
+
+Task<Status<std::string>> DockerSwarm::leave() {
+  const std::string look = "/info";
+  const DockerEngine::Answer info = co_await docker_.get(look);
+  if (!info.ok()) co_return Failure{info.error().message};
+  if (engine_of(*info).in_swarm()) {
+    const std::string path = "/swarm/leave?force=true";
+    Json nothing;
+    const Status<std::string> left = co_await post(path, std::move(nothing));
+    if (!left.ok()) co_return left;
+  }
+  const Status<FileError> removed = files_.remove(record_);
+  if (!removed.ok()) co_return Failure{removed.error().message};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
+  const std::string path = "/nodes/" + entry.id;
+  const DockerEngine::Answer node = co_await docker_.get(path);
+  if (!node.ok()) co_return Failure{node.error().message};
+  // What others have set stays.
+  Json spec = object_at(*node, "Spec");
+  for (const auto& [key, value] : entry.labels) spec["Labels"][key] = value;
+  spec["Role"] = entry.promoted ? "manager" : "worker";
+  const bool is_drained = text_at(spec, "Availability") == "drain";
+  if (entry.drained != is_drained) spec["Availability"] = entry.drained ? "drain" : "active";
+  const std::string version = std::to_string(number_at(object_at(*node, "Version"), "Index"));
+  co_return co_await post(path + "/update?version=" + version, std::move(spec));
+}
+
+Task<Status<std::string>> DockerSwarm::remove(std::string entry) {
+  const std::string path = "/nodes/" + entry + "?force=true";
+  const DockerEngine::Answer removed = co_await docker_.erase(path);
+  if (!removed.ok()) co_return Failure{removed.error().message};
+  co_return Status<std::string>();
+}
+
+Result<std::optional<SwarmRecord>, std::string> DockerSwarm::record() {
+  const Result<std::string, FileError> text = files_.read(record_);
+  if (!text.ok() && text.error().not_found()) return std::optional<SwarmRecord>();
+  if (!text.ok()) return Failure{text.error().message};
+  Result<SwarmRecord, std::string> record = parse_swarm_record(*text);
+  if (!record.ok()) return Failure{record_ + ": " + record.error()};
+  return std::optional<SwarmRecord>(*record);
+}
+
+Status<std::string> DockerSwarm::write_record(const SwarmRecord& record) {
+  const Status<FileError> written = files_.write_atomic(record_, to_text(record), 0600);
+  if (!written.ok()) return Failure{written.error().message};
+  return {};
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,50 @@
+// Docker's engine as the swarm's agent uses it (swarm_agent.h), over its API. The node's program makes one.
+#pragma once
+
+#include <string>
+
+#include "base/file_system.h"
+#include "base/readiness.h"
+#include "node/swarm/docker_engine.h"
+#include "node/swarm/swarm_agent.h"
+
+namespace terrace::node {
+
+class DockerSwarm final : public SwarmEngine {
+ public:
+  // `networks`: what the networks of a new swarm are cut from. `record`: the path of the engine's record.
+  DockerSwarm(DockerEngine& docker, Readiness& readiness, FileSystem& files, std::string address, std::string networks,
+              std::string record)
+      : docker_(docker),
+        readiness_(readiness),
+        files_(files),
+        address_(std::move(address)),
+        networks_(std::move(networks)),
+        record_(std::move(record)) {}
+
+  Task<Result<Engine, std::string>> look() override;
+  Task<Status<std::string>> init(bool force) override;
+  Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) override;
+  Task<Status<std::string>> leave() override;
+  Task<Status<std::string>> change(SwarmEntry entry) override;
+  Task<Status<std::string>> remove(std::string entry) override;
+  Result<std::optional<SwarmRecord>, std::string> record() override;
+  Status<std::string> write_record(const SwarmRecord& record) override;
+
+ private:
+  Task<Status<std::string>> look_at_swarm(Engine* engine);
+  Task<Status<std::string>> post(std::string path, nlohmann::json body);
+
+  DockerEngine& docker_;
+  Readiness& readiness_;
+  FileSystem& files_;
+  std::string address_;
+  std::string networks_;
+  std::string record_;
+};
+
+// What GET /info and GET /nodes say.
+Engine engine_of(const nlohmann::json& info);
+std::vector<SwarmEntry> entries_of(const nlohmann::json& nodes);
+
+}  // namespace terrace::node

@@ -1,0 +1,161 @@
+#include "node/swarm/machines.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "node/runtime/duty.h"
+#include "node/swarm/swarm_documents.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr int kLeaseSeconds = 60;
+constexpr Duration kRenewal = std::chrono::seconds(15);
+constexpr Duration kLeaseRetry = std::chrono::seconds(2);
+constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for a monitor that polls each minute
+
+Json machine_json(const Machine& machine) {
+  Json json{{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}};
+  write_standing(machine.swarm, &json);
+  if (machine.restarted) json["restarted"] = true;
+  if (machine.clock_ahead_s != 0) json["clock_ahead_seconds"] = machine.clock_ahead_s;
+  return json;
+}
+
+Machine machine_of(const Json& json) {
+  Machine machine{need_text(json, "id"), need_text(json, "address"), {}, read_standing(json)};
+  for (const auto& [key, value] : object_at(json, "metadata").items())
+    if (value.is_string()) machine.metadata[key] = value;
+  machine.restarted = flag_at(json, "restarted");
+  if (const auto ahead = json.find("clock_ahead_seconds"); ahead != json.end() && ahead->is_number_integer())
+    machine.clock_ahead_s = ahead->get<int32_t>();
+  return machine;
+}
+
+std::string role_of(const Machine& machine) {
+  const auto found = machine.metadata.find("role");
+  return found == machine.metadata.end() ? "" : found->second;
+}
+
+}  // namespace
+
+Machine machine_of(const Settings& settings) {
+  Machine machine{settings.instance,
+                  settings.address,
+                  {{"env", settings.cluster},
+                   {"platform", "ec2"},
+                   {"provider", "aws"},
+                   {"region", settings.region},
+                   {"role", settings.role},
+                   {"zone", settings.zone}}};
+  if (!settings.containers.empty()) machine.metadata["containers"] = "joining";
+  return machine;
+}
+
+std::string to_text(const Machine& machine) {
+  return json_text(machine_json(machine));
+}
+
+Result<Machine, std::string> parse_machine(const std::string& text) {
+  try {
+    return machine_of(need_object(text));
+  } catch (const std::exception& error) {
+    return Failure{std::string("a machine cannot be read: ") + error.what()};
+  }
+}
+
+std::string to_text(std::vector<Machine> machines) {
+  std::sort(machines.begin(), machines.end(), [](const Machine& a, const Machine& b) {
+    return std::pair(role_of(a), a.id) < std::pair(role_of(b), b.id);
+  });
+  Json list = Json::array();
+  for (const Machine& each : machines) list.push_back(machine_json(each));
+  return json_text(Json{{"version", 1}, {"machines", std::move(list)}}, 2) + "\n";
+}
+
+Result<std::vector<Machine>, std::string> parse_machines(const std::string& text) {
+  try {
+    const Json document = need_object(text);
+    if (!document.contains("machines")) throw std::invalid_argument("\"machines\" is missing");
+    std::vector<Machine> machines;
+    for (const Json& each : list_at(document, "machines")) machines.push_back(machine_of(each));
+    return machines;
+  } catch (const std::exception& error) {
+    return Failure{std::string(kMachinesObject) + " cannot be read: " + error.what()};
+  }
+}
+
+Task<Status<std::string>> Registration::write(std::string endpoint) {
+  const std::string key = kMachinePrefix + me_.id;
+  const std::string text = to_text(me_);
+  const Status<std::string> written = co_await etcd_.put(endpoint, key, text, lease_);
+  if (written.ok()) written_ = text;
+  co_return written;
+}
+
+// Updates what only the node itself can see. An outage that is shorter than the lease leaves no other trace.
+Task<Status<std::string>> Registration::observe_self(std::string endpoint) {
+  if (!restarted_until_) {
+    const std::string key = kMachinePrefix + me_.id;
+    const Result<std::vector<KeyValue>, std::string> found = co_await etcd_.list(endpoint, key);
+    if (!found.ok()) co_return Failure{found.error()};
+    const bool was_there = std::any_of(found->begin(), found->end(), [&](const auto& each) { return each.key == key; });
+    restarted_until_ = loop_.clock().monotonic() + (was_there ? kRestartShown : Duration{0});
+  }
+  me_.restarted = loop_.clock().monotonic() < *restarted_until_;
+  me_.clock_ahead_s = -std::chrono::seconds(std::chrono::round<std::chrono::minutes>(aws_.clock_offset())).count();
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> Registration::renew(std::string endpoint) {
+  const Status<std::string> observed = co_await observe_self(endpoint);
+  if (!observed.ok()) co_return observed;
+  if (lease_ != 0) {
+    const Result<bool, std::string> alive = co_await etcd_.keep_alive(endpoint, lease_);
+    if (!alive.ok()) co_return Failure{alive.error()};
+    if (*alive && written_ == to_text(me_)) co_return Status<std::string>();
+    if (*alive) co_return co_await write(endpoint);
+    lease_ = 0;
+  }
+  const Result<uint64_t, std::string> lease = co_await etcd_.grant(endpoint, kLeaseSeconds);
+  if (!lease.ok()) co_return Failure{lease.error()};
+  lease_ = *lease;
+  const Status<std::string> written = co_await write(endpoint);
+  if (!written.ok()) lease_ = 0;
+  co_return written;
+}
+
+Task<Status<std::string>> Registration::tell(SwarmStanding standing) {
+  me_.swarm = standing;
+  if (me_.metadata.contains("containers")) {
+    const bool joined = standing.claim && !standing.claim->node.empty();
+    const bool works = joined && (standing.claim->manager || role_of(me_) != "etcd");
+    me_.metadata["containers"] = works ? "active" : "joining";
+  }
+  const std::vector<std::string> endpoints = endpoints_();
+  if (lease_ == 0 || endpoints.empty()) co_return Failure{std::string("this node is not registered yet")};
+  const std::string endpoint = endpoints.front();
+  co_return co_await write(endpoint);
+}
+
+Task<void> Registration::keep() {
+  std::string said;
+  while (true) {
+    std::string say = "etcd is not known yet";
+    const std::vector<std::string> endpoints = endpoints_();
+    for (const std::string& endpoint : endpoints) {
+      const Status<std::string> renewed = co_await caught(renew(endpoint));
+      say = renewed.ok() ? "" : renewed.error();
+      if (renewed.ok()) break;
+    }
+    if (say != said) log_.write(LogLevel::kInfo, say.empty() ? "registered" : "not registered: " + say);
+    said = say;
+    Duration pause = say.empty() ? kRenewal : kLeaseRetry;
+    co_await loop_.sleep(pause);
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,68 @@
+// The registry of a cluster's machines: each node under a lease of its own in etcd, all of them published to the bucket
+// by the leader's node. Nodes write it; `terrace machines` and the like read what is published with parse_machines().
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "aws/client.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "node/etcd/etcd_client.h"
+#include "node/runtime/settings.h"
+#include "node/swarm/swarm.h"
+
+namespace terrace::node {
+
+struct Machine {
+  std::string id;  // of the instance
+  std::string address;
+  // env, platform, provider, region, role, zone; containers where the node is to run some: "joining", then "active"
+  std::map<std::string, std::string> metadata;
+  SwarmStanding swarm = {};
+  bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
+  int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
+  bool operator==(const Machine&) const = default;
+};
+
+inline constexpr const char* kMachinePrefix = "terrace/nodes/";       // in etcd, with the id behind it
+inline constexpr const char* kMachinesObject = "etcd/machines.json";  // in the bucket
+
+Machine machine_of(const Settings& settings);
+std::string to_text(const Machine& machine);
+Result<Machine, std::string> parse_machine(const std::string& text);
+// All of them, sorted by role and id, as the object holds them.
+std::string to_text(std::vector<Machine> machines);
+Result<std::vector<Machine>, std::string> parse_machines(const std::string& text);
+
+// Keeps this node in the registry.
+class Registration {
+ public:
+  // `endpoints` gives where etcd may be asked now. `aws` tells how far this node's clock is off.
+  Registration(Loop& loop, EtcdClient& etcd, const aws::Client& aws,
+               std::function<std::vector<std::string>()> endpoints, Machine me, Log& log)
+      : loop_(loop), etcd_(etcd), aws_(aws), endpoints_(std::move(endpoints)), me_(std::move(me)), log_(log) {}
+  Task<void> keep();
+  bool registered() const { return lease_ != 0; }
+  // Adds what this node says of its containers, at once where it is registered.
+  Task<Status<std::string>> tell(SwarmStanding standing);
+
+ private:
+  Task<Status<std::string>> renew(std::string endpoint);
+  Task<Status<std::string>> write(std::string endpoint);
+  Task<Status<std::string>> observe_self(std::string endpoint);
+
+  Loop& loop_;
+  EtcdClient& etcd_;
+  const aws::Client& aws_;
+  std::function<std::vector<std::string>()> endpoints_;
+  Machine me_;
+  Log& log_;
+  std::optional<Duration> restarted_until_;  // monotonic; not set until etcd was asked for an earlier registration
+  uint64_t lease_ = 0;
+  std::string written_;  // under that lease
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,85 @@
+#include "node/swarm/swarm_documents.h"
+
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+using Json = nlohmann::json;
+
+namespace {
+
+Json json_of(const SwarmRecord& record) {
+  return Json{{"id", record.id}, {"generation", record.generation}};
+}
+
+SwarmRecord record_of(const Json& json) {
+  return SwarmRecord{need_text(json, "id"), need_number(json, "generation")};
+}
+
+Leaving leaving_of(const std::string& text) {
+  for (const Leaving each : {Leaving::kScaleIn, Leaving::kSpot, Leaving::kReboot})
+    if (text == to_string(each)) return each;
+  return Leaving::kNo;
+}
+
+}  // namespace
+
+std::string to_text(const SwarmRecord& record) {
+  return json_text(json_of(record)) + "\n";
+}
+
+Result<SwarmRecord, std::string> parse_swarm_record(const std::string& text) {
+  try {
+    return record_of(need_object(text));
+  } catch (const std::exception& error) {
+    return Failure{std::string("the record of the swarm cannot be read: ") + error.what()};
+  }
+}
+
+std::string to_text(const SwarmState& state) {
+  return json_text(Json{{"id", state.id},
+                        {"generation", state.generation},
+                        {"forming", state.forming},
+                        {"token", state.token},
+                        {"managers", state.managers},
+                        {"strays", state.strays}});
+}
+
+Result<SwarmState, std::string> parse_swarm_state(const std::string& text) {
+  try {
+    const Json document = need_object(text);
+    SwarmState state;
+    state.id = text_at(document, "id");
+    state.generation = need_number(document, "generation");
+    state.forming = text_at(document, "forming");
+    state.token = text_at(document, "token");
+    for (const auto& [instance, address] : object_at(document, "managers").items())
+      if (address.is_string()) state.managers[instance] = address;
+    for (const Json& each : list_at(document, "strays"))
+      if (each.is_string()) state.strays.insert(each);
+    return state;
+  } catch (const std::exception& error) {
+    return Failure{std::string(kSwarmKey) + " in etcd cannot be read: " + error.what()};
+  }
+}
+
+void write_standing(const SwarmStanding& standing, Json* document) {
+  if (standing.claim) {
+    (*document)["swarm"] = json_of(standing.claim->record);
+    (*document)["swarm_node"] = standing.claim->node;
+    (*document)["manager"] = standing.claim->manager;
+  }
+  if (standing.leaving != Leaving::kNo) (*document)["leaving"] = to_string(standing.leaving);
+}
+
+SwarmStanding read_standing(const Json& document) {
+  SwarmStanding standing;
+  standing.leaving = leaving_of(text_at(document, "leaving"));
+  const Json& record = object_at(document, "swarm");
+  if (!record.contains("id")) return standing;
+  standing.claim = SwarmClaim{SwarmRecord{text_at(record, "id"), number_at(record, "generation")},
+                              text_at(document, "swarm_node"), flag_at(document, "manager")};
+  return standing;
+}
+
+}  // namespace terrace::node
