@@ -39,7 +39,7 @@ set_source_files_properties(src/base/instances.cpp src/base/fmt_instances.cpp sr
   src/lang/instances.cpp src/aws/instances.cpp
   PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
 # ncurses has macros with common names.
-set_source_files_properties(src/cli/commands/menu_command.cpp src/cli/views/lab_status.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+set_source_files_properties(src/cli/commands/cluster/menu_command.cpp src/cli/commands/lab/lab_status.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 
 # A plan's text may have many thousand objects: unlike the rest of cli it is compiled to be fast.
 if(CMAKE_BUILD_TYPE STREQUAL Release)

@@ -2,9 +2,9 @@
 
 #include "base/text.h"
 #include "cli/activity.h"
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/root_commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/each_stack.h"
 #include "cluster/values.h"
 #include "hcl/scanner.h"

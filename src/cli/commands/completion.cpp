@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/shell.h"
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 

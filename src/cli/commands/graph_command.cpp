@@ -4,8 +4,8 @@
 
 #include <array>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/root_state.h"
 #include "cli/views/apply_text.h"

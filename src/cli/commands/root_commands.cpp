@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/etcd_replacement.h"
 #include "cli/run/own_process.h"
@@ -25,15 +25,6 @@
 #include "plan/plan_file.h"
 
 namespace terrace::cli {
-
-bool has_configuration(Context& context, const std::string& directory) {
-  Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(directory);
-  if (!entries) return false;
-  for (const DirectoryEntry& entry : *entries) {
-    if (entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json")) return true;
-  }
-  return false;
-}
 
 namespace {
 

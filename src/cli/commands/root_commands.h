@@ -8,9 +8,6 @@
 
 namespace terrace::cli {
 
-// Has the directory files of a configuration?
-bool has_configuration(Context& context, const std::string& directory = ".");
-
 int init_command(Context& context, const Arguments& arguments);
 int get_command(Context& context, const Arguments& arguments);
 int force_unlock_command(Context& context, const Arguments& arguments);

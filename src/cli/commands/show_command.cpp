@@ -1,8 +1,8 @@
 // terrace show
 #include <fmt/format.h>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/root_state.h"

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/root_commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"

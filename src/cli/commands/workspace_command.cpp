@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "cli/commands/cluster_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/root_commands.h"
+#include "cli/run/cluster_commands.h"
 #include "cli/run/root_state.h"
 #include "state/session.h"
 

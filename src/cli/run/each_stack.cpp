@@ -5,8 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/commands/cluster_commands.h"
-#include "cli/commands/root_commands.h"
+#include "cli/run/cluster_commands.h"
 #include "hcl/native_body.h"
 
 namespace terrace::cli {

@@ -1,4 +1,4 @@
-#include "cli/commands/menu_model.h"
+#include "cli/commands/cluster/menu_model.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,158 @@
+#include "cli/commands/apps/apps_access.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/run/own_process.h"
+#include "cluster/health_facts.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr int kTries = 5;  // against others who change the same
+
+}  // namespace
+
+bool AppsAccess::open(bool changes) {
+  if (!cluster_.connect() || (changes && !cluster_.check_session_lock())) return false;
+  if (cluster_.values().text("container_network").empty())
+    return context_.refuse("Containers are off",
+                           "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");
+  store_.emplace(cluster_.aws().client(), cluster_.bucket("cloudinit"));
+  return true;
+}
+
+bool AppsAccess::refuse(const std::string& what, std::string error) const {
+  fail(what, std::move(error));
+  return false;
+}
+
+int AppsAccess::fail(const std::string& what, std::string error) const {
+  if (!error.empty()) error[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(error[0])));
+  return context_.fail(what + " failed", error + ".");
+}
+
+std::string AppsAccess::me() const {
+  const state::Identity identity = process_identity();
+  return identity.user + "@" + identity.host;
+}
+
+int64_t AppsAccess::now() const {
+  return std::chrono::duration_cast<std::chrono::seconds>(context_.clock.wall()).count();
+}
+
+std::optional<node::AppsReport> AppsAccess::report() {
+  const Result<std::optional<node::StoredObject>, std::string> object =
+      context_.loop.run(store_->get(node::kAppsStatus));
+  if (!object.ok()) {
+    fail("Reading the state of the applications", object.error());
+    return std::nullopt;
+  }
+  if (!*object) return node::AppsReport{};
+  Result<node::AppsReport, std::string> report = node::parse_apps_report((*object)->content);
+  if (!report.ok()) {
+    fail("Reading the state of the applications", report.error());
+    return std::nullopt;
+  }
+  return std::move(*report);
+}
+
+std::optional<node::AppReport> AppsAccess::report_of(const std::string& app) {
+  const std::optional<node::AppsReport> all = report();
+  if (!all) return std::nullopt;
+  for (const node::AppReport& each : all->applications) {
+    if (each.name == app) return each;
+  }
+  context_.fail(fmt::format("There is no application {}", app), "To list the applications, run \"terrace apps\".");
+  return std::nullopt;
+}
+
+bool AppsAccess::is_fresh(const node::AppsReport& report) {
+  return cluster::is_recent_report(report.time, cluster_.aws());
+}
+
+int AppsAccess::no_answer(const node::AppsReport& report, int code) const {
+  std::string detail = report.time.empty() ? "No manager has reported yet. "
+                                           : fmt::format("No manager has reported since {}. ", report.time);
+  for (const std::string& each : report.problems) detail += each + " ";
+  if (has_asked_) detail += "Your request is saved, and runs when a manager is back. ";
+  context_.fail("The swarm does not answer", detail + "To see why, run \"terrace status\".");
+  return code;
+}
+
+// A version, or a number of tasks, that did not run is not asked for again by the way.
+bool AppsAccess::leave_out_failed(const std::string& app, node::WantedApp* wanted) {
+  const std::optional<node::AppsReport> all = report();
+  if (!all) return false;
+  for (const node::AppReport& each : all->applications) {
+    if (each.name != app || each.request != wanted->request || each.state != "rolled back") continue;
+    wanted->version = each.version;
+    wanted->scales = each.scales;
+  }
+  return true;
+}
+
+std::optional<std::string> AppsAccess::ask(const std::string& app,
+                                           const std::function<bool(node::WantedApp&)>& change) {
+  const std::string key = node::wanted_key(app);
+  for (int i = 0; i < kTries; ++i) {
+    const Result<std::optional<node::StoredObject>, std::string> before = context_.loop.run(store_->get(key));
+    node::WantedApp wanted;
+    Status<std::string> read;
+    if (!before.ok()) {
+      read = Failure{before.error()};
+    } else if (*before) {
+      Result<node::WantedApp, std::string> parsed = node::parse_wanted_app((*before)->content);
+      if (parsed.ok()) wanted = std::move(*parsed);
+    }
+    if (!read.ok()) {
+      fail("Reading the desired state", read.error());
+      return std::nullopt;
+    }
+    if (!leave_out_failed(app, &wanted) || !change(wanted)) return std::nullopt;
+    wanted.request = context_.random.uuid();
+    wanted.who = me();
+    wanted.time = rfc3339(context_.clock.wall());
+    const std::string text = to_text(wanted);
+    const Result<bool, std::string> written = context_.loop.run(
+        *before ? store_->put_if_match(key, text, (*before)->etag) : store_->put_if_absent(key, text));
+    if (!written.ok()) {
+      fail("Sending the request", written.error());
+      return std::nullopt;
+    }
+    has_asked_ = *written;
+    if (*written) return ring() ? std::optional<std::string>(wanted.request) : std::nullopt;
+  }
+  context_.fail("Failed to send the request", fmt::format("Others keep changing {}. Try again.", app));
+  return std::nullopt;
+}
+
+bool AppsAccess::ring() {
+  const std::string text = nlohmann::json{{"id", context_.random.uuid()}}.dump();
+  const Status<std::string> rung = context_.loop.run(store_->put(node::kAppsBell, text));
+  return rung.ok() || refuse("Sending the request", rung.error());
+}
+
+std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::string& app) {
+  const std::string prefix = node::kAppVersions + app + "/";
+  nlohmann::json params = {{"Bucket", cluster_.bucket("cloudinit")}, {"Prefix", prefix}};
+  const aws::ApiResult listed =
+      context_.loop.run(cluster_.aws().client().call_all("s3", "ListObjectsV2", std::move(params)));
+  if (!listed.ok()) {
+    cluster_.fail("Listing versions", listed.error());
+    return std::nullopt;
+  }
+  std::vector<Version> versions;
+  for (const nlohmann::json& each : listed->value("Contents", nlohmann::json::array())) {
+    const std::string key = each.value("Key", "");
+    versions.push_back({key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")});
+  }
+  std::sort(versions.begin(), versions.end(), [](const Version& a, const Version& b) { return a.time > b.time; });
+  return versions;
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,124 @@
+// apps: the applications of the cluster, as its keeper publishes them.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "aws/timestamp.h"
+#include "cli/commands/apps/apps_access.h"
+#include "cli/commands/commands.h"
+#include "cli/views/table.h"
+
+namespace terrace::cli {
+
+namespace {
+
+std::string tasks_of(uint64_t running, uint64_t wanted) {
+  return fmt::format("{}/{}", running, wanted);
+}
+
+int list(Context& context, const Arguments& arguments) {
+  bool json = false;
+  Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
+  flags.boolean("json", &json, "Print the list as JSON.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  AppsAccess access(context);
+  if (!access.open(false)) return 1;
+  const std::optional<node::AppsReport> report = access.report();
+  if (!report) return 1;
+  if (json) context.print(to_text(*report));
+  if (!json && !report->applications.empty()) {
+    std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
+    for (const node::AppReport& each : report->applications)
+      rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.wanted()), each.who,
+                      age_text(each.since, access.now())});
+    context.print(table_text(rows, context.terminal.color()));
+  }
+  if (!access.is_fresh(*report)) return access.no_answer(*report, 1);
+  if (json) return 0;
+  if (report->applications.empty())
+    context.print(
+        "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
+  if (!report->problems.empty()) context.print("\n");
+  for (const std::string& each : report->problems) context.print(visible(each) + "\n");
+  return 0;
+}
+
+void print_status(AppsAccess& access, const node::AppReport& app, const std::vector<AppsAccess::Version>& versions) {
+  Context& context = access.context();
+  const bool color = context.terminal.color();
+  context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, app.state, app.version,
+                            visible(app.who), age_text(app.since, access.now())));
+  if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
+  std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
+  std::vector<std::string> faults;
+  for (const node::ServiceView& each : app.services) {
+    rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.wanted), each.image,
+                    fmt::format("{}", fmt::join(each.ports, ", "))});
+    faults.insert(faults.end(), each.faults.begin(), each.faults.end());
+  }
+  if (!app.services.empty()) context.print("\n" + table_text(rows, color));
+  if (!faults.empty()) context.print("\nTasks that failed\n");
+  for (const std::string& each : faults) context.print("  " + visible(each) + "\n");
+  rows = {{"VERSION", "STORED", "IS"}};
+  for (const AppsAccess::Version& each : versions) {
+    const std::optional<Duration> stored = aws::parse_timestamp(each.time);
+    const int64_t when = stored ? std::chrono::duration_cast<std::chrono::seconds>(*stored).count() : 0;
+    rows.push_back({each.name, age_text(when, access.now()) + " ago",
+                    each.name == app.version  ? "in use"
+                    : each.name == app.failed ? "failed"
+                                              : ""});
+  }
+  if (!versions.empty()) context.print("\n" + table_text(rows, color));
+}
+
+int status(Context& context, const Arguments& arguments) {
+  bool json = false;
+  Flags flags("apps status [options] NAME",
+              "Shows an application: its services, its failed tasks with Docker's errors, and its versions.");
+  flags.boolean("json", &json, "Print it as JSON.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps status registry");
+  AppsAccess access(context);
+  if (!access.open(false)) return 1;
+  const std::optional<node::AppsReport> report = access.report();
+  const std::optional<node::AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
+  if (!app) return 1;
+  const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app->name);
+  if (!versions) return 1;
+  if (json) {
+    nlohmann::json document = nlohmann::json::parse(to_text(node::AppsReport{"", {*app}, {}}))["applications"][0];
+    for (const AppsAccess::Version& each : *versions)
+      document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
+    context.print(document.dump(2) + "\n");
+  } else {
+    print_status(access, *app, *versions);
+  }
+  return access.is_fresh(*report) ? 0 : access.no_answer(*report, 1);
+}
+
+constexpr Command kAppsSubcommands[] = {
+    {"list", "List the applications (the default)", list, true},
+    {"status", "Show one: services, failed tasks, versions", status, true},
+    {"deploy", "Deploy the application in a folder", apps_deploy_command, true},
+    {"rollback", "Roll back to an earlier version", apps_rollback_command, true},
+    {"scale", "Set the number of tasks of services", apps_scale_command, true},
+    {"remove", "Remove an application", apps_remove_command, true},
+    {"logs", "Show the logs of an application", apps_logs_command, true},
+    {"secret", "Set, list or remove secrets", apps_secret_command, true},
+    {"login", "Store the password of a private registry", apps_login_command, true},
+    {"logout", "Remove that password", apps_logout_command, true},
+};
+
+}  // namespace
+
+int apps_command(Context& context, const Arguments& arguments) {
+  const bool wants_help =
+      !arguments.empty() && (arguments[0] == "-help" || arguments[0] == "--help" || arguments[0] == "-h");
+  if (arguments.empty() || (arguments[0].starts_with('-') && !wants_help)) return list(context, arguments);
+  return run_subcommand(context, "apps", "The cluster's applications: folders with a Compose file.", kAppsSubcommands,
+                        arguments);
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,196 @@
+// Following a request to the keeper: lines as the services get there, and how it ended.
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/commands/apps/apps_access.h"
+#include "cli/run/signals.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr Duration kLook = std::chrono::seconds(1);
+constexpr int kGoesOn = 2;
+
+Task<void> pause(Loop& loop) {
+  co_await loop.sleep(kLook);
+}
+
+class Wait {
+ public:
+  Wait(AppsAccess& access, std::string app, std::string request, const AppsWaitOptions& options)
+      : access_(access),
+        context_(access.context()),
+        app_(std::move(app)),
+        request_(std::move(request)),
+        options_(options),
+        begun_(context_.clock.monotonic()) {}
+
+  int run(const Signals& signals) {
+    while (true) {
+      const std::optional<node::AppsReport> report = access_.report();
+      if (!report) return 1;
+      if (const std::optional<int> code = look(*report)) return *code;
+      const Duration passed = context_.clock.monotonic() - begun_;
+      if (passed >= options_.timeout) return goes_on(fmt::format("{} is not done yet", app_));
+      show_progress(passed);
+      context_.loop.run(pause(context_.loop));
+      if (signals.interrupt.requested) return goes_on("Interrupted");
+    }
+  }
+
+ private:
+  std::optional<int> look(const node::AppsReport& report) {
+    const auto found = std::find_if(report.applications.begin(), report.applications.end(),
+                                    [&](const node::AppReport& each) { return each.name == app_; });
+    const bool is_there = found != report.applications.end();
+    if (is_there && found->request == request_) {
+      show_services(*found);
+      if (found->is_ended) return ended(*found);
+      return is_silent(report) ? std::optional<int>(access_.no_answer(report, kGoesOn)) : std::nullopt;
+    }
+    const std::optional<node::WantedApp> wanted = wanted_now();
+    if (!wanted) return 1;
+    if (wanted->request != request_) {
+      clear();
+      return context_.fail(
+          fmt::format("Replaced by {} from {}", wanted->is_removed ? "a removal" : wanted->version, wanted->who),
+          fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
+    }
+    if (wanted->is_removed && !is_there && !report.time.empty()) {
+      clear();
+      context_.print(options_.json ? nlohmann::json{{"name", app_}, {"state", "removed"}}.dump(2) + "\n"
+                                   : fmt::format("{} is removed. Its volumes stay on the nodes.\n", app_));
+      return 0;
+    }
+    return is_silent(report) ? std::optional<int>(access_.no_answer(report, kGoesOn)) : std::nullopt;
+  }
+
+  bool is_silent(const node::AppsReport& report) {
+    // In a new cluster the swarm is still being formed.
+    const Duration patience = report.time.empty() ? kFirstReport : kSilence;
+    const bool is_silent = !access_.is_fresh(report) && context_.clock.monotonic() - begun_ >= patience;
+    if (is_silent) clear();
+    return is_silent;
+  }
+
+  std::optional<node::WantedApp> wanted_now() {
+    const Result<std::optional<node::StoredObject>, std::string> object =
+        context_.loop.run(access_.store().get(node::wanted_key(app_)));
+    if (object.ok() && !*object) return node::WantedApp{};
+    const Result<node::WantedApp, std::string> wanted =
+        object.ok() ? node::parse_wanted_app((*object)->content) : Failure{object.error()};
+    if (wanted.ok()) return *wanted;
+    access_.fail("Reading the desired state", wanted.error());
+    return std::nullopt;
+  }
+
+  int ended(const node::AppReport& app) {
+    clear();
+    if (options_.json) context_.print(report_json(app));
+    if (app.state == "running" || app.state == "degraded") {
+      if (!options_.json)
+        context_.print(
+            fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.wanted()));
+      return 0;
+    }
+    if (app.failed == app.version && app.state == "rolled back")
+      return context_.fail(fmt::format("Failed to scale {}", app_),
+                           fmt::format("{}\nThe previous numbers of tasks were restored.", app.why));
+    const std::string after = app.state == "rolled back"
+                                  ? fmt::format("{} is back at version {}.", app_, app.version)
+                                  : "There is no earlier version to roll back to, so it stays as it is.";
+    return context_.fail(fmt::format("Version {} of {} failed", app.failed, app_),
+                         fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", app.why, after, app_));
+  }
+
+  static std::string report_json(const node::AppReport& app) {
+    node::AppsReport alone;
+    alone.applications.push_back(app);
+    return nlohmann::json::parse(to_text(alone))["applications"][0].dump(2) + "\n";
+  }
+
+  // A line for each that got there, and for each task that failed.
+  void show_services(const node::AppReport& app) {
+    waiting_.clear();
+    if (app.state == "removing") return;
+    if (app.state == "deploying" && !app.failed.empty()) say("back", "Rolling back to version " + app.version);
+    for (const node::ServiceView& each : app.services) {
+      const bool is_there = each.version == app.version &&
+                            (each.phase == node::ServicePhase::kRunning || each.phase == node::ServicePhase::kDone);
+      const std::string count = fmt::format("{} of {} tasks", each.running, each.wanted);
+      if (is_there) {
+        say(each.name + app.version,
+            each.phase == node::ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
+      } else {
+        waiting_ += (waiting_.empty() ? "" : ", ") + fmt::format("{} ({})", each.name, count);
+        if (!each.why.empty()) say(each.name + each.why, each.name + ": " + each.why);
+      }
+    }
+  }
+
+  void say(const std::string& id, const std::string& line) {
+    if (options_.json || !said_.insert(id).second) return;
+    clear();
+    context_.print("  " + visible(line) + "\n");
+  }
+
+  void show_progress(Duration passed) {
+    if (options_.json || !context_.terminal.is_live()) return;
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(passed).count();
+    std::string line = fmt::format("Waiting for {}, {} s", waiting_.empty() ? "the swarm" : waiting_, seconds);
+    line.resize(std::min<size_t>(line.size(), static_cast<size_t>(std::max(context_.terminal.width() - 1, 20))));
+    context_.print("\r\x1b[K" + line);
+    is_drawn_ = true;
+  }
+
+  void clear() {
+    if (is_drawn_) context_.print("\r\x1b[K");
+    is_drawn_ = false;
+  }
+
+  int goes_on(const std::string& what) {
+    clear();
+    context_.terminal.print_error(fmt::format(
+        "{}. The change continues in the cluster. To see its progress, run \"terrace apps status {}\".\n", what, app_));
+    return kGoesOn;
+  }
+
+  static constexpr Duration kSilence = std::chrono::seconds(10);
+  static constexpr Duration kFirstReport = std::chrono::minutes(2);
+
+  AppsAccess& access_;
+  Context& context_;
+  std::string app_;
+  std::string request_;
+  const AppsWaitOptions& options_;
+  Duration begun_;
+  std::string waiting_;
+  std::set<std::string> said_;
+  bool is_drawn_ = false;
+};
+
+}  // namespace
+
+void AppsWaitOptions::add_to(Flags& flags) {
+  flags.boolean("detach", &detach, "Don't wait for the result.");
+  flags.boolean("json", &json, "Print the result as JSON.");
+  flags.duration("timeout", &timeout, "DURATION",
+                 "How long to wait. The change continues in the cluster after that. Defaults to 10m.");
+}
+
+int await_app(AppsAccess& access, const std::string& app, const std::string& request, const AppsWaitOptions& options,
+              const std::string& heading) {
+  Signals signals(access.context());  // before anything is printed that a person may answer with Ctrl-C
+  if (!options.json) access.context().print(heading);
+  if (!options.detach) return Wait(access, app, request, options).run(signals);
+  access.context().print(options.json
+                             ? nlohmann::json{{"name", app}, {"request", request}}.dump(2) + "\n"
+                             : fmt::format("Requested. To see the progress, run \"terrace apps status {}\".\n", app));
+  return 0;
+}
+
+}  // namespace terrace::cli

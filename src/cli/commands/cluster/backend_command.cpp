@@ -1,0 +1,293 @@
+// terrace backend: where the states of a cluster are kept, and how they get to another place.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "apply/directory_view.h"
+#include "cli/activity.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/state_migration.h"
+#include "cli/run/cluster_access.h"
+#include "cli/run/cluster_commands.h"
+#include "cluster/state_bucket.h"
+#include "stacks/state_places.h"
+
+namespace terrace::cli {
+
+namespace {
+
+int backend_show(Context& context, const Arguments& arguments) {
+  Flags flags("backend show", "Shows where the state of each stack is stored.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  ClusterAccess access(context);
+  if (!access.read()) return 1;
+  std::size_t widest = 0;
+  for (const std::string& name : access.stacks().order()) widest = std::max(widest, name.size());
+  for (const std::string& name : access.stacks().order())
+    context.print(fmt::format("{:<{}}  {}\n", name, widest, access.stacks().at(name).state));
+  return 0;
+}
+
+// Takes the states of all stacks to another place. Everything is read and compared before anything is written; the
+// files that name the place change last. Interrupted, the same command goes on.
+class StatesMover {
+ public:
+  StatesMover(Context& context, ClusterAccess& access, stacks::StatePlace place)
+      : context_(context),
+        access_(access),
+        backends_(access.aws_access().backends),
+        place_(std::move(place)),
+        where_(place_.bucket.empty() ? "local files" : "s3://" + place_.bucket) {}
+
+  int run(bool auto_approve) {
+    if (!look()) return 1;
+    if (!has_work()) {
+      context_.print(fmt::format("The states are already in {}.\n", where_));
+      return 0;
+    }
+    show();
+    if (!auto_approve &&
+        !approve(context_, "Do you want to move the states?", "  Only 'yes' will be accepted to approve.")) {
+      context_.print("Cancelled. Nothing was changed.\n");
+      return 1;
+    }
+    const bool moved = move();
+    Diagnostics diagnostics;
+    for (Stack& stack : stacks_) {
+      if (stack.migration) diagnostics.append(stack.migration->finish(moved));
+    }
+    context_.show(diagnostics);
+    if (!moved || diagnostics.has_errors()) return 1;
+    context_.print(fmt::format("\nMoved: the states of all {} stacks are now in {}.\n", stacks_.size(), where_));
+    return 0;
+  }
+
+ private:
+  struct Stack {
+    std::string name;
+    std::unique_ptr<apply::DirectoryView> files;
+    state::BackendChoice wanted;
+    bool is_recorded = false;                   // as it is wanted
+    std::unique_ptr<StateMigration> migration;  // null where the states can be nowhere else
+  };
+
+  // False after an error was shown.
+  bool look() {
+    Checked<std::vector<stacks::ChangedFile>> changed =
+        stacks::with_states_in(context_.files, access_.stacks(), place_);
+    Diagnostics diagnostics = std::move(changed.diagnostics);
+    changed_ = std::move(changed.value);
+    if (!diagnostics.has_errors() && !place_.bucket.empty()) {
+      nlohmann::json bucket = nlohmann::json::object({{"Bucket", place_.bucket}});
+      const aws::ApiResult found =
+          context_.loop.run(access_.aws().client().call("s3", "HeadBucket", std::move(bucket)));
+      bucket_is_new_ = !found && found.error().status == 404;
+    }
+    for (const std::string& name : access_.stacks().order()) {
+      if (diagnostics.has_errors()) break;
+      diagnostics.append(look_at(name));
+    }
+    context_.show(diagnostics);
+    return !diagnostics.has_errors();
+  }
+
+  Diagnostics look_at(const std::string& name) {
+    const stacks::Stack& found = access_.stacks().at(name);
+    Stack stack;
+    stack.name = name;
+    stack.files = std::make_unique<apply::DirectoryView>(context_.files, found.directory);
+    Checked<state::BackendChoice> now = backends_.configured(*stack.files, *found.configuration->root);
+    Checked<state::BackendChoice> wanted = wanted_choice(found);
+    Checked<std::optional<state::BackendChoice>> record = backends_.recorded(*stack.files);
+    Diagnostics diagnostics = std::move(now.diagnostics);
+    diagnostics.append(std::move(wanted.diagnostics));
+    diagnostics.append(std::move(record.diagnostics));
+    if (diagnostics.has_errors()) return diagnostics;
+    stack.wanted = std::move(wanted.value);
+    const bool to_files = stack.wanted.type == "local";
+    stack.is_recorded = record.value ? *record.value == stack.wanted : to_files;
+    // Where they are: as recorded, as the files say it in a directory that was not used yet, or in files that a
+    // directory has from before.
+    std::optional<state::BackendChoice> from;
+    const auto is_elsewhere = [&](const state::BackendChoice& choice) {
+      return backends_.state_name(choice, state::kDefaultWorkspace) !=
+             backends_.state_name(stack.wanted, state::kDefaultWorkspace);
+    };
+    if (record.value && is_elsewhere(*record.value))
+      from = std::move(record.value);
+    else if (!record.value && is_elsewhere(now.value))
+      from = std::move(now.value);
+    else if (!to_files)
+      from = state::BackendChoice{};
+    if (from) {
+      stack.migration =
+          std::make_unique<StateMigration>(context_, *stack.files, backends_, std::move(*from), stack.wanted);
+      diagnostics = stack.migration->look(bucket_is_new_);
+      for (const StateMigration::Workspace& each : stack.migration->workspaces()) {
+        if (each.fate == StateMigration::Fate::kReplacesOther) diagnostics.append(two_states(name, each));
+      }
+    }
+    stacks_.push_back(std::move(stack));
+    return diagnostics;
+  }
+
+  // What the stack's backend.tf will say.
+  Checked<state::BackendChoice> wanted_choice(const stacks::Stack& stack) {
+    const std::string text = stacks::backend_text(place_, stack.name);
+    if (text.empty()) return backends_.configured(context_.files, config::Module());
+    apply::DirectoryView files(context_.files, stack.directory, {{"backend.tf", text}});
+    Checked<std::shared_ptr<config::Configuration>> loaded =
+        config::load_configuration(files, ".", backends_.data_directory());
+    if (loaded.diagnostics.has_errors()) return {{}, std::move(loaded.diagnostics)};
+    return backends_.configured(files, *loaded.value->root);
+  }
+
+  static Diagnostics two_states(const std::string& stack, const StateMigration::Workspace& workspace) {
+    Diagnostics diagnostics;
+    diagnostics.error(fmt::format("The stack {} has two different states", stack),
+                      fmt::format("{} (serial {}) and {} (serial {}) were written by different runs, and neither "
+                                  "contains the other's changes. Nothing was changed.\n\nDecide which one is correct, "
+                                  "move the other one away, and run the same command again.",
+                                  workspace.from->name(), workspace.serial, workspace.to->name(), workspace.there));
+    return diagnostics;
+  }
+
+  bool has_work() const {
+    return !changed_.empty() || std::any_of(stacks_.begin(), stacks_.end(), [](const Stack& stack) {
+      return !stack.is_recorded || (stack.migration && !stack.migration->workspaces().empty());
+    });
+  }
+
+  static std::string fate_text(const StateMigration::Workspace& each) {
+    switch (each.fate) {
+      case StateMigration::Fate::kCopied:
+        return objects_text(each.objects) + ", will be copied";
+      case StateMigration::Fate::kReplacesOlder:
+        return fmt::format("{}, replaces an older state (serial {}, this one has {})", objects_text(each.objects),
+                           each.there, each.serial);
+      case StateMigration::Fate::kNewerStays:
+        return fmt::format("{}, not copied: the state there is newer (serial {}, this one has {})",
+                           objects_text(each.objects), each.there, each.serial);
+      default:
+        return objects_text(each.objects) + ", already there";
+    }
+  }
+
+  void show() const {
+    std::size_t widest = 0;
+    for (const Stack& stack : stacks_) widest = std::max(widest, stack.name.size());
+    context_.print(fmt::format("The states of all {} stacks will be moved to {}:\n\n", stacks_.size(), where_));
+    for (const Stack& stack : stacks_) {
+      if (!stack.migration || stack.migration->workspaces().empty())
+        context_.print(fmt::format("  {:<{}}  nothing to copy\n", stack.name, widest));
+      if (!stack.migration) continue;
+      for (const StateMigration::Workspace& each : stack.migration->workspaces()) {
+        context_.print(
+            fmt::format("  {:<{}}  {}{}\n", stack.name, widest, fate_text(each),
+                        each.name == state::kDefaultWorkspace ? "" : fmt::format(" (workspace {})", each.name)));
+      }
+    }
+    if (changed_.empty()) return;
+    context_.print("\nThese files will be changed:\n\n");
+    for (const stacks::ChangedFile& file : changed_)
+      context_.print(fmt::format("  {} {}\n",
+                                 file.text.empty()                  ? "-"
+                                 : context_.files.exists(file.path) ? "~"
+                                                                    : "+",
+                                 file.path));
+  }
+
+  bool move() {
+    const Doing doing(context_, "Moving the states");
+    if (!place_.bucket.empty()) {
+      Result<bool, aws::ApiError> made =
+          context_.loop.run(cluster::make_state_bucket(access_.aws(), place_.bucket, access_.values().name));
+      if (!made) return access_.refuse("Creating the bucket " + place_.bucket, made.error());
+      if (*made) context_.print(fmt::format("Created {} (private, encrypted, with versioning)\n", where_));
+    }
+    for (Stack& stack : stacks_) {
+      if (!stack.migration) continue;
+      const Diagnostics diagnostics = stack.migration->copy(true, Duration{0});
+      context_.show(diagnostics);
+      if (diagnostics.has_errors()) return false;
+    }
+    return write_files();
+  }
+
+  // All of them or none.
+  bool write_files() {
+    std::vector<stacks::ChangedFile> before;
+    Status<FileError> written;
+    for (const stacks::ChangedFile& file : changed_) {
+      const Result<std::string, FileError> text = context_.files.read(file.path);
+      before.push_back({file.path, text ? *text : std::string()});
+      written = write(file);
+      if (!written.ok()) break;
+    }
+    for (Stack& stack : stacks_) {
+      if (written.ok() && !stack.is_recorded) written = backends_.record(*stack.files, stack.wanted);
+    }
+    if (written.ok()) return true;
+    for (const stacks::ChangedFile& file : before) (void)write(file);
+    return context_.refuse(
+        "Cannot write a file",
+        written.error().message + ". The states were not moved. Fix the problem and run the same command again.");
+  }
+
+  Status<FileError> write(const stacks::ChangedFile& file) {
+    return file.text.empty() ? context_.files.remove(file.path) : context_.files.write_atomic(file.path, file.text);
+  }
+
+  Context& context_;
+  ClusterAccess& access_;
+  state::Backends& backends_;
+  stacks::StatePlace place_;
+  std::string where_;
+  bool bucket_is_new_ = false;
+  std::vector<stacks::ChangedFile> changed_;
+  std::vector<Stack> stacks_;
+};
+
+int backend_s3(Context& context, const Arguments& arguments) {
+  std::string bucket;
+  bool auto_approve = false;
+  Flags flags("backend s3 [options]",
+              "Stores the states of all stacks in an S3 bucket that all operators of the cluster share, with a lock "
+              "for each state. Creates the bucket and copies the existing states.");
+  flags.text("bucket", &bucket, "NAME", "The bucket. Defaults to ACCOUNT-CLUSTER-states.");
+  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  ClusterAccess access(context);
+  if (!access.connect() || !access.is_free()) return 1;
+  if (bucket.empty()) bucket = access.bucket("states");
+  return StatesMover(context, access, {bucket, access.aws().region(), access.values().profile}).run(auto_approve);
+}
+
+int backend_local(Context& context, const Arguments& arguments) {
+  bool auto_approve = false;
+  Flags flags(
+      "backend local [options]",
+      "Stores the states of all stacks in local files, next to their configurations. The bucket is not changed.");
+  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  ClusterAccess access(context);
+  if (!access.connect() || !access.is_free()) return 1;
+  return StatesMover(context, access, {}).run(auto_approve);
+}
+
+constexpr Command kBackendCommands[] = {
+    {"show", "Show where the states are stored", backend_show, true},
+    {"s3", "Store them in an S3 bucket that all operators share", backend_s3, true},
+    {"local", "Store them in local files", backend_local, true},
+};
+
+}  // namespace
+
+int backend_command(Context& context, const Arguments& arguments) {
+  return run_subcommand(context, "backend",
+                        "This command has subcommands for the place where a cluster's states are stored.",
+                        kBackendCommands, arguments);
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,143 @@
+// dashboard: the status of the cluster as a page that a browser on this machine shows, and that stays new.
+#include <fmt/format.h>
+
+#include "cli/commands/cluster/status_page.h"
+#include "cli/commands/cluster/status_report.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
+#include "cli/run/run_flags.h"
+#include "cli/run/signals.h"
+#include "cli/views/page.h"
+#include "node/runtime/http_server.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr int kFirstPort = 49152;  // of those that nobody is given
+constexpr uint64_t kPorts = 16384;
+constexpr int kTries = 20;
+constexpr Duration kPause = std::chrono::seconds(30);  // between two looks at AWS
+constexpr Duration kTooOld = std::chrono::minutes(2);  // for a verdict to be shown as current
+constexpr Duration kTurn = std::chrono::milliseconds(250);
+
+class Dashboard {
+ public:
+  Dashboard(Context& context, Arguments stacks)
+      : context_(context),
+        signals_(context),
+        stacks_(std::move(stacks)),
+        path_("/" + context.random.uuid() + "/"),
+        server_(context.loop, context.network, [this](const node::PageRequest& request) { return answer(request); }) {}
+
+  int run(int port) {
+    if (!listen(port)) return 1;
+    page_ = page_text("Status", "Reading the cluster...", "", PageKind::kLive);
+    context_.print(fmt::format(
+        "The dashboard is at:\n  {}\n\nIt shows the cluster to everybody who has this address, on this machine only. "
+        "Press Ctrl-C to stop.\n",
+        address_));
+    while (!signals_.interrupt.requested) {
+      asked_ = false;
+      look();
+      const Duration end = context_.clock.monotonic() + kPause;
+      // Nobody looks: AWS is left alone.
+      while (!signals_.interrupt.requested && (!asked_ || context_.clock.monotonic() < end))
+        context_.loop.run(sleep(kTurn));
+    }
+    return 0;
+  }
+
+ private:
+  bool listen(int port) {
+    std::string why;
+    for (int i = 0; i < (port == 0 ? kTries : 1); ++i) {
+      const int tried = port != 0 ? port : kFirstPort + static_cast<int>(context_.random.next_u64() % kPorts);
+      const std::string socket = fmt::format("127.0.0.1:{}", tried);
+      const Status<std::string> listening = server_.listen(socket);
+      address_ = "http://" + socket + path_;
+      if (listening) return true;
+      why = listening.error();
+    }
+    return context_.refuse("Cannot start the dashboard", why + ".");
+  }
+
+  node::Page answer(const node::PageRequest& request) {
+    if (request.path != path_) return {404, "text/plain", "Not found. Use the address that terrace printed.\n"};
+    if (request.method != "GET") return {405, "text/plain", "Only GET works here.\n"};
+    asked_ = true;
+    if (last_ && is_current_ && context_.clock.wall() - read_at_ > kTooOld)
+      show_old("This status is from " + last_->time, "terrace is reading the cluster again.");
+    return {200, "text/html; charset=utf-8", page_};
+  }
+
+  // Errors go to the page. The status from before stays below them.
+  void look() {
+    TextTerminal terminal;
+    Context quiet{terminal,        context_.environment, context_.clock,   context_.files,
+                  context_.random, context_.loop,        context_.network, context_.log};
+    quiet.signals = &signals_;
+    RunFlags flags;
+    flags.lock = false;
+    flags.only = !stacks_.empty();
+    std::optional<ClusterStatus> status = read_status(quiet, flags, stacks_);
+    if (signals_.interrupt.requested) return;
+    if (status) {
+      page_ = status_page(context_, *status, PageKind::kLive);
+      last_ = std::move(status);
+      read_at_ = context_.clock.wall();
+      is_current_ = true;
+      return;
+    }
+    const std::string title = "The cluster could not be read at " + rfc3339(context_.clock.wall());
+    if (last_) {
+      show_old(title, terminal.text());
+    } else {
+      page_ = page_text("Status", html_text(title),
+                        "<section class=\"card wide problems\"><pre>" + html_text(terminal.text()) + "</pre></section>",
+                        PageKind::kLive);
+    }
+  }
+
+  // Keeps the last status on the page, but not its verdict.
+  void show_old(const std::string& summary, const std::string& cause) {
+    last_->verdict = {{{cluster::Problem::Level::kUnknown, cluster::HealthArea::kUpkeep, "unreadable", summary, cause,
+                        "terrace status"}},
+                      "The tables below are from " + last_->time + "."};
+    page_ = status_page(context_, *last_, PageKind::kLive);
+    is_current_ = false;
+  }
+
+  Task<void> sleep(Duration pause) { co_await context_.loop.sleep(pause); }
+
+  Context& context_;
+  Signals signals_;
+  Arguments stacks_;
+  std::string path_;  // who does not know it gets nothing
+  std::string address_;
+  std::string page_;
+  std::optional<ClusterStatus> last_;
+  Duration read_at_{0};      // wall time, which also passes while a laptop sleeps
+  bool is_current_ = false;  // the page has the verdict of last_
+  bool asked_ = false;       // for the page, since the last look
+  node::HttpServer server_;
+};
+
+}  // namespace
+
+int dashboard_command(Context& context, const Arguments& arguments) {
+  int port = 0;
+  Flags flags("dashboard [options] [STACK...|all]",
+              "Shows the status of the cluster in a browser on this machine: its health and problems, etcd, "
+              "applications, nodes, stacks, costs and certificates. The page updates itself while it is open. Makes no "
+              "changes.");
+  flags.integer("port", &port, "N", "The port on 127.0.0.1. Defaults to a free one.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (port < 0 || port > 65535)
+    return context.fail("Invalid value for -port", "-port must be a number between 1 and 65535.");
+  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  return Dashboard(context, rest).run(port);
+}
+
+}  // namespace terrace::cli

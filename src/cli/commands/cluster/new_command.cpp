@@ -1,0 +1,147 @@
+// terrace new: writes a cluster directory, from values that were looked at first.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "aws/endpoint.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
+#include "cli/run/own_process.h"
+#include "cluster/new_cluster.h"
+#include "cluster/prices.h"
+
+namespace terrace::cli {
+
+std::string agent_archive(FileSystem& files) {
+  const std::string program = own_program();
+  if (program.empty()) return {};
+  const std::string folder = directory_of(program);
+  for (const std::string& path :
+       {join_path(folder, "terraced.tar.gz"), join_path(directory_of(folder), "share/terrace/terraced.tar.gz")}) {
+    if (files.exists(path)) return path;
+  }
+  return {};
+}
+
+std::string default_region(const Environment& environment) {
+  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
+    if (!environment.get(name).empty()) return environment.get(name);
+  }
+  return "us-west-2";
+}
+
+namespace {
+
+// With the values that a new directory has.
+std::string costs_of(const std::vector<std::string>& written) {
+  std::vector<std::string> all;
+  for (const std::string& path : written) {
+    constexpr std::string_view kStacks = "stacks/", kMain = "/main.tf";
+    if (path.starts_with(kStacks) && path.ends_with(kMain))
+      all.push_back(path.substr(kStacks.size(), path.size() - kStacks.size() - kMain.size()));
+  }
+  const cluster::Values defaults;
+  return fmt::format(
+      "On AWS, the cluster costs about ${:.0f} a month after \"terrace up worker\", and about ${:.0f} after \"terrace "
+      "up "
+      "all\" (prices of {}, without traffic).\n\n",
+      cluster::monthly_costs(defaults, {"vpc", "s3", "iam", "etcd", "worker"}, true).total(),
+      cluster::monthly_costs(defaults, all, true).total(), cluster::kPricesOf);
+}
+
+// An operator's policy reaches everything that is named CLUSTER-*.
+void warn_of_neighbours(const Context& context, const std::string& directory, const std::string& cluster) {
+  const std::string parent = directory + "/..";
+  const Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(parent);
+  if (!entries) return;
+  for (const DirectoryEntry& entry : *entries) {
+    const auto [shorter, longer] = std::minmax(entry.name, cluster);
+    if (!longer.starts_with(shorter + "-") ||
+        !context.files.exists(fmt::format("{}/{}/cluster.tfvars", parent, entry.name)))
+      continue;
+    context.print(
+        fmt::format("Warning: the IAM policy for operators of {0} also covers {1}, because its name begins with "
+                    "\"{0}-\". To keep them apart, use another name or another account.\n\n",
+                    shorter, longer));
+  }
+}
+
+}  // namespace
+
+int new_command(Context& context, const Arguments& arguments) {
+  std::string region;
+  std::vector<std::string> cidrs;
+  Flags flags("new NAME [options]",
+              "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.");
+  flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
+  flags.list("allow-ssh-cidr", &cidrs, "CIDR", "Who may ssh to the nodes. Defaults to this machine's public address.");
+  Arguments rest;
+  // The name may stand before the options.
+  Arguments ordered = arguments;
+  std::string name;
+  if (!ordered.empty() && !ordered[0].starts_with("-")) {
+    name = ordered[0];
+    ordered.erase(ordered.begin());
+  }
+  if (auto code = context.parse(flags, ordered, &rest)) return *code;
+  if (name.empty() && rest.size() == 1) {
+    name = rest[0];
+    rest.clear();
+  }
+  if (name.empty() || !rest.empty())
+    return context.fail("One name is needed",
+                        "Give the cluster's name: terrace new NAME [-region REGION] [-allow-ssh-cidr CIDR].");
+  while (name.size() > 1 && name.ends_with('/')) name.pop_back();
+  if (region.empty()) region = default_region(context.environment);
+  if (std::optional<std::string> problem = cluster::region_problem(region))
+    return context.fail("Invalid region", *problem);
+  for (std::string& cidr : cidrs) {
+    Result<std::string, std::string> block = cluster::ssh_block(cidr);
+    if (!block) return context.fail("Invalid value for -allow-ssh-cidr", block.error() + ".");
+    cidr = *block;
+  }
+  if (cidrs.empty()) {
+    std::optional<std::string> address = context.loop.run(cluster::find_public_address(context.network));
+    if (address) cidrs.push_back(*address + "/32");
+  }
+  std::string directory = name;
+  std::size_t slash = name.find_last_of('/');
+  std::string cluster = slash == std::string::npos ? name : name.substr(slash + 1);
+  const std::string agent = agent_archive(context.files);
+  Checked<std::vector<std::string>> written =
+      cluster::write_cluster(context.files, {directory, cluster, region, cidrs, agent});
+  context.show(written.diagnostics);
+  if (written.diagnostics.has_errors()) return 1;
+  context.print(context.style("[bold]") +
+                fmt::format("Wrote the cluster {} to {}/ ({} files).", cluster, directory, written.value.size()) +
+                context.style("[reset]") + "\n\n");
+  if (cidrs.empty()) {
+    context.print(
+        "This machine's public address was not found, so nobody can connect to the nodes with SSH. To allow it, set "
+        "allow_ssh_cidr in cluster.tfvars.\n\n");
+  } else {
+    context.print(
+        fmt::format("Only {} can connect to the nodes with SSH. To change this, set allow_ssh_cidr in "
+                    "cluster.tfvars.\n\n",
+                    fmt::join(cidrs, ", ")));
+  }
+  if (agent.empty()) {
+    context.print(
+        "terraced.tar.gz, the agent for the nodes, was not found. Without it, etcd can't start. Build it with "
+        "\"./terrace-dev build\" and copy it to nodes/ before you run \"terrace up\".\n\n");
+  }
+  if (!aws::Partitions().known_region(region))
+    context.print(fmt::format(
+        "The region {} is unknown to this version of terrace. Check region in cluster.tfvars.\n\n", region));
+  warn_of_neighbours(context, directory, cluster);
+  context.print(costs_of(written.value));
+  context.print(
+      fmt::format("Next:\n  cd {}\n"
+                  "  $EDITOR cluster.tfvars     # set the values at the top\n"
+                  "  terrace certs create       # create a CA and certificates for etcd\n"
+                  "  terrace plan all           # show everything that would be created\n"
+                  "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n",
+                  directory));
+  return 0;
+}
+
+}  // namespace terrace::cli

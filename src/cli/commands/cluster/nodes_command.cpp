@@ -1,0 +1,169 @@
+// nodes: the instances of the cluster's groups, with their addresses. ssh: a shell on one of them.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_access.h"
+#include "cli/run/nodes.h"
+#include "cli/views/table.h"
+#include "cluster/console.h"
+
+namespace terrace::cli {
+
+namespace {
+
+std::string roles_of(const std::vector<cluster::Group>& groups) {
+  std::string roles;
+  for (const cluster::Group& group : groups) roles += (roles.empty() ? "" : ", ") + group.role;
+  return roles;
+}
+
+bool is_reachable(const cluster::Node& node) {
+  return node.state == "running" || (node.state.empty() && node.in_service());
+}
+
+// The node that `wanted` means: an instance id or address, or the oldest running node of a role.
+const cluster::Node* choose(const std::vector<cluster::Group>& groups, const std::string& wanted) {
+  for (const cluster::Group& group : groups) {
+    for (const cluster::Node& node : group.nodes) {
+      bool named = node.id == wanted || node.private_address == wanted || node.public_address == wanted;
+      if (named || (group.role == wanted && is_reachable(node))) return &node;
+    }
+  }
+  return nullptr;
+}
+
+// An instance that has left its group keeps its console for a while, so an id need not be in a group.
+int show_console(Context& context, ClusterAccess& access, std::string id, bool json) {
+  if (!id.starts_with("i-")) {
+    const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
+    if (!groups) return 1;
+    const cluster::Node* node = choose(*groups, id);
+    if (node == nullptr || id.empty())
+      return context.fail(fmt::format("There is no node \"{}\"", id),
+                          "-console takes an instance ID, an address or a role. To list them, run \"terrace nodes\".");
+    id = node->id;
+  }
+  const Result<std::string, aws::ApiError> console = context.loop.run(cluster::read_console(access.aws(), id));
+  if (!console && console.error().code.starts_with("InvalidInstanceID."))
+    return context.fail(fmt::format("There is no node \"{}\"", id),
+                        fmt::format("EC2 has no such instance in {}. To list the nodes, run \"terrace nodes\".",
+                                    access.values().region));
+  if (!console) return access.fail("Reading the console of " + id, console.error());
+  if (json) {
+    context.print(nlohmann::ordered_json{{"id", id}, {"output", *console}}.dump(2) + "\n");
+  } else if (console->empty()) {
+    context.terminal.print_error(fmt::format("EC2 has no console output of {} yet. Try again in a minute.\n", id));
+  } else {
+    context.print(*console + (console->ends_with('\n') ? "" : "\n"));
+  }
+  return 0;
+}
+
+}  // namespace
+
+int nodes_command(Context& context, const Arguments& arguments) {
+  bool json = false;
+  Flags flags("nodes [options] [ROLE]", "Lists the cluster's nodes, or those of one role.");
+  std::optional<std::string> console;
+  flags.call(
+      "console", [&](std::string id) { console = std::move(id); }, "ID",
+      "Print the console output of this instance instead, without control characters. It shows why a node "
+      "does not boot.");
+  flags.boolean("json", &json, "Print the result as JSON.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() > (console ? 0 : 1))
+    return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE | -console ID].");
+  ClusterAccess access(context);
+  if (!access.connect()) return 1;
+  if (console) return show_console(context, access, *console, json);
+  std::string role = rest.empty() ? "" : rest[0];
+  std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, role);
+  if (!groups) return 1;
+  if (json) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const cluster::Group& group : *groups) {
+      for (const cluster::Node& node : group.nodes) list.push_back(node_json(node));
+    }
+    context.print(list.dump(2) + "\n");
+    return 0;
+  }
+  if (groups->empty()) return no_nodes(context, access, role);
+  std::vector<std::vector<std::string>> rows = {
+      {"ID", "ROLE", "PRIVATE", "PUBLIC", "ZONE", "TYPE", "STATE", "AGE", "IMAGE"}};
+  int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  for (const cluster::Group& group : *groups) {
+    for (const cluster::Node& node : group.nodes) {
+      rows.push_back({node.id, node.role, node.private_address.empty() ? "-" : node.private_address,
+                      node.public_address.empty() ? "-" : node.public_address, node.zone, node.instance_type,
+                      node.in_service() ? node.lifecycle : node.lifecycle + (node.healthy ? "" : ", unhealthy"),
+                      age_text(node.launched_s, now), node.image_id});
+    }
+  }
+  if (rows.size() == 1) {
+    context.print(fmt::format("No instances in {}.\n", roles_of(*groups)));
+    return 0;
+  }
+  context.print(table_text(rows, context.terminal.color()));
+  return 0;
+}
+
+int ssh_command(Context& context, const Arguments& arguments) {
+  std::string user = "core";
+  std::string identity;
+  bool forwards_agent = false;
+  Flags flags(
+      "ssh [options] ROLE|ID [COMMAND...]",
+      "Opens a shell on a node, or runs a command there. The node is given by its instance ID, its address or a role; "
+      "for a role, the oldest running node is used. Runs the system's ssh with your SSH configuration.");
+  flags.passes_on();
+  flags.text("user", &user, "NAME", "The user to log in as. Defaults to core.");
+  flags.text("identity", &identity, "FILE",
+             "The private key. Defaults to the cluster's key, if it is on this machine.");
+  flags.boolean(
+      "forward-agent", &forwards_agent,
+      "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.empty()) return context.fail("Node missing", "Give a role or an instance ID. For example: terrace ssh etcd");
+  ClusterAccess access(context);
+  if (!access.connect()) return 1;
+  std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
+  if (!groups) return 1;
+  const cluster::Node* node = choose(*groups, rest[0]);
+  if (node == nullptr) {
+    bool is_role =
+        std::any_of(groups->begin(), groups->end(), [&](const auto& group) { return group.role == rest[0]; });
+    if (groups->empty() || (!is_role && access.stacks().stacks().contains(rest[0])))
+      return no_nodes(context, access, rest[0]);
+    return context.fail(is_role ? "No node of " + rest[0] + " is running" : "There is no node " + rest[0],
+                        fmt::format("To list all nodes, run \"terrace nodes\". The roles are: {}.", roles_of(*groups)));
+  }
+  std::string address = node->public_address.empty() ? node->private_address : node->public_address;
+  if (address.empty())
+    return context.fail("The node has no address", node->id + " is " + node->state + ". Wait until it is running.");
+  if (identity.empty() && context.files.exists(key_path(access.values().name)))
+    identity = key_path(access.values().name);
+
+  std::vector<std::string> words = {"ssh"};
+  if (forwards_agent) words.emplace_back("-A");
+  if (!identity.empty()) words.insert(words.end(), {"-i", identity});
+  words.insert(words.end(), {"--", user + "@" + address});
+  words.insert(words.end(), rest.begin() + 1, rest.end());
+  std::vector<char*> argv;
+  for (std::string& word : words) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  context.terminal.set_footer("");
+  execvp(argv[0], argv.data());
+  return context.fail("Cannot run ssh", fmt::format("{}. Install an SSH client, or connect with another one to {}@{}.",
+                                                    std::strerror(errno), user, address));
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,435 @@
+// roll: the nodes of a role replaced in turn, through their autoscaling group: each when its successor works, or never
+// more at a time than may be missing. Where the first new node does not work, the role goes back.
+#include <algorithm>
+#include <limits>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include "aws/provider/advice.h"
+#include "cli/commands/cluster/roll_look.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_access.h"
+#include "cli/run/signals.h"
+#include "cli/views/table.h"
+#include "cluster/activities.h"
+#include "cluster/launches.h"
+#include "cluster/roll.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using Json = nlohmann::ordered_json;
+using Kind = cluster::RollStep::Kind;
+
+constexpr Duration kFirstLook = std::chrono::seconds(1);
+constexpr Duration kLastLook = std::chrono::seconds(10);
+constexpr Duration kPatience = std::chrono::minutes(30);
+constexpr Duration kFirstPatience = std::chrono::minutes(10);  // while no new node works yet
+
+struct RollOptions {
+  bool json = false;
+  bool dry_run = false;
+  bool approved = false;
+  bool all = false;
+  bool back = false;
+  std::optional<int64_t> max_unavailable;
+  std::optional<int64_t> max_surge;
+  std::optional<Duration> timeout;
+};
+
+std::string time_text(Duration duration) {
+  const int64_t seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+  if (seconds < 120) return fmt::format("{} second{}", seconds, seconds == 1 ? "" : "s");
+  return fmt::format("{} minutes", seconds / 60);
+}
+
+class Roll {
+ public:
+  Roll(Context& context, std::string role, RollOptions options)
+      : context_(context),
+        access_(context),
+        role_(std::move(role)),
+        options_(options),
+        look_(context, access_, role_) {}
+
+  int run() {
+    if (options_.max_unavailable && *options_.max_unavailable < 1)
+      return context_.fail("Invalid value for -max-unavailable", "-max-unavailable must be 1 or more.");
+    if (options_.max_surge && *options_.max_surge < 0)
+      return context_.fail("Invalid value for -max-surge", "-max-surge must be 0 or more.");
+    // Who says how many nodes may be missing wants no more than there are.
+    view_.max_surge = options_.max_surge.value_or(options_.max_unavailable ? 0 : 1);
+    view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
+    if (!access_.connect()) return 1;
+    if (!options_.dry_run && (!access_.check_session_lock() || !take_lock())) return 1;
+    if (!look_.look(view_) || !look_.read_note(note_)) return 1;
+    read_size();
+    // By their names: clocks differ, and a node may be of this second.
+    for (const cluster::Node& node : view_.group.nodes) {
+      if (options_.all || options_.back) view_.to_go.push_back(node.id);
+    }
+    if (options_.back && (!note_.before || *note_.before == look_.launch(view_))) return nothing_to_go_back_to();
+    const std::vector<cluster::Node> outdated = cluster::outdated_nodes(view_);
+    cluster::RollStep step = cluster::next_roll_step(view_);
+    if (step.kind == Kind::kRefuse) return refuse(step);
+    say_what(outdated);
+    if (options_.dry_run) return 0;
+    if (outdated.empty() && step.kind == Kind::kDone) return done();
+    if (!outdated.empty() && !options_.approved && !is_approved(outdated.size())) {
+      context_.print("Roll cancelled. Nothing was changed.\n");
+      return 1;
+    }
+    if (options_.back) {
+      if (!launch_as(*note_.before)) return 1;
+      step = cluster::next_roll_step(view_);
+    } else if (!note_what_was(outdated)) {
+      return 1;
+    }
+    return go_on(std::move(step));
+  }
+
+ private:
+  bool take_lock() {
+    const auto& stacks = access_.stacks().stacks();
+    const auto found = stacks.find(role_);
+    if (found == stacks.end()) return true;  // there is no folder; the group decides
+    Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock =
+        context_.files.try_lock(found->second.directory + "/.terraform.roll.lock");
+    if (!lock) return context_.refuse("The role can't be locked", lock.error().message);
+    if (!lock->has_value())
+      return context_.refuse("Another terrace is rolling this role",
+                             "Nothing was changed. Wait until it is done, or interrupt it.");
+    lock_ = std::move(**lock);
+    return true;
+  }
+
+  // How many nodes the group has when all is done: fewer than now, where a roll that was interrupted had added some.
+  void read_size() {
+    const cluster::Group& group = view_.group;
+    const bool is_grown = note_.usual && note_.grown && group.max == note_.grown->max &&
+                          group.desired >= note_.usual->desired && group.desired <= note_.grown->desired;
+    if (!is_grown) note_.usual = note_.grown = std::nullopt;
+    view_.size = is_grown ? note_.usual->desired : group.desired;
+  }
+
+  bool is_approved(std::size_t count) {
+    const bool adds = view_.max_surge > 0 && !view_.voters;
+    return approve(
+        context_,
+        fmt::format("Do you want to replace {} of {} nodes of {}?", count, view_.group.nodes.size(), view_.group.name),
+        fmt::format("  {} Only 'yes' will be accepted to approve.",
+                    adds ? "A new node is started first. An old one is terminated when the new one is ready."
+                         : "One at a time, each after the previous replacement is ready."));
+  }
+
+  int refuse(const cluster::RollStep& step) {
+    return context_.fail("The nodes of " + role_ + " cannot be rolled", step.why + ".");
+  }
+
+  int nothing_to_go_back_to() {
+    return context_.fail("There is nothing to roll back to",
+                         fmt::format("The last roll of {} replaced no nodes, or was already rolled back. To choose an "
+                                     "image, set os_version or image_id in cluster.tfvars.",
+                                     role_));
+  }
+
+  void say(const Json& event, const std::string& text) {
+    context_.print(options_.json ? event.dump() + "\n" : text + "\n");
+  }
+
+  void say_what(const std::vector<cluster::Node>& outdated) {
+    Json ids = Json::array();
+    for (const cluster::Node& node : outdated) ids.push_back(node.id);
+    const Json event = {{"type", "plan"},
+                        {"group", view_.group.name},
+                        {"nodes", view_.group.nodes.size()},
+                        {"desired", view_.group.desired},
+                        {"outdated", ids}};
+    if (options_.json || outdated.empty()) {
+      if (options_.json || options_.dry_run)
+        say(event, fmt::format("All nodes of {} are up to date.", view_.group.name));
+      return;
+    }
+    std::vector<std::vector<std::string>> rows = {{"ID", "ADDRESS", "ZONE", "AGE", "WHY"}};
+    const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context_.clock.wall()).count();
+    for (const cluster::Node& node : outdated)
+      rows.push_back({node.id, node.private_address, node.zone, age_text(node.launched_s, now),
+                      options_.back ? "-back"
+                      : node.template_version != view_.group.template_version
+                          ? fmt::format("launch template {} -> {}", node.template_version, view_.group.template_version)
+                      : node.launched_s < view_.config_changed_s ? "older configuration"
+                                                                 : "-all"});
+    context_.print(fmt::format("{} of {} nodes of {} {}:\n\n{}\n", outdated.size(), view_.group.nodes.size(),
+                               view_.group.name, options_.back ? "go back" : "are out of date",
+                               table_text(rows, context_.terminal.color())));
+  }
+
+  // Before the first node goes.
+  bool note_what_was(const std::vector<cluster::Node>& outdated) {
+    if (outdated.empty()) return true;
+    const cluster::Launch before = cluster::launch_of(outdated.back(), look_.configurations());
+    if (before == look_.launch(view_)) return true;
+    before_ = before;
+    if (note_.before == before) return true;
+    note_.before = before;
+    return look_.write_note(note_);
+  }
+
+  // Has new nodes launched as those before were, as far as that is still there.
+  bool launch_as(const cluster::Launch& before) {
+    const cluster::Launch now = look_.launch(view_);
+    std::string version = before.template_version;
+    if (version != now.template_version) {
+      std::string group = view_.group.name;
+      const Status<aws::ApiError> done = context_.loop.run(cluster::use_template(access_.aws(), group, version));
+      if (!done.ok()) return access_.refuse("Changing the group " + group, done.error());
+    }
+    std::string kept;
+    std::string configuration = before.configuration;
+    if (configuration != now.configuration) {
+      std::string bucket = look_.bucket();
+      std::string role = role_;
+      const Result<std::string, aws::ApiError> done =
+          context_.loop.run(cluster::use_configuration(access_.aws(), bucket, role, configuration));
+      if (!done) return access_.refuse("Changing the configuration of " + role_, done.error());
+      kept = *done;
+    }
+    say({{"type", "back"}, {"template", version}, {"configuration_kept", kept}},
+        fmt::format("rolling back to launch template {}{}", version,
+                    kept.empty() ? " and the previous configuration" : "; the configuration stays: " + kept));
+    note_.before.reset();
+    return look_.write_note(note_) && look_.look(view_);
+  }
+
+  // Where the group was grown for this roll it gets its own size again.
+  bool take_back_size() {
+    if (!note_.usual) return true;
+    if (view_.group.max != note_.usual->max && !resize({*view_.size, note_.usual->max})) return false;
+    note_.usual = note_.grown = std::nullopt;
+    return look_.write_note(note_);
+  }
+
+  bool resize(cluster::GroupSize size) {
+    std::string group = view_.group.name;
+    const Status<aws::ApiError> done = context_.loop.run(cluster::resize_group(access_.aws(), group, size));
+    return done.ok() || access_.refuse("Changing the size of " + group, done.error());
+  }
+
+  // Noted first: a roll that is interrupted right after leaves a group that the next one knows.
+  bool grow_or_shrink(int64_t desired) {
+    const cluster::Group& group = view_.group;
+    const int64_t more = desired - group.desired;
+    if (more < 0) return resize({desired, group.max});
+    if (!note_.usual) note_.usual = cluster::GroupSize{*view_.size, group.max};
+    note_.grown = cluster::GroupSize{desired, std::max(group.max, desired)};
+    if (!look_.write_note(note_) || !resize(*note_.grown)) return false;
+    say({{"type", "add"}, {"nodes", more}}, fmt::format("starting {} new node{}", more, more == 1 ? "" : "s"));
+    return true;
+  }
+
+  int done() {
+    if (!take_back_size()) return 1;
+    if (!failed_.empty())
+      return context_.fail(
+          "The first new node did not become ready",
+          fmt::format(
+              "{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
+              before_ ? fmt::format(" New nodes also get the previous image and configuration. The files still have "
+                                    "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
+                                    role_)
+                      : ""));
+    say({{"type", "done"}, {"replaced", replaced_}},
+        replaced_ == 0 ? fmt::format("All nodes of {} are up to date and ready.", view_.group.name)
+                       : fmt::format("Done: {} node{} of {} replaced, all are ready.", replaced_,
+                                     replaced_ == 1 ? "" : "s", view_.group.name));
+    return 0;
+  }
+
+  // Prints each new reason why the group cannot launch the nodes that it lacks.
+  void show_failed_launches() {
+    launch_failure_.clear();
+    const auto staying =
+        std::count_if(view_.group.nodes.begin(), view_.group.nodes.end(),
+                      [](const cluster::Node& node) { return !node.lifecycle.starts_with("Terminat"); });
+    if (staying >= view_.group.desired) return;
+    const Result<std::vector<cluster::ScalingActivity>, aws::ApiError> activities =
+        context_.loop.run(cluster::read_activities(access_.aws(), view_.group.name));
+    if (!activities) return;  // they only explain the wait
+    for (const cluster::ScalingActivity& each : cluster::failed_launches(*activities)) {
+      if (launch_failure_.empty()) launch_failure_ = each.message;
+      if (shown_failures_.insert(each.message).second)
+        say({{"type", "launch_failed"}, {"reason", each.message}}, "  a launch failed: " + visible(each.message));
+    }
+  }
+
+  // No new node has come. A group that was grown for it gets its size back, which terminates nothing.
+  int fail_to_launch(Duration waited) {
+    const bool was_grown = note_.usual && std::ssize(view_.group.nodes) <= *view_.size;
+    if (was_grown) {
+      if (!resize({*view_.size, note_.usual->max})) return 1;
+      note_.usual = note_.grown = std::nullopt;
+      if (!look_.write_note(note_)) return 1;
+    }
+    const std::string advice = aws::launch_advice(launch_failure_);
+    return context_.fail(
+        fmt::format("{} could not launch a new node within {}", view_.group.name, time_text(waited)),
+        fmt::format("{}\n\n{}{}", launch_failure_, advice.empty() ? "" : advice + "\n\n",
+                    was_grown ? fmt::format("The group has its usual size again. If the account has no room for an "
+                                            "extra node, terminate each old node first: terrace roll -max-surge=0 {}{}",
+                                            options_.all ? "-all " : "", role_)
+                              : "The group keeps trying. Run the same command again when it has its nodes."));
+  }
+
+  // After a long wait: nothing, where the roll goes on after going back; else the exit code.
+  std::optional<int> give_up(const std::string& why, Duration waited) {
+    const std::vector<std::string> waiting = cluster::new_nodes(view_, false);
+    if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch(waited);
+    const bool none_works = !waiting.empty() && cluster::new_nodes(view_, true).empty();
+    // With fewer voters than a quorum, a member that is ended may be the one that etcd needs.
+    const bool is_safe = !view_.voters || static_cast<int64_t>(view_.voters->size()) > *view_.size / 2;
+    if (!none_works || !is_safe || !failed_.empty() || (!before_ && !note_.grown))
+      return context_.fail(
+          "The nodes did not become ready",
+          fmt::format(
+              "{}, and nothing has changed for {}. No more nodes are replaced. Check them with \"terrace nodes {}\", "
+              "and run the same command again when they are ready.{}",
+              why, time_text(waited), role_,
+              note_.before
+                  ? fmt::format(" To restore the previous image and configuration, run \"terrace roll -back {}\".",
+                                role_)
+                  : ""));
+    say({{"type", "failed"}, {"instances", waiting}},
+        fmt::format("{} did not become ready within {}", fmt::join(waiting, ", "), time_text(waited)));
+    if (before_ && !launch_as(*before_)) return 1;
+    view_.to_go.clear();
+    failed_ = waiting;
+    for (const std::string& id : waiting) {
+      const bool is_extra = view_.group.desired > *view_.size;
+      if (!end(id, is_extra)) return 1;
+      if (is_extra) --view_.group.desired;
+    }
+    return std::nullopt;
+  }
+
+  int go_on(cluster::RollStep step) {
+    Signals signals(context_);
+    signals.is_changing = true;
+    Duration progress = context_.clock.monotonic();
+    Duration pause = kFirstLook;
+    std::string said;
+    while (true) {
+      if (step.kind == Kind::kDone) return done();
+      if (step.kind == Kind::kRefuse) return refuse(step);
+      if (step.kind == Kind::kWait) {
+        const std::string& silent = look_.etcd_silent();
+        const std::string why = silent.empty() ? step.why : step.why + ": " + silent;
+        if (why != said) {
+          say({{"type", "wait"}, {"why", why}}, "  waiting: " + why);
+          said = why;
+          progress = context_.clock.monotonic();
+          pause = kFirstLook;
+        }
+        show_failed_launches();
+        const bool is_first = cluster::new_nodes(view_, true).empty();
+        const Duration patience = options_.timeout.value_or(is_first ? kFirstPatience : kPatience);
+        if (context_.clock.monotonic() - progress > patience) {
+          if (const std::optional<int> code = give_up(why, patience)) return *code;
+          progress = context_.clock.monotonic();
+        }
+      } else {
+        if (step.kind == Kind::kResize ? !grow_or_shrink(step.desired) : !replace(step)) return 1;
+        progress = context_.clock.monotonic();
+        pause = kFirstLook;
+        said.clear();
+      }
+      context_.loop.run(sleep(pause));
+      pause = std::min(pause + pause / 2, kLastLook);
+      if (signals.interrupt.requested) {
+        context_.print("Interrupted. To continue, run the same command again.\n");
+        return 1;
+      }
+      if (!look_.look(view_)) return 1;
+      step = cluster::next_roll_step(view_);
+    }
+  }
+
+  Task<void> sleep(Duration pause) { co_await context_.loop.sleep(pause); }
+
+  bool replace(const cluster::RollStep& step) {
+    int64_t desired = view_.group.desired;
+    for (const std::string& id : step.instances) {
+      const bool is_extra = desired > step.desired;
+      if (!end(id, is_extra)) return false;
+      if (is_extra) --desired;
+      ++replaced_;
+      say({{"type", "replace"}, {"instance", id}}, "replacing " + id);
+    }
+    return true;
+  }
+
+  // An extra node has no successor.
+  bool end(const std::string& id, bool is_extra) {
+    nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", is_extra}};
+    const aws::ApiResult ended = context_.loop.run(
+        access_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params)));
+    if (!ended) return access_.refuse("Replacing " + id, ended.error());
+    view_.asked.push_back(id);
+    return true;
+  }
+
+  Context& context_;
+  ClusterAccess access_;
+  std::string role_;
+  RollOptions options_;
+  RollLook look_;
+  std::unique_ptr<FileLock> lock_;
+  cluster::RollView view_;
+  cluster::RollNote note_;
+  std::optional<cluster::Launch> before_;  // of the nodes that this run replaces, where new ones differ
+  std::size_t replaced_ = 0;
+  std::string launch_failure_;  // the newest, while the group lacks nodes
+  std::set<std::string> shown_failures_;
+  std::vector<std::string> failed_;  // new nodes that the role went back for
+};
+
+}  // namespace
+
+int roll_command(Context& context, const Arguments& arguments) {
+  RollOptions options;
+  constexpr int kNotGiven = std::numeric_limits<int>::min();
+  int max_unavailable = kNotGiven, max_surge = kNotGiven;
+  Duration timeout{-1};
+  Flags flags("roll [options] ROLE",
+              "Replaces the nodes of a role that have an old launch template or configuration. A new node is started "
+              "first, and an old one is terminated when the new one is ready. etcd's nodes are replaced one at a time, "
+              "never below the quorum. If the first new node does not become ready, the role is rolled back to the "
+              "previous image and configuration. After an interruption, run the same command again to continue.");
+  flags.boolean("json", &options.json, "Print each step as a line of JSON.");
+  flags.boolean("dry-run", &options.dry_run, "Show which nodes would be replaced, and do nothing.");
+  flags.boolean("all", &options.all,
+                "Also replace nodes that are up to date. After an interruption, this starts over.");
+  flags.boolean("back", &options.back,
+                "Roll all nodes back to the image and configuration from before the last roll. The files are not "
+                "changed, so the next apply restores the new ones.");
+  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  flags.integer("max-surge", &max_surge, "N",
+                "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. Always 0 for etcd.");
+  flags.integer("max-unavailable", &max_unavailable, "N",
+                "The number of nodes that may be missing at a time. Defaults to 0, or to 1 with -max-surge=0. Always 1 "
+                "for etcd.");
+  flags.duration("timeout", &timeout, "DURATION",
+                 "How long to wait while nothing changes. Defaults to 10m for the first new node, then to 30m.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() != 1) return context.fail("Role missing", "Give one role, for example: terrace roll worker.");
+  if (max_unavailable != kNotGiven) options.max_unavailable = max_unavailable;
+  if (max_surge != kNotGiven) options.max_surge = max_surge;
+  if (timeout >= Duration(0)) options.timeout = timeout;
+  return Roll(context, rest[0], options).run();
+}
+
+}  // namespace terrace::cli

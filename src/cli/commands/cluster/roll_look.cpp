@@ -1,0 +1,114 @@
+#include "cli/commands/cluster/roll_look.h"
+
+#include <algorithm>
+
+#include "aws/objects.h"
+#include "cli/run/nodes.h"
+#include "cluster/health_facts.h"
+#include "node/apps/report.h"
+#include "node/etcd/cluster_report.h"
+#include "node/swarm/machines.h"
+
+namespace terrace::cli {
+
+RollLook::Object RollLook::read(const std::string& key) {
+  return context_.loop.run(aws::read_object(access_.aws(), bucket(), key));
+}
+
+bool RollLook::look(cluster::RollView& view) {
+  std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, role_);
+  if (!groups) return false;
+  if (groups->empty()) {
+    no_nodes(context_, access_, role_);
+    return false;
+  }
+  view.group = std::move((*groups)[0]);
+  std::string from = bucket();
+  std::string role = role_;
+  Result<std::vector<cluster::Configuration>, aws::ApiError> found =
+      context_.loop.run(cluster::read_configurations(access_.aws(), from, role));
+  if (!found) return access_.refuse("Reading the configuration of " + role_, found.error());
+  configurations_ = std::move(*found);
+  view.config_changed_s = configurations_.empty() ? 0 : configurations_[0].changed_s;
+  return role_ == "etcd" ? look_at_etcd(view) : look_at_registry(view) && look_at_applications(view);
+}
+
+bool RollLook::look_at_etcd(cluster::RollView& view) {
+  const Object object = read(node::kStatusObject);
+  if (!object) return access_.refuse("Reading the state of etcd", object.error());
+  view.voters.emplace();
+  view.members.clear();
+  if (!object->has_value()) {
+    etcd_silent_ = "etcd's nodes have published nothing";
+    return true;
+  }
+  const Result<node::ClusterReport, std::string> report = node::parse_cluster_report((*object)->body);
+  if (!report.ok()) return context_.refuse("The state of etcd cannot be read", report.error());
+  etcd_silent_.clear();
+  if (!cluster::is_recent_report(report->time, access_.aws())) {
+    etcd_silent_ = "no leader of etcd has published since " + report->time;
+    return true;
+  }
+  for (const node::MemberReport& each : report->members) {
+    if (!each.member.learner) view.members.push_back(each.member.name);
+    if (each.member.healthy && !each.member.learner) view.voters->push_back(each.member.name);
+  }
+  return true;
+}
+
+bool RollLook::look_at_registry(cluster::RollView& view) {
+  const Object object = read(node::kMachinesObject);
+  if (!object) return access_.refuse("Reading the registry of machines", object.error());
+  if (!object->has_value()) return true;
+  const Result<std::vector<node::Machine>, std::string> machines = node::parse_machines((*object)->body);
+  if (!machines.ok()) return true;  // "terrace machines" says what is wrong
+  std::vector<std::string> registered;
+  bool knows_group = view.registered.has_value();
+  for (const node::Machine& machine : *machines) {
+    const auto containers = machine.metadata.find("containers");
+    if (containers == machine.metadata.end() || containers->second == "active") registered.push_back(machine.id);
+    knows_group = knows_group || std::any_of(view.group.nodes.begin(), view.group.nodes.end(),
+                                             [&](const cluster::Node& node) { return node.id == machine.id; });
+  }
+  if (knows_group) view.registered = std::move(registered);
+  return true;
+}
+
+bool RollLook::look_at_applications(cluster::RollView& view) {
+  const Object object = read(node::kAppsStatus);
+  if (!object) return access_.refuse("Reading the state of the applications", object.error());
+  view.short_of_tasks.clear();
+  view.with_tasks.clear();
+  const Result<node::AppsReport, std::string> report =
+      node::parse_apps_report(object->has_value() ? (*object)->body : "");
+  if (!report.ok()) return true;  // there are none, or "terrace apps" says what is wrong
+  if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
+  for (const node::AppReport& app : report->applications) {
+    const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
+    if (app.running() < std::min(before, app.wanted())) view.short_of_tasks.push_back(app.name);
+  }
+  return true;
+}
+
+bool RollLook::read_note(cluster::RollNote& note) {
+  const std::string key = cluster::roll_note_key(role_);
+  const Object object = read(key);
+  if (!object) return access_.refuse("Reading " + key, object.error());
+  if (object->has_value()) note = cluster::parse_roll_note((*object)->body);
+  return true;
+}
+
+bool RollLook::write_note(const cluster::RollNote& note) {
+  std::string to = bucket();
+  std::string key = cluster::roll_note_key(role_);
+  std::string text = cluster::to_text(note);
+  const Result<std::optional<std::string>, aws::ApiError> written =
+      context_.loop.run(aws::write_object(access_.aws(), to, key, text, {{"ContentType", "application/json"}}));
+  return written.ok() || access_.refuse("Writing " + key, written.error());
+}
+
+cluster::Launch RollLook::launch(const cluster::RollView& view) const {
+  return {view.group.template_version, configurations_.empty() ? std::string() : configurations_[0].version_id};
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,267 @@
+// selftest: creates a small cluster in the user's account, checks that terrace works there, and removes it again.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/activity.h"
+#include "cli/commands/cluster/selftest_checks.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_commands.h"
+#include "cli/run/health_wait.h"
+#include "cli/run/own_process.h"
+#include "cli/run/signals.h"
+#include "cli/version.h"
+#include "cluster/console.h"
+#include "cluster/new_cluster.h"
+#include "cluster/prices.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using cluster::CheckResult;
+using Outcome = CheckResult::Outcome;
+
+constexpr const char* kSelftestFolder = "terrace-selftest";
+
+struct SelftestOptions {
+  bool clean = false;
+  bool approved = false;
+  bool json = false;
+  std::string region;
+  std::string folder = kSelftestFolder;
+  std::string report = "terrace-selftest.txt";
+  std::string image = "busybox:1.37";
+  Duration timeout = std::chrono::minutes(15);
+};
+
+class Selftest {
+ public:
+  Selftest(Context& context, const SelftestOptions& options)
+      : context_(context), options_(options), signals_(context), cluster_(context, options.folder) {}
+
+  int run() {
+    std::optional<cluster::Values> values = choose_values();
+    if (!values) return 1;
+    const bool had_record = cluster_.has_record();
+    if (!cluster_.create_folder(std::move(*values))) {
+      if (!had_record) cluster_.remove();
+      return 1;
+    }
+    SelftestChecks checks(context_, cluster_, options_.image, options_.timeout);
+    const bool may_begin = record("account", [&] { return checks.account(); });
+    if (!may_begin || !is_reported_ || !is_approved(checks.has_spare_node()) || !cluster_.begin_changes()) {
+      cluster_.remove();
+      if (!may_begin && !cluster_.is_interrupted()) return summarize();
+      return context_.fail("Self-test cancelled", "Nothing was created.");
+    }
+    run_checks(checks);
+    if (!cluster_.is_interrupted()) record("remove", [&] { return cluster_.remove(); });
+    for (CheckResult& each : checks.left_out()) {
+      if (!cluster_.is_interrupted()) add(std::move(each));
+    }
+    return summarize();
+  }
+
+  int clean() {
+    if (!cluster_.has_record()) {
+      show({Outcome::kPassed, fmt::format("{} has no self-test. Nothing to remove", absolute_folder()), "", "remove"});
+      return 0;
+    }
+    if (!cluster_.open_folder()) return 1;
+    const CheckResult result = timed("remove", [&] { return cluster_.remove(); });
+    if (!cluster_.is_interrupted()) show(result);
+    return result.outcome == Outcome::kPassed ? 0 : context_.fail("The self-test's cluster was not removed", advice());
+  }
+
+ private:
+  std::string absolute_folder() const { return join_path(working_directory(), options_.folder); }
+
+  // In a cluster's directory, that cluster's account, profile and region are meant.
+  std::optional<cluster::Values> choose_values() {
+    cluster::Values values;
+    if (is_cluster_directory(context_)) {
+      ClusterAccess parent(context_);
+      if (!parent.read() || !parent.require_values()) return std::nullopt;
+      values.name = parent.values().name;
+      values.region = parent.values().region;
+      values.profile = parent.values().profile;
+      values.allowed_account_ids = parent.values().allowed_account_ids;
+    }
+    values.name = selftest_name(values.name, context_.random);
+    if (!options_.region.empty()) values.region = options_.region;
+    if (values.region.empty()) values.region = default_region(context_.environment);
+    if (const std::optional<std::string> problem = cluster::region_problem(values.region)) {
+      context_.fail("Invalid region", *problem);
+      return std::nullopt;
+    }
+    return values;
+  }
+
+  bool is_approved(bool has_spare_node) {
+    constexpr double kHoursOfAMonth = 730;
+    std::vector<std::string> priced = SelftestChecks::stacks();
+    if (has_spare_node) priced.emplace_back("worker");
+    const double dollars = cluster::monthly_costs(cluster::Values(), priced, true).total() / kHoursOfAMonth;
+    const std::string text = fmt::format(
+        "The self-test creates the cluster {} in {}, account {}:\n"
+        "  a VPC, buckets, IAM roles and a private DNS zone\n"
+        "  up to {} t3.micro nodes, a load balancer, and two db.t3.micro databases\n"
+        "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
+        "Only AWS's service-linked roles stay, which cost nothing.\n",
+        cluster_.values().name, cluster_.values().region, cluster_.aws().account_id, has_spare_node ? 3 : 2, dollars,
+        cluster::kPricesOf);
+    if (options_.json) {
+      print_json({{"type", "plan"},
+                  {"cluster", cluster_.values().name},
+                  {"region", cluster_.values().region},
+                  {"stacks", SelftestChecks::stacks()},
+                  {"dollars_an_hour", dollars}});
+      return true;
+    }
+    context_.print("\n" + text + (options_.approved ? "\n" : ""));
+    return options_.approved ||
+           approve(context_, "Do you want to run the self-test?", "  Only 'yes' will be accepted to approve.");
+  }
+
+  void run_checks(SelftestChecks& checks) {
+    std::string missing;  // the failed check that the others need
+    for (const SelftestChecks::Check& check : SelftestChecks::checks()) {
+      if (cluster_.is_interrupted()) return;
+      if (!missing.empty()) {
+        add({Outcome::kLeftOut, "It needs the check " + missing, "", check.name});
+      } else if (!record(check.name, [&] { return (checks.*check.run)(); }) && check.is_needed) {
+        missing = check.name;
+      }
+    }
+  }
+
+  CheckResult timed(const char* name, const std::function<CheckResult()>& check) {
+    const Duration begun = context_.clock.monotonic();
+    CheckResult result = check();
+    result.name = name;
+    result.seconds = whole_seconds(context_.clock.monotonic() - begun);
+    return result;
+  }
+
+  // Returns false if the check failed or was interrupted.
+  bool record(const char* name, const std::function<CheckResult()>& check) {
+    CheckResult result = timed(name, check);
+    const bool is_failed = result.outcome == Outcome::kFailed;
+    if (is_failed && cluster_.is_interrupted()) result = {Outcome::kLeftOut, "Interrupted", "", name, result.seconds};
+    add(std::move(result));
+    return !is_failed && !cluster_.is_interrupted();
+  }
+
+  // The report is written after each check, so that a killed self-test leaves one, too.
+  void add(CheckResult result) {
+    show(result);
+    results_.push_back(std::move(result));
+    const std::string heading =
+        fmt::format("terrace {} selftest in {}, {}{}", kVersion, cluster_.values().region,
+                    rfc3339(context_.clock.wall()), is_emulated(cluster_.aws()) ? ", against an emulator" : "");
+    std::vector<std::string> literals = {cluster_.passphrase(), cluster_.aws().account_id};
+    for (const char* name : {"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ACCESS_KEY_ID", "HOME"}) {
+      if (const std::string& value = context_.environment.get(name); value.size() > 5) literals.push_back(value);
+    }
+    const Status<FileError> written = context_.files.write_atomic(
+        options_.report, cluster::redacted(cluster::selftest_report(heading, results_), literals));
+    if (!written && is_reported_) context_.fail("Cannot write the report", written.error().message + ".");
+    is_reported_ = written.ok();
+  }
+
+  void print_json(const nlohmann::json& line) const { context_.print(json_text(line) + "\n"); }
+
+  void show(const CheckResult& result) const {
+    constexpr std::size_t kShownLines = 40;
+    if (options_.json)
+      return print_json({{"type", "check"},
+                         {"name", result.name},
+                         {"outcome", to_string(result.outcome)},
+                         {"text", result.text},
+                         {"details", result.details},
+                         {"seconds", result.seconds}});
+    const bool is_failed = result.outcome == Outcome::kFailed;
+    const std::string tag = is_failed ? "[red]" : result.outcome == Outcome::kPassed ? "[green]" : "[yellow]";
+    context_.print(
+        fmt::format("{}{:<16}{}.{}\n{}", context_.style(fmt::format("{}{:<10}", tag, to_string(result.outcome))),
+                    result.name, visible(result.text),
+                    result.seconds == 0 ? "" : " (" + elapsed_text(std::chrono::seconds(result.seconds)) + ")",
+                    is_failed ? visible(cluster::last_lines(result.details, kShownLines, "    ")) : ""));
+  }
+
+  std::string advice() const {
+    return fmt::format("AWS charges for what is left of {}. To remove it, run \"terrace selftest -clean -dir={}\".",
+                       cluster_.values().name, shell_word(absolute_folder()));
+  }
+
+  int summarize() {
+    std::map<Outcome, std::vector<std::string>> names;
+    for (const CheckResult& each : results_) names[each.outcome].push_back(each.name);
+    const std::vector<std::string>& failed = names[Outcome::kFailed];
+    const bool is_passed = failed.empty() && !cluster_.is_interrupted();
+    const std::string counts = fmt::format("{} passed, {} failed, {} left out", names[Outcome::kPassed].size(),
+                                           failed.size(), names[Outcome::kLeftOut].size());
+    const std::string report =
+        is_reported_ ? fmt::format(" The report {} has no secrets or account IDs.", options_.report) : "";
+    if (options_.json) {
+      print_json({{"type", "summary"},
+                  {"passed", is_passed},
+                  {"failed", failed},
+                  {"removed", !cluster_.has_record()},
+                  {"report", is_reported_ ? nlohmann::json(options_.report) : nullptr}});
+    } else if (is_passed) {
+      context_.print(
+          fmt::format("\n{} Checks: {}.{}\n", context_.style("[bold][green]The self-test passed."), counts, report));
+    }
+    if (is_passed) return is_reported_ ? 0 : 1;
+    return context_.fail(
+        cluster_.is_interrupted() ? "The self-test was interrupted" : "The self-test failed: " + joined(failed),
+        fmt::format("Checks: {}.{} {}", counts, report,
+                    cluster_.has_record() ? advice() : "Nothing of the self-test is left in AWS."));
+  }
+
+  Context& context_;
+  const SelftestOptions& options_;
+  Signals signals_;
+  SelftestCluster cluster_;
+  std::vector<CheckResult> results_;
+  bool is_reported_ = true;  // the report has all results so far
+};
+
+}  // namespace
+
+int selftest_command(Context& context, const Arguments& arguments) {
+  SelftestOptions options;
+  Flags flags(
+      "selftest [options]",
+      "Checks that terrace works in your AWS account. Shows what it will create and what that costs, and asks. Then "
+      "creates a small cluster under a name of its own, deploys an application, writes to etcd, replaces nodes, "
+      "restores a snapshot, and removes everything. Writes a report without secrets or account IDs. In a cluster's "
+      "directory it uses that cluster's region and profile, and does not touch the cluster.");
+  flags.boolean("clean", &options.clean, "Remove what an interrupted or failed self-test has left, and nothing else.");
+  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  flags.boolean("json", &options.json, "Print each check as a line of JSON. Needs -auto-approve or -clean.");
+  flags.text("region", &options.region, "REGION",
+             "The AWS region. Defaults to the cluster's, AWS_REGION or us-west-2.");
+  flags.text("dir", &options.folder, "PATH", "The folder for the test cluster's files. Defaults to terrace-selftest.");
+  flags.text("report", &options.report, "FILE", "Where to write the report. Defaults to terrace-selftest.txt.");
+  flags.text("image", &options.image, "IMAGE", "The BusyBox image that the nodes run. Defaults to busybox:1.37.");
+  flags.duration("timeout", &options.timeout, "DURATION",
+                 "How long each check waits for the cluster. Defaults to 15m.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  if (options.folder.empty() || options.report.empty() || options.image.empty())
+    return context.fail("An option is empty", "-dir, -report and -image need a value.");
+  if (options.timeout <= Duration{0}) return context.fail("Invalid value for -timeout", "-timeout must be positive.");
+  if (options.json && !options.approved && !options.clean)
+    return context.fail("-json needs -auto-approve", "With -json, terrace cannot ask before it creates the cluster.");
+  Selftest selftest(context, options);
+  return options.clean ? selftest.clean() : selftest.run();
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,218 @@
+#include "cli/commands/cluster/status_page.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "aws/timestamp.h"
+#include "base/text.h"
+#include "cli/views/health_view.h"
+#include "cli/views/table.h"
+#include "node/etcd/snapshots.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using Rows = std::vector<std::vector<std::string>>;
+
+// Cells are plain text; the first row is the heading.
+std::string table(const Rows& rows) {
+  std::string text = "<table>\n";
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    text += i == 0 ? "<thead><tr>" : i == 1 ? "<tbody><tr>" : "<tr>";
+    for (const std::string& cell : rows[i])
+      text += i == 0 ? "<th scope=\"col\">" + html_text(cell) + "</th>" : "<td>" + html_text(cell) + "</td>";
+    text += i == 0 ? "</tr></thead>\n" : "</tr>\n";
+  }
+  return text + (rows.size() > 1 ? "</tbody></table>\n" : "</table>\n");
+}
+
+std::string section(const char* title, const std::string& body) {
+  return fmt::format("<section class=\"card wide\">\n<h2>{}</h2>\n{}</section>\n", title, body);
+}
+
+const char* kind_of(const StackStatus& stack) {
+  switch (stack.condition) {
+    case Condition::kInStep:
+      return "create";
+    case Condition::kChanged:
+    case Condition::kDrifted:
+    case Condition::kLocked:
+      return "update";
+    case Condition::kNeverCreated:
+    case Condition::kTakenDown:
+      return "none";
+    default:
+      return "error";
+  }
+}
+
+std::string verdict_part(const cluster::Verdict& verdict) {
+  std::string problems;
+  for (const cluster::Problem& each : verdict.problems) {
+    problems += fmt::format(
+        "<li class=\"{0}\"><span "
+        "class=\"kind\">{0}</span><div><strong>{1}.</strong><p>{2}</p><code>{3}</code></div></li>\n",
+        to_string(each.level), html_text(each.summary), html_text(each.cause), html_text(each.command));
+  }
+  return fmt::format("<section id=\"verdict\" class=\"card {}\">\n<h2 class=\"kind\">{}</h2>\n{}{}</section>\n",
+                     to_string(verdict.state()), html_text(verdict_headline(verdict)),
+                     verdict.observed.empty() ? "" : "<p>" + html_text(verdict.observed) + "</p>\n",
+                     problems.empty() ? "" : "<ul>\n" + problems + "</ul>\n");
+}
+
+// The graph shows the stacks that exist. The table has only those that need more words than a box holds.
+std::string stacks_part(const ClusterStatus& status) {
+  std::vector<GraphStack> graph;
+  std::string parts;
+  std::vector<std::string> absent;
+  for (std::size_t i = 0; i < status.facts.stacks.size(); ++i) {
+    const StackStatus& stack = status.facts.stacks[i];
+    if (stack.condition == Condition::kNeverCreated || stack.condition == Condition::kTakenDown) {
+      absent.push_back(fmt::format("{} ({})", stack.name, name_of(stack.condition)));
+      continue;
+    }
+    const std::string anchor = stack.condition == Condition::kInStep ? "stacks" : fmt::format("stack-{}", i + 1);
+    // The longest note sets the width of all boxes. The table has the rest of the sentence.
+    const std::string note = stack.condition == Condition::kInStep ? "up to date" : sentence(stack);
+    graph.push_back({stack.name, stack.needs, note.substr(0, note.find(" (")), kind_of(stack), anchor});
+    if (stack.condition == Condition::kInStep) continue;
+    std::string more;
+    if (stack.lock) more += html_text(fmt::format("Locked by {} since {}\n", stack.lock->who, stack.lock->created));
+    for (const std::string& drift : stack.drifted) more += html_text("Changed outside of terrace: " + drift) + "\n";
+    for (const std::string& error : stack.errors) more += html_text(error) + "\n";
+    parts +=
+        fmt::format("<tr id=\"{}\"><td>{}</td><td>{}</td><td class=\"{}\"><span class=\"kind\">{}</span>{}</td></tr>\n",
+                    anchor, html_text(stack.name), stack.objects, kind_of(stack), html_text(sentence(stack)),
+                    more.empty() ? "" : "<pre>" + more + "</pre>");
+  }
+  std::string body = "<div id=\"stacks\">" + (graph.empty() ? "" : stack_graph(graph)) + "</div>\n";
+  if (!parts.empty())
+    body +=
+        "<table>\n<thead><tr><th scope=\"col\">Stack</th><th scope=\"col\">Objects</th><th "
+        "scope=\"col\">Status</th></tr></thead>\n<tbody>" +
+        parts + "</tbody></table>\n";
+  if (!absent.empty())
+    body += fmt::format("<details><summary>{} not created</summary><p>{}</p></details>\n",
+                        count_text(std::ssize(absent), "stack"), html_text(joined(absent)));
+  return section("Stacks", body);
+}
+
+std::string groups_part(const ClusterStatus& status, int64_t now) {
+  Rows groups = {{"Group", "In service", "Image", "Launch template", "Out of date"}};
+  Rows nodes = {{"Node", "Group", "Private address", "Public address", "Zone", "Type", "State", "Age"}};
+  const std::map<std::string, cluster::NodeStage> stages = cluster::node_stages(status.facts);
+  for (const cluster::Group& group : status.facts.groups) {
+    const std::size_t old = status.outdated_nodes(group);
+    groups.push_back({group.role, fmt::format("{} of {}", group.in_service(), group.desired),
+                      status.image_text(group.image_id, now), "v" + group.template_version,
+                      old == 0 ? "-" : fmt::format("{} of {}", old, group.nodes.size())});
+    for (const cluster::Node& node : group.nodes)
+      nodes.push_back({node.id, group.role, node.private_address, node.public_address, node.zone, node.instance_type,
+                       to_string(stages.at(node.id)), age_text(node.launched_s, now)});
+  }
+  std::string text;
+  if (groups.size() > 1) text += section("Node groups", table(groups));
+  if (nodes.size() > 1) text += section("Nodes", table(nodes));
+  return text;
+}
+
+std::string certificates_part(const ClusterStatus& status) {
+  Rows rows = {{"Certificate", "Purpose", "State", "Valid until"}};
+  for (const cluster::CertificateReport& each : status.facts.certificates) {
+    if (each.certificate)
+      rows.push_back({each.file, each.purpose, to_string(each.state),
+                      fmt::format("{} ({} days)", pki::moment_text(each.certificate->validity.not_after).substr(0, 10),
+                                  each.days_left)});
+  }
+  return rows.size() > 1 ? section("Certificates", table(rows)) : "";
+}
+
+std::string ago(const std::string& moment, int64_t now) {
+  const std::optional<Duration> then = aws::parse_timestamp(moment);
+  return then ? age_text(std::chrono::duration_cast<std::chrono::seconds>(*then).count(), now) + " ago" : "-";
+}
+
+std::string etcd_part(const node::ClusterReport& etcd, int64_t now) {
+  Rows rows = {{"Member", "Address", "Role", "State", "Version"}};
+  std::size_t healthy = 0;
+  for (const node::MemberReport& each : etcd.members) {
+    const node::Member& member = each.member;
+    healthy += member.healthy ? 1 : 0;
+    rows.push_back({member.name.empty() ? "(not started)" : member.name, member.address,
+                    member.id == etcd.leader ? "leader"
+                    : member.learner         ? "learner"
+                                             : "follower",
+                    member.healthy ? "healthy" : "unreachable", member.healthy ? each.status.version : "-"});
+  }
+  const std::optional<Duration> taken = node::snapshot_time(etcd.newest_snapshot);
+  std::string text = fmt::format("<p>The last report, {}, had {} of {} members healthy. Newest snapshot: {}.</p>\n",
+                                 html_text(ago(etcd.time, now)), healthy, etcd.members.size(),
+                                 taken ? html_text(ago(rfc3339(*taken), now)) : "none yet");
+  for (const std::string& alarm : etcd.alarms) text += "<p class=\"error kind\">Alarm: " + html_text(alarm) + "</p>\n";
+  return section("etcd", text + table(rows));
+}
+
+std::string applications_part(const node::AppsReport& report, int64_t now) {
+  Rows rows = {{"Application", "Version", "State", "Tasks", "Since", "Problem"}};
+  for (const node::AppReport& each : report.applications)
+    rows.push_back({each.name, each.version, each.state, fmt::format("{} of {}", each.running(), each.wanted()),
+                    age_text(each.since, now), each.why});
+  const std::string text = "<p>Reported " + html_text(ago(report.time, now)) + ".</p>\n";
+  return section("Applications", text + (rows.size() > 1 ? table(rows) : "<p>None yet.</p>\n"));
+}
+
+std::string costs_part(const ClusterStatus& status) {
+  if (status.costs.stacks.empty()) return {};
+  Rows rows = {{"Stack", "Dollars a month"}};
+  for (const cluster::StackCost& each : status.costs.stacks) {
+    // Nodes are priced as they run, everything else by the files.
+    const bool is_pending =
+        status.facts.group(each.stack) == nullptr &&
+        std::any_of(status.facts.stacks.begin(), status.facts.stacks.end(), [&](const StackStatus& stack) {
+          return stack.name == each.stack && stack.condition == Condition::kChanged;
+        });
+    rows.push_back(
+        {each.stack, fmt::format("{:.2f}{}", each.dollars, is_pending ? " after its changes are applied" : "")});
+  }
+  return section("Costs", "<p>" + html_text(cluster::costs_text(status.costs)) + "</p>\n" + table(rows));
+}
+
+std::string activities_part(const cluster::HealthFacts& facts) {
+  constexpr std::size_t kShown = 10;
+  std::multimap<int64_t, std::vector<std::string>, std::greater<>> by_time;
+  for (const auto& [role, activities] : facts.activities) {
+    for (const cluster::ScalingActivity& each : activities)
+      by_time.emplace(each.started_s, std::vector{age_text(each.started_s, facts.now_s) + " ago", role,
+                                                  each.description, each.message.empty() ? each.status : each.message});
+  }
+  Rows rows = {{"When", "Group", "Change", "Result"}};
+  for (auto each = by_time.begin(); each != by_time.end() && rows.size() <= kShown; ++each)
+    rows.push_back(each->second);
+  return rows.size() > 1 ? section("Last changes of nodes", table(rows)) : "";
+}
+
+}  // namespace
+
+std::string status_page(const Context& context, const ClusterStatus& status, PageKind kind) {
+  const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  const cluster::HealthFacts& facts = status.facts;
+  std::string body = verdict_part(status.verdict);
+  if (status.session_lock)
+    body += "<p><strong>Locked</strong> by " + html_text(cluster::describe(*status.session_lock)) + "</p>\n";
+  if (facts.etcd) body += etcd_part(*facts.etcd, now);
+  if (!facts.etcd && facts.group("etcd") != nullptr) body += section("etcd", "<p>There is no report of etcd.</p>\n");
+  if (facts.swarm) body += applications_part(*facts.swarm, now);
+  body += groups_part(status, now) + stacks_part(status) + activities_part(facts) + costs_part(status) +
+          certificates_part(status);
+  const std::string subtitle =
+      html_text(fmt::format("{}, account {}, read {}", status.region, status.account, status.time));
+  return page_text("Status of " + status.cluster, subtitle, body, kind);
+}
+
+bool write_status_page(const Context& context, const std::string& path, const ClusterStatus& status) {
+  return write_page(context, path, status_page(context, status, PageKind::kFile));
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,254 @@
+#include "cli/commands/cluster/status_report.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "aws/objects.h"
+#include "aws/timestamp.h"
+#include "base/text.h"
+#include "cli/activity.h"
+#include "cli/run/cluster_run.h"
+#include "cli/views/plan_listing.h"
+#include "cli/views/table.h"
+#include "cluster/roll.h"
+#include "node/boot/bootstrap.h"
+
+namespace terrace::cli {
+
+namespace {
+
+std::size_t objects_of(const state::State& state) {
+  std::size_t count = 0;
+  for (const auto& [address, resource] : state.resources) {
+    if (address.mode == state::Mode::kManaged) count += resource.instances.size();
+  }
+  return count;
+}
+
+// What of a drift an apply would put back: arguments that the configuration wants otherwise. Attributes that AWS or
+// other objects of the cluster fill in are no drift.
+std::vector<std::string> put_back(const plan::Drift& drift, const plan::ResourceChange& change) {
+  std::vector<std::string> names = changed_attributes(drift.before, drift.after);
+  std::vector<std::string> planned = changed_attributes(change.before, change.after);
+  std::erase_if(
+      names, [&](const std::string& name) { return std::find(planned.begin(), planned.end(), name) == planned.end(); });
+  return names;
+}
+
+// A change of an object that drifted is the drift's, not the files'.
+void judge(StackStatus& status, const plan::Plan& plan) {
+  std::map<std::string, const plan::ResourceChange*> changes;
+  for (const plan::ResourceChange& change : plan.changes) {
+    if (change.action != plan::Action::kNoOp && change.action != plan::Action::kRead)
+      changes[plan.address_of(change)] = &change;
+  }
+  for (const plan::Drift& drift : plan.drift) {
+    std::string address = plan.resources[drift.resource].address.instance_text(drift.key);
+    auto change = changes.find(address);
+    bool gone = drift.action == plan::Action::kDelete;
+    if (!gone && change == changes.end()) continue;
+    std::vector<std::string> names = gone ? std::vector<std::string>() : put_back(drift, *change->second);
+    if (!gone && names.empty()) continue;
+    status.drifted.push_back(gone ? address + " is gone" : address + ": " + joined(names));
+    if (change != changes.end()) changes.erase(change);
+  }
+  status.counts = plan::count_changes(plan);
+  bool outputs = std::any_of(plan.outputs.begin(), plan.outputs.end(),
+                             [](const auto& output) { return output.second.action != plan::Action::kNoOp; });
+  bool by_files = !changes.empty() || (status.drifted.empty() && outputs);
+  status.condition = by_files                  ? Condition::kChanged
+                     : !status.drifted.empty() ? Condition::kDrifted
+                                               : Condition::kInStep;
+}
+
+class StatusReader {
+ public:
+  StatusReader(Context& context, const RunFlags& flags)
+      : context_(context), access_(context), run_(context, access_, flags) {}
+
+  // False after an error was shown.
+  bool read(const Arguments& names) {
+    if (!run_.find(names, false) || !access_.connect()) return false;
+    status.cluster = access_.values().name;
+    status.region = access_.values().region;
+    status.account = access_.account();
+    status.time = rfc3339(context_.clock.wall());
+    look_at_states();
+    run_.plan("OperationTypePlan");
+    for (StackStatus& each : stacks_) finish(each);
+    run_.close();
+    const Doing doing(context_, "Reading the cluster's health");
+    if (!read_health() || !look_at_certificates() || !look_at_cloud()) return false;
+    std::vector<std::string> created;
+    for (const StackStatus& each : stacks_) {
+      if (each.objects > 0) created.push_back(each.name);
+    }
+    status.costs =
+        cluster::monthly_costs(access_.values(), created, context_.files.exists("certs/site.pem"), status.facts.groups);
+    status.facts.stacks = std::move(stacks_);
+    status.verdict = cluster::judge_health(status.facts);
+    return true;
+  }
+
+  ClusterStatus status;
+
+ private:
+  void look_at_states() {
+    const std::vector<std::string> names = run_.selected();
+    for (const std::string& name : names) {
+      StackStatus stack;
+      stack.name = name;
+      stack.needs = access_.stacks().at(name).needs;
+      const state::State& state = access_.state(name);
+      stack.objects = objects_of(state);
+      if (access_.can_read(name)) stack.lock = access_.lock_of(name);
+      if (!access_.can_read(name)) {
+        stack.condition = Condition::kUnreadable;
+      } else if (stack.lock) {
+        stack.condition = Condition::kLocked;
+      } else if (access_.root_state(name).is_interrupted()) {
+        stack.condition = Condition::kInterrupted;
+      } else if (state.resources.empty()) {
+        stack.condition = state.lineage.empty() ? Condition::kNeverCreated : Condition::kTakenDown;
+      }
+      if (stack.condition != Condition::kInStep) run_.leave_out(name);
+      stacks_.push_back(std::move(stack));
+    }
+  }
+
+  void finish(StackStatus& stack) {
+    if (stack.condition != Condition::kInStep) return;
+    const plan::Plan* plan = run_.plan_of(stack.name);
+    if (plan != nullptr) return judge(stack, *plan);
+    stack.condition = Condition::kError;
+    for (const Diagnostic& diagnostic : run_.plan_errors(stack.name).items())
+      stack.errors.push_back(diagnostic.summary + ": " + diagnostic.detail);
+  }
+
+  bool look_at_certificates() {
+    const cluster::Values& values = access_.values();
+    cluster::Certificates certificates(
+        context_.files, context_.clock, context_.random,
+        cluster::CertificateOwner{values.name, values.text("domain"), values.text("internal_domain", "cluster.local")});
+    const Status<std::string> read = certificates.read();
+    if (!read) return context_.refuse("Cannot read a certificate", read.error());
+    status.facts.certificates = certificates.reports();
+    return true;
+  }
+
+  // Without the groups and their images there are no tables to show, so these errors end the command.
+  bool read_health() {
+    std::optional<cluster::HealthFacts> facts =
+        run_until_signal(context_, cluster::read_health_facts(access_.aws(), access_.values(),
+                                                              access_.bucket("cloudinit"), cluster::HealthDepth::kAll));
+    if (!facts) return false;
+    status.facts = std::move(*facts);
+    for (const cluster::Unreadable& each : status.facts.unreadable) {
+      if (each.part == cluster::Unreadable::Part::kGroups)
+        return context_.refuse("Reading the cluster's node groups failed", each.why);
+      if (each.part == cluster::Unreadable::Part::kImages)
+        return context_.refuse("Reading the nodes' images failed", each.why);
+    }
+    return true;
+  }
+
+  bool look_at_cloud() {
+    if (!access_.was_created("s3")) return true;
+    Result<std::optional<cluster::SessionLock>, aws::ApiError> lock =
+        context_.loop.run(cluster::read_session_lock(access_.aws(), access_.bucket("config")));
+    if (!lock) return access_.refuse("Reading the session lock", lock.error());
+    status.session_lock = std::move(*lock);
+    for (const cluster::Group& group : status.facts.groups) {
+      Result<std::optional<aws::StoredObject>, aws::ApiError> object = context_.loop.run(
+          aws::read_object(access_.aws(), access_.bucket("cloudinit"), group.role + "/ignition.json"));
+      if (!object) return access_.refuse("Reading a node configuration", object.error());
+      if (!object->has_value()) continue;
+      NodeConfig& config = status.configs[group.role];
+      config.version = node::node_configuration_version((*object)->body);
+      config.modified = (*object)->modified;
+      cluster::RollView view;
+      view.group = group;
+      if (const std::optional<Duration> changed = aws::parse_timestamp(config.modified))
+        view.config_changed_s = std::chrono::duration_cast<std::chrono::seconds>(*changed).count();
+      for (const cluster::Node& node : cluster::outdated_nodes(view)) config.outdated.push_back(node.id);
+    }
+    return true;
+  }
+
+  Context& context_;
+  ClusterAccess access_;
+  ClusterRun run_;
+  std::vector<StackStatus> stacks_;
+};
+
+}  // namespace
+
+const char* name_of(Condition condition) {
+  switch (condition) {
+    case Condition::kNeverCreated:
+      return "never created";
+    case Condition::kTakenDown:
+      return "taken down";
+    case Condition::kInStep:
+      return "in step";
+    case Condition::kChanged:
+      return "changed in the files";
+    case Condition::kDrifted:
+      return "drifted";
+    case Condition::kInterrupted:
+      return "interrupted";
+    case Condition::kLocked:
+      return "locked";
+    case Condition::kUnreadable:
+      return "cannot be read";
+    case Condition::kError:
+      break;
+  }
+  return "error";
+}
+
+std::string sentence(const StackStatus& status) {
+  std::string text = status.condition == Condition::kInStep    ? "up to date"
+                     : status.condition == Condition::kChanged ? "configuration changed"
+                                                               : name_of(status.condition);
+  const plan::Counts& counts = status.counts;
+  if (status.condition == Condition::kChanged || status.condition == Condition::kDrifted) {
+    std::string more;
+    if (!status.drifted.empty()) more = fmt::format("{} drifted", status.drifted.size());
+    if (counts.create + counts.update + counts.destroy > 0)
+      more += fmt::format("{}{} to add, {} to change, {} to destroy", more.empty() ? "" : "; ", counts.create,
+                          counts.update, counts.destroy);
+    if (!more.empty()) text += " (" + more + ")";
+  }
+  return text;
+}
+
+bool ClusterStatus::is_whole() const {
+  return std::none_of(facts.stacks.begin(), facts.stacks.end(), [](const StackStatus& status) {
+    return status.condition == Condition::kUnreadable || status.condition == Condition::kError;
+  });
+}
+
+std::size_t ClusterStatus::outdated_nodes(const cluster::Group& group) const {
+  const auto config = configs.find(group.role);
+  return config == configs.end() ? group.outdated().size() : config->second.outdated.size();
+}
+
+std::string ClusterStatus::image_text(const std::string& id, int64_t now_s) const {
+  const auto image = facts.images.find(id);
+  if (id.empty()) return "-";
+  if (image == facts.images.end()) return id + " (gone)";
+  const std::optional<Duration> created = aws::parse_timestamp(image->second.created);
+  if (!created) return id;
+  return fmt::format("{} ({})", id,
+                     age_text(std::chrono::duration_cast<std::chrono::seconds>(*created).count(), now_s));
+}
+
+std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names) {
+  StatusReader reader(context, flags);
+  if (!reader.read(names)) return std::nullopt;
+  return std::move(reader.status);
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,302 @@
+// terrace upgrade: brings the platform's files in a cluster directory to those of this program, and keeps the
+// operator's edits.
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cli/commands/commands.h"
+#include "cli/commands/moved_blocks.h"
+#include "cli/commands/text_merge.h"
+#include "cli/run/cluster_access.h"
+#include "cli/run/cluster_commands.h"
+#include "cli/views/line_diff.h"
+#include "cluster/new_cluster.h"
+#include "cluster/platform_record.h"
+#include "hcl/parser.h"
+#include "stacks/state_places.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr const char* kAgent = "nodes/terraced.tar.gz";
+
+struct FileChange {
+  std::string path;
+  std::string before;
+  std::optional<std::string> after;  // nothing: the file goes
+  bool is_new = false;
+  int conflicts = 0;
+};
+
+// The path in a cluster directory of a file of the platform.
+std::string place_of(const std::string& path) {
+  constexpr std::string_view kCluster = "cluster/";
+  return path.starts_with(kCluster) ? path.substr(kCluster.size()) : path;
+}
+
+// "stacks/vpc" of "stacks/vpc/main.tf": what an operator removes as a whole.
+std::string unit_of(const std::string& path) {
+  const std::size_t first = path.find('/');
+  const std::size_t second = first == std::string::npos ? first : path.find('/', first + 1);
+  return second == std::string::npos ? std::string() : path.substr(0, second);
+}
+
+class Upgrade {
+ public:
+  explicit Upgrade(Context& context) : context_(context), states_(stacks::written_place(context.files)) {}
+
+  // Compares; changes nothing. False after an error was shown.
+  bool look() {
+    if (!read_record() || !read_values()) return false;
+    std::set<std::string> paths;
+    for (const cluster::PlatformText* files : {&old_, &new_}) {
+      for (const auto& [path, text] : *files) paths.insert(path);
+    }
+    for (const std::string& path : paths) {
+      if (!compare(path)) return false;
+    }
+    return compare_agent();
+  }
+
+  bool is_up_to_date() const { return changes_.empty() && old_ == new_; }
+
+  void show() const {
+    for (const FileChange& change : changes_) {
+      if (change.path != kAgent)
+        context_.print(unified_diff(change.is_new ? "/dev/null" : "a/" + change.path,
+                                    change.after ? "b/" + change.path : "/dev/null", change.before,
+                                    change.after.value_or(""), context_.terminal.color()));
+    }
+    context_.print("\n");
+    for (const FileChange& change : changes_)
+      context_.print(fmt::format("  {}  {}{}\n",
+                                 change.is_new   ? "new    "
+                                 : !change.after ? "removed"
+                                                 : "changed",
+                                 change.path, change.conflicts == 0 ? "" : ", with conflicts"));
+    for (const std::string& note : notes_) context_.print("  " + note + "\n");
+    if (changes_.empty()) context_.print("  No file changes.\n");
+  }
+
+  // The record comes last: a run that was interrupted is taken up by the next.
+  bool write() {
+    for (const FileChange& change : changes_) {
+      Status<FileError> done;
+      if (!change.after) {
+        done = context_.files.remove(change.path);
+      } else {
+        const Result<FileInfo, FileError> info = context_.files.info(change.path);
+        done = context_.files.make_directories(directory_of(change.path));
+        if (done) done = context_.files.write_atomic(change.path, *change.after, info ? info->mode : 0644);
+      }
+      if (!done) return failed(done.error());
+    }
+    Status<FileError> done = context_.files.make_directories(directory_of(cluster::kPlatformRecord));
+    if (done) done = context_.files.write_atomic(cluster::kPlatformRecord, cluster::pack(new_));
+    return done || failed(done.error());
+  }
+
+  std::vector<std::string> conflicts() const {
+    std::vector<std::string> paths;
+    for (const FileChange& change : changes_) {
+      if (change.conflicts > 0) paths.push_back(change.path);
+    }
+    return paths;
+  }
+
+ private:
+  bool failed(const FileError& error) const {
+    context_.fail("Cannot write the cluster directory",
+                  error.message + ". Fix the problem and run the same command again to continue.");
+    return false;
+  }
+
+  bool read_record() {
+    Result<std::string, FileError> packed = context_.files.read(cluster::kPlatformRecord);
+    if (!packed && !packed.error().not_found()) {
+      context_.fail("Cannot read the record of the platform's files", packed.error().message);
+      return false;
+    }
+    std::optional<cluster::PlatformText> files =
+        packed ? cluster::unpack(*packed) : std::optional(cluster::first_platform());
+    if (!files) {
+      context_.fail(
+          "The record of the platform's files is damaged",
+          fmt::format(
+              "{} records the original files of this directory. Restore it from git or a backup. Nothing was changed.",
+              cluster::kPlatformRecord));
+      return false;
+    }
+    old_ = std::move(*files);
+    return true;
+  }
+
+  // The operator's own values stand in the files that `new` filled in, in the old ones as in the new.
+  bool read_values() {
+    Result<std::string, FileError> text = context_.files.read(cluster::kValuesFile);
+    if (!text) return failed(text.error());
+    auto source = std::make_shared<SourceFile>(SourceFile{cluster::kValuesFile, *text});
+    Checked<hcl::File> file = hcl::parse_file(source);
+    context_.show(file.diagnostics);
+    if (file.diagnostics.has_errors()) return false;
+    std::map<std::string, std::string> values;
+    for (const hcl::Attribute& attribute : file.value.body->just_attributes().value) {
+      const SourceRange& place = attribute.expression->range;
+      values[attribute.name] = text->substr(place.start, place.end - place.start);
+    }
+    const auto written = [&](const char* name, const char* otherwise) {
+      return values.contains(name) ? values[name] : otherwise;
+    };
+    const std::string name = written("cluster_name", "\"\"");
+    // Names of a cluster that is there stay as they are.
+    placeholders_ = {{"\"@CLUSTER_NAME@.internal\"", written("internal_domain", "\"cluster.local\"")},
+                     {"\"@CLUSTER_NAME@\"", name},
+                     {"@CLUSTER_NAME@", name.substr(1, name.size() - 2)},
+                     {"\"@REGION@\"", written("region", "\"\"")},
+                     {"\"@ALLOW_SSH_CIDR@\"", written("allow_ssh_cidr", "[]")},
+                     {"\"@CONTAINER_NETWORK@\"", written("container_network", "null")},
+                     {"\"@TLS_POLICY@\"", written("load_balancer_tls_policy", "null")}};
+    return true;
+  }
+
+  std::optional<std::string> text_in(const cluster::PlatformText& files, const std::string& path) const {
+    const auto found = files.find(path);
+    if (found == files.end()) return std::nullopt;
+    if (path.starts_with("stacks/") && path.ends_with(".tf")) return stacks::reading_from(states_, found->second);
+    return path == place_of(path) ? found->second : cluster::filled(found->second, placeholders_);
+  }
+
+  bool compare(const std::string& path) {
+    const std::string place = place_of(path);
+    const std::optional<std::string> base = text_in(old_, path), wanted = text_in(new_, path);
+    const Result<std::string, FileError> own = context_.files.read(place);
+    if (!own && !own.error().not_found()) return failed(own.error());
+    if (own && has_conflict_marks(*own)) {
+      context_.fail("A file has conflicts that are not resolved",
+                    fmt::format("{} still has lines that begin with <<<<<<<. Resolve the conflicts, remove the "
+                                "conflict markers, and run the command again. Nothing was changed.",
+                                place));
+      return false;
+    }
+    if (!own) {
+      // Files that the operator removed stay away, and so do new ones of a stack that was removed.
+      const std::string unit = unit_of(path);
+      const bool was_removed = base || (!unit.empty() && knows(old_, unit) && !context_.files.exists(unit));
+      if (wanted && !was_removed) add_new(place, *wanted);
+    } else if (wanted == own.value() || wanted == base || (!base && is_carried_over(*own, *wanted))) {
+      return true;
+    } else if (!wanted) {
+      if (*own == *base)
+        changes_.push_back({place, *own, std::nullopt, false, 0});
+      else
+        notes_.push_back(place + " is no longer part of the platform. You changed it, so it stays.");
+    } else {
+      const OnConflict on_conflict = place == cluster::kValuesFile ? OnConflict::kKeepOwn : OnConflict::kMark;
+      MergedText merged = merge_texts(without_moved(path, base.value_or("")), without_moved(path, *own), *wanted,
+                                      on_conflict, "yours", "terrace upgrade");
+      if (on_conflict == OnConflict::kKeepOwn) merged.conflicts = 0;
+      if (merged.text != *own) changes_.push_back({place, *own, std::move(merged.text), false, merged.conflicts});
+    }
+    return true;
+  }
+
+  static bool are_of_one_module(const std::string& one, const std::string& other) {
+    return one != other && one.ends_with(".tf") && other.ends_with(".tf") && directory_of(one) == directory_of(other);
+  }
+
+  // New files are written first: the edits that they take over must be there before they leave the old ones.
+  void add_new(const std::string& path, std::string text) {
+    int conflicts = 0;
+    for (const auto& [other, base] : old_) {
+      if (!are_of_one_module(path, other)) continue;
+      if (const Result<std::string, FileError> own = context_.files.read(other))
+        conflicts += carry_edits(base, *own, text);
+    }
+    changes_.insert(std::ranges::find(changes_, false, &FileChange::is_new),
+                    {path, "", std::move(text), true, conflicts});
+  }
+
+  // Did an interrupted upgrade write this new file, with the operator's edits? Then it begins with the same comment.
+  static bool is_carried_over(const std::string& own, const std::string& wanted) {
+    return wanted.starts_with("# ") && own.starts_with(wanted.substr(0, wanted.find('\n') + 1));
+  }
+
+  // Blocks leave a file only for a new file that is ours: one of the operator's by that name gets none of the edits.
+  std::string without_moved(const std::string& path, std::string text) const {
+    for (const auto& [other, wanted] : new_) {
+      if (!are_of_one_module(path, other) || old_.contains(other)) continue;
+      const Result<std::string, FileError> own = context_.files.read(other);
+      if (!own || is_carried_over(*own, wanted)) text = without_blocks_of(wanted, std::move(text));
+    }
+    return text;
+  }
+
+  static bool knows(const cluster::PlatformText& files, const std::string& unit) {
+    const auto found = files.lower_bound(unit + "/");
+    return found != files.end() && found->first.starts_with(unit + "/");
+  }
+
+  bool compare_agent() {
+    const std::string path = agent_archive(context_.files);
+    if (path.empty()) return true;
+    Result<std::string, FileError> agent = context_.files.read(path);
+    if (!agent) return failed(agent.error());
+    const Result<std::string, FileError> own = context_.files.read(kAgent);
+    if (!own || *own != *agent) changes_.push_back({kAgent, "", std::move(*agent), !own.ok(), 0});
+    return true;
+  }
+
+  Context& context_;
+  stacks::StatePlace states_;
+  cluster::PlatformText old_;
+  cluster::PlatformText new_ = cluster::current_platform();
+  cluster::Placeholders placeholders_;
+  std::vector<FileChange> changes_;
+  std::vector<std::string> notes_;
+};
+
+}  // namespace
+
+int upgrade_command(Context& context, const Arguments& arguments) {
+  bool dry_run = false;
+  bool auto_approve = false;
+  Flags flags("upgrade [options]",
+              "Updates the files of a cluster directory to this version of terrace. Shows the differences and asks "
+              "first. Your edits are kept. If both changed the same lines, the file gets conflict markers, as in git. "
+              "Nothing in AWS changes before the next apply.");
+  flags.boolean("dry-run", &dry_run, "Only show the differences.");
+  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  Upgrade upgrade(context);
+  if (!upgrade.look()) return 1;
+  if (upgrade.is_up_to_date()) {
+    context.print("The files of this directory are up to date.\n");
+    return 0;
+  }
+  upgrade.show();
+  if (dry_run) return 0;
+  if (!auto_approve && !approve(context, "Do you want to write these changes?",
+                                "  Only files of this directory change. Only 'yes' will be accepted to approve.")) {
+    context.print("Upgrade cancelled. Nothing was changed.\n");
+    return 1;
+  }
+  if (!upgrade.write()) return 1;
+  const std::vector<std::string> conflicts = upgrade.conflicts();
+  if (conflicts.empty()) {
+    context.print("\nUpgraded. \"terrace plan all\" shows what that changes in AWS.\n");
+    return 0;
+  }
+  std::string listed;
+  for (const std::string& path : conflicts) listed += "  " + path + "\n";
+  return context.fail(
+      "Some files have conflicts",
+      fmt::format("You and the new version changed the same lines of:\n{}\nAll other files are upgraded. Resolve the "
+                  "conflicts between <<<<<<< and >>>>>>>, and remove the markers.",
+                  listed));
+}
+
+}  // namespace terrace::cli

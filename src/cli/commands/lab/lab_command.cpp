@@ -1,0 +1,279 @@
+// lab: a cluster on this machine. Instances of an emulated AWS become network namespaces that run the agent and real
+// etcd; whatever can happen to them can be made to happen.
+#include <functional>
+
+#include <fmt/format.h>
+#include <unistd.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/commands/commands.h"
+#include "cli/commands/lab/lab_directory.h"
+#include "cli/commands/lab/lab_status.h"
+#include "cli/run/own_process.h"
+#include "lab/clock.h"
+#include "lab/hub.h"
+#include "lab/wires.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using Json = nlohmann::json;
+
+int down_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  Flags flags("lab down [options]",
+              "Stops the lab and removes its directory. Also cleans up after a lab that was killed.");
+  with_lab_directory(flags, &directory);
+  if (auto code = context.parse(flags, arguments)) return *code;
+  if (!is_root_for_lab(context)) return 1;
+  Lab lab(context, directory);
+  if (!lab.exists()) {
+    context.print("There is no lab in " + lab.directory() + ".\n");
+    return 0;
+  }
+  if (!lab.clear()) return 1;
+  context.print("The lab is gone.\n");
+  return 0;
+}
+
+// The hub itself; "lab up" starts it in namespaces of its own.
+int hub_subcommand(Context& context, const Arguments& arguments) {
+  lab::HubOptions options;
+  Flags flags("lab hub [options]", "The lab's own process, which \"terrace lab up\" starts.");
+  flags.text("dir", &options.directory, "DIR", "The lab's directory.");
+  flags.text("terraced", &options.nodes.terraced, "FILE", "The agent.");
+  flags.boolean("containers", &options.nodes.containers, "Each node has a Docker Engine.");
+  flags.text("preload", &options.nodes.preload, "DIR", "Image archives that each engine loads.");
+  flags.text("python", &options.emulator.python, "FILE", "A Python that has moto.");
+  with_account_options(flags, &options.emulator);
+  if (auto code = context.parse(flags, arguments)) return *code;
+  if (::getpid() != 1)
+    return context.fail("This is not a lab's namespace",
+                        "\"terrace lab up\" creates one, and runs this command in it.");
+  options.nodes.path = context.environment.get("PATH");
+  lab::Hub hub({context.clock, context.files, context.random, context.loop, context.network}, std::move(options));
+  return hub.run();
+}
+
+// What the lab runs in the place of a node's programs when its clock is wrong.
+int with_clock_subcommand(Context& context, const Arguments& arguments) {
+  int seconds = 0;
+  Flags flags("lab with-clock [options] PROGRAM [ARGUMENT...]", "Runs a program with a wall clock that is wrong.");
+  flags.passes_on();
+  flags.integer("seconds", &seconds, "N", "How far ahead of the right time it is.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.empty()) return context.fail("Program missing", "Usage: terrace lab with-clock [options] PROGRAM.");
+  return context.fail("Running " + rest[0], lab::run_with_clock(std::chrono::seconds(seconds), rest));
+}
+
+// ---- What can be made to happen -------------------------------------------------------------------------------------
+
+// What a verb has beside its nodes: flags of its own, and how the hub is told of them ("&stay=1").
+struct Details {
+  std::function<void(Flags&)> flags = [](Flags&) {};
+  std::function<std::string()> query = [] { return std::string(); };
+};
+
+int act(Context& context, const Arguments& arguments, const std::string& verb, const std::string& description,
+        const Details& details = {}, bool needs_nodes = true) {
+  std::string directory;
+  Flags flags("lab " + verb + " [options] NODE...", description);
+  with_lab_directory(flags, &directory);
+  details.flags(flags);
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.empty() && !needs_nodes) rest = {"all", "api"};
+  if (rest.empty())
+    return context.fail(
+        "Node missing",
+        "Name one or more: by name (etcd-1), instance id or role, or leader, follower, majority, all. \"terrace lab "
+        "status\" lists them.");
+  Lab lab(context, directory);
+  if (!lab.enter()) return 1;
+  const std::string path = fmt::format("/{}?nodes={}{}", verb, fmt::join(rest, ","), details.query());
+  const Result<Json, std::string> done = lab.control("POST", path);
+  if (!done.ok()) return context.fail("Nothing was done", done.error());
+  for (const Json& name : (*done)["nodes"]) context.print(verb + " " + name.get<std::string>() + "\n");
+  return 0;
+}
+
+int kill_subcommand(Context& context, const Arguments& arguments) {
+  bool stay = false;
+  const Details details = {
+      [&](Flags& flags) { flags.boolean("stay", &stay, "Leave them off until \"terrace lab boot\"."); },
+      [&] { return stay ? "&stay=1" : ""; }};
+  return act(context, arguments, "kill",
+             "Simulates a power cut: all processes on the nodes stop at once, and the nodes boot again.", details);
+}
+int reboot_subcommand(Context& context, const Arguments& arguments) {
+  return act(context, arguments, "reboot",
+             "Reboots the nodes one at a time, as an update of the operating system does.");
+}
+int clock_subcommand(Context& context, const Arguments& arguments) {
+  Duration ahead{0};
+  Duration behind{0};
+  const Details details = {[&](Flags& flags) {
+                             flags.duration("ahead", &ahead, "DURATION", "How far ahead of the right time: 10m, 36h.");
+                             flags.duration("behind", &behind, "DURATION", "How far behind it.");
+                           },
+                           [&] {
+                             return fmt::format(
+                                 "&ahead={}", std::chrono::duration_cast<std::chrono::seconds>(ahead - behind).count());
+                           }};
+  return act(context, arguments, "clock",
+             "Simulates a power cut and sets the clocks of the agent and etcd ahead or behind. Without -ahead and "
+             "-behind, resets them.",
+             details);
+}
+int boot_subcommand(Context& context, const Arguments& arguments) {
+  return act(context, arguments, "boot", "Starts nodes that were stopped with \"terrace lab kill -stay\".");
+}
+int wipe_subcommand(Context& context, const Arguments& arguments) {
+  return act(context, arguments, "wipe", "Simulates a power cut and erases the nodes' disks.");
+}
+int replace_subcommand(Context& context, const Arguments& arguments) {
+  bool same_address = false;
+  const Details details = {[&](Flags& flags) {
+                             flags.boolean(
+                                 "same-address", &same_address,
+                                 "Power the nodes off for good, and give their addresses to the replacements.");
+                           },
+                           [&] { return same_address ? "&same-address=1" : ""; }};
+  return act(context, arguments, "replace", "Terminates the instances. Their group launches replacements.", details);
+}
+int cut_subcommand(Context& context, const Arguments& arguments) {
+  return act(context, arguments, "cut",
+             "Disconnects nodes from all others and from the API. Nodes named together can still reach each other. "
+             "\"api\" makes the API unreachable for all nodes.");
+}
+int heal_subcommand(Context& context, const Arguments& arguments) {
+  return act(context, arguments, "heal", "Reconnects nodes, by default everything that was cut.", {}, false);
+}
+
+// False after an error was shown.
+bool enter_own_cluster(Context& context, Lab& lab) {
+  if (!lab.enter()) return false;
+  return lab.has_cluster() ||
+         context.refuse(
+             "This lab has no cluster of its own",
+             "It was started with -empty. Run terrace in your cluster's directory, through \"terrace lab exec\".");
+}
+
+// Runs terrace inside, in the cluster's directory.
+int inner(Context& context, Lab& lab, std::vector<std::string> words) {
+  words.insert(words.begin(), own_program());
+  const Result<int, std::string> code = lab.run(words);
+  return code.ok() ? *code : context.fail("Running terrace in the lab", code.error());
+}
+
+int scale_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  Flags flags("lab scale [options] [ROLE] N",
+              "Sets the size of a role, by default etcd's, in cluster.tfvars and applies it.");
+  with_lab_directory(flags, &directory);
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  const std::string role = rest.size() == 2 ? rest[0] : "etcd";
+  const std::string number = rest.empty() ? "" : rest.back();
+  const bool is_number =
+      !number.empty() && number.find_first_not_of("0123456789") == std::string::npos && number.size() < 3;
+  if (rest.size() > 2 || !is_number || (role != "etcd" && role != "worker"))
+    return context.fail("Size missing", "Usage: terrace lab scale [etcd|worker] N.");
+  const int size = std::stoi(number);
+  if (role == "worker" && size > kMostLabWorkers)
+    return context.fail("Invalid number of workers", fmt::format("From 0 to {}.", kMostLabWorkers));
+  Lab lab(context, directory);
+  if (!enter_own_cluster(context, lab)) return 1;
+  const std::string path = lab.cluster() + "/cluster.tfvars";
+  const Result<std::string, FileError> values = context.files.read(path);
+  if (!values.ok()) return context.fail("The lab's cluster", values.error().message);
+  const std::string text =
+      role == "etcd" ? with_value(*values, "etcd_size", number)
+                     : with_value(*values, "worker_size",
+                                  fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMostLabWorkers));
+  const Status<FileError> written = context.files.write_atomic(path, text);
+  if (!written.ok()) return context.fail("The lab's cluster", written.error().message);
+  const int code = inner(context, lab, {"apply", "-auto-approve", role});
+  if (code != 0) (void)context.files.write_atomic(path, *values);
+  return code;
+}
+
+int roll_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  Flags flags("lab roll [options] [ROLE]",
+              "Replaces every node of a role in turn, by default etcd's, with \"terrace roll -all\".");
+  with_lab_directory(flags, &directory);
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() > 1) return context.fail("Too many arguments", "Usage: terrace lab roll [ROLE].");
+  Lab lab(context, directory);
+  if (!enter_own_cluster(context, lab)) return 1;
+  return inner(context, lab, {"roll", "-all", "-auto-approve", rest.empty() ? "etcd" : rest[0]});
+}
+
+int exec_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  std::string node;
+  Flags flags(
+      "lab exec [options] COMMAND [ARGUMENT...]",
+      "Runs a command inside the lab, in its cluster's directory and with its API in the place of AWS: \"terrace lab "
+      "exec terrace status\". In a lab that was started with -empty, it runs in the current directory.");
+  flags.passes_on();
+  with_lab_directory(flags, &directory);
+  flags.text("node", &node, "NODE",
+             "Run it in this node's network, where 127.0.0.1 and 169.254.169.254 are the node's.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.empty()) return context.fail("Command missing", "Usage: terrace lab exec [options] COMMAND [ARGUMENT...].");
+  Lab lab(context, directory);
+  if (!lab.enter()) return 1;
+  std::string network;
+  std::string disk;
+  if (!node.empty()) {
+    const Result<Json, std::string> status = lab.control("GET", "/status");
+    if (!status.ok()) return context.fail("The lab does not answer", status.error());
+    for (const Json& each : (*status)["nodes"]) {
+      if (each["name"] != node && each["id"] != node) continue;
+      network = lab::Wires::path_of(each["id"]);
+      disk = each["disk"];
+    }
+    if (network.empty())
+      return context.fail("No node is called " + node, "To list the nodes, run \"terrace lab status\".");
+  }
+  if (rest[0] == "terrace") rest[0] = own_program();
+  const std::string docker = disk.empty() ? "" : "unix://" + disk + "/run/docker.sock";
+  const Result<int, std::string> code = lab.run(rest, network, {}, docker);
+  return code.ok() ? *code : context.fail("Running " + rest[0] + " in the lab", code.error());
+}
+
+constexpr Command kLabSubcommands[] = {
+    {"up", "Create a cluster on this machine", lab_up_command, true},
+    {"status", "Show its nodes and recent events", lab_status_command, true},
+    {"kill", "Cut the power of nodes", kill_subcommand, true},
+    {"boot", "Switch nodes on again", boot_subcommand, true},
+    {"reboot", "Reboot nodes one at a time", reboot_subcommand, true},
+    {"wipe", "Erase the disks of nodes", wipe_subcommand, true},
+    {"clock", "Set the clocks of nodes ahead or behind", clock_subcommand, true},
+    {"replace", "Let the group replace nodes", replace_subcommand, true},
+    {"cut", "Cut nodes, or the API, off the network", cut_subcommand, true},
+    {"heal", "Reconnect them", heal_subcommand, true},
+    {"scale", "Change the size of a role", scale_subcommand, true},
+    {"roll", "Replace every node of a role in turn", roll_subcommand, true},
+    {"exec", "Run a command inside", exec_subcommand, true},
+    {"down", "Remove the lab", down_subcommand, true},
+    {"hub", "The lab's own process", hub_subcommand, false},
+    {"with-clock", "Run a program with a wrong clock", with_clock_subcommand, false},
+};
+
+}  // namespace
+
+int lab_command(Context& context, const Arguments& arguments) {
+  return run_subcommand(
+      context, "lab",
+      "This command has subcommands for a test cluster on this machine, with real etcd and simulated failures.",
+      kLabSubcommands, arguments);
+}
+
+}  // namespace terrace::cli

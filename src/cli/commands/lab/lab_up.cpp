@@ -1,0 +1,357 @@
+// lab up: the hub in namespaces of its own, a cluster's directory applied to its API, and the wait until every node
+// works.
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/commands/lab/lab_directory.h"
+#include "cli/commands/lab/lab_status.h"
+#include "cli/run/own_process.h"
+#include "lab/hub.h"
+#include "lab/namespaces.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kCluster = "lab";
+constexpr Duration kAsk = std::chrono::milliseconds(300);
+constexpr Duration kStartPatience = std::chrono::seconds(90);
+constexpr const char* kContainerNetwork = "10.240.0.0/13";
+// A new account has 5 vCPUs, and a node takes 2.
+constexpr int kMostNodesOfNewAccount = 2;
+// The path of a socket takes 107 characters; that of an engine's has this after the lab's directory.
+constexpr size_t kLongestDirectory = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
+
+// Where a program is: beside this one, else on PATH; empty where it is not.
+std::string find_program(Context& context, const std::string& name) {
+  std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
+  for (size_t at = 0; at <= folders.size();) {
+    const size_t colon = std::min(folders.find(':', at), folders.size());
+    const std::string path = join_path(folders.substr(at, colon - at), name);
+    at = colon + 1;
+    if (::access(path.c_str(), X_OK) == 0) return path;
+  }
+  return {};
+}
+
+// The Python that has moto: that of moto_server's virtual environment, else the one on PATH.
+std::string python_with_moto(Context& context) {
+  std::error_code error;
+  const std::string beside =
+      (std::filesystem::canonical(find_program(context, "moto_server"), error).parent_path() / "python3").string();
+  return !error && ::access(beside.c_str(), X_OK) == 0 ? beside : "python3";
+}
+
+struct LabUpOptions {
+  int size = 3;
+  int workers = 1;
+  bool containers = false;
+  bool empty = false;
+  std::vector<std::string> preload;
+  lab::EmulatorOptions emulator;
+};
+
+// False after an error was shown.
+bool are_valid(Context& context, const LabUpOptions& options) {
+  if (options.size < 1 || options.size > 9 || options.size % 2 == 0)
+    return context.refuse("Invalid size", "-size must be 1, 3, 5, 7 or 9.");
+  if (options.workers < 0 || options.workers > kMostLabWorkers)
+    return context.refuse("Invalid number of workers", fmt::format("-workers must be from 0 to {}.", kMostLabWorkers));
+  if (options.empty && (options.size != LabUpOptions().size || options.workers != LabUpOptions().workers))
+    return context.refuse("-size and -workers do not work with -empty",
+                          "Set the sizes in your cluster's cluster.tfvars.");
+  if (!options.empty && options.emulator.pending_verification)
+    return context.refuse("-pending-verification needs -empty",
+                          "Such an account can't launch the nodes of the lab's own cluster.");
+  if (!options.empty && options.emulator.new_account && options.size + options.workers > kMostNodesOfNewAccount)
+    return context.refuse("The cluster is too large for a new account",
+                          "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
+  if (!options.preload.empty() && !options.containers)
+    return context.refuse("-preload needs -containers", "Without -containers the nodes have no Docker Engine.");
+  for (const std::string& archive : options.preload) {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(archive, error))
+      return context.refuse("Cannot read the image archive " + archive,
+                            "It is not a file. To create one, run \"docker save -o FILE IMAGE\".");
+  }
+  return true;
+}
+
+class Up {
+ public:
+  Up(Context& context, Lab& lab, LabUpOptions options) : context_(context), lab_(lab), options_(std::move(options)) {}
+
+  int run() {
+    const int code = make();
+    if (interrupts_.noted()) {
+      context_.print("Interrupted. Removing the lab.\n");
+      lab_.clear();
+      return 130;
+    }
+    if (code != 0 && !keep_) lab_.clear();
+    return code;
+  }
+
+ private:
+  int make() {
+    if (!check()) return 1;
+    if (!make_directory()) return 1;
+    if (!start_hub()) return 1;
+    if (options_.empty) {
+      context_.print(
+          "\nThe lab is up, without a cluster. To create one: terrace lab exec terrace new NAME\n"
+          "To remove the lab: terrace lab down\n");
+      return 0;
+    }
+    if (!make_cluster()) return 1;
+    return await_nodes();
+  }
+
+  bool has_tools(const std::vector<std::string>& tools, const std::string& advice) {
+    for (const std::string& tool : tools) {
+      if (!find_program(context_, tool).empty()) continue;
+      context_.fail(tool + " is not installed", advice);
+      keep_ = true;
+      return false;
+    }
+    return true;
+  }
+
+  bool check() {
+    if (!has_tools({"ip", "moto_server", "etcd", "etcdctl", "terraced"},
+                   "The lab needs Debian's packages iproute2, etcd-server and etcd-client, moto's moto_server on PATH "
+                   "(pip install \"moto[server]==5.2.1\"), and terraced next to terrace. \"./terrace-dev lab\" "
+                   "installs all of "
+                   "them."))
+      return false;
+    if (options_.containers &&
+        !has_tools({"dockerd", "docker", "containerd", "runc", "iptables"},
+                   "With -containers each node runs a Docker Engine. Install Debian's package docker.io."))
+      return false;
+    if (options_.containers && lab_.directory().size() > kLongestDirectory) {
+      context_.fail(
+          "The path of the lab's directory is too long",
+          fmt::format("With -containers it can have up to {} characters. To use another directory, add -dir=DIR.",
+                      kLongestDirectory));
+      keep_ = true;
+      return false;
+    }
+    if (lab_.hub() != 0) {
+      context_.fail("A lab is already running in " + lab_.directory(),
+                    "To remove it, run \"terrace lab down\". To start a second one, add -dir=DIR.");
+      keep_ = true;
+      return false;
+    }
+    if (lab_.exists()) {
+      context_.print("Clearing what a killed lab left in " + lab_.directory() + ".\n");
+      return lab_.clear();
+    }
+    if (context_.files.exists(lab_.directory())) {
+      context_.fail("The directory already exists",
+                    lab_.directory() + " was not made by a lab. To use another directory, add -dir=DIR.");
+      keep_ = true;
+      return false;
+    }
+    return true;
+  }
+
+  std::string preload_folder() const { return lab_.directory() + "/preload"; }
+
+  bool make_directory() {
+    const Status<FileError> made = context_.files.make_directories(lab_.directory(), 0700);
+    if (!made.ok()) return context_.refuse("Cannot create the lab's directory", made.error().message);
+    std::error_code error;
+    std::filesystem::create_directory(lab_.programs(), error);
+    if (!error) std::filesystem::create_symlink(own_program(), lab_.programs() + "/terrace", error);
+    if (!error) std::filesystem::create_directory(preload_folder(), error);
+    if (error) return context_.refuse("Cannot create the lab's directory", lab_.directory() + ": " + error.message());
+    // Copies: nodes are launched for as long as the lab runs, and they do not see all folders of the machine.
+    for (size_t i = 0; i < options_.preload.size(); ++i) {
+      std::filesystem::copy_file(options_.preload[i], fmt::format("{}/{:03}.tar", preload_folder(), i + 1), error);
+      if (error) return context_.refuse("Cannot copy the image archive " + options_.preload[i], error.message());
+    }
+    return true;
+  }
+
+  bool start_hub() {
+    lab::Contained hub;
+    hub.arguments = {own_program(),
+                     "lab",
+                     "hub",
+                     "-dir=" + lab_.directory(),
+                     "-terraced=" + find_program(context_, "terraced"),
+                     "-python=" + python_with_moto(context_)};
+    if (options_.containers) hub.arguments.emplace_back("-containers");
+    if (!options_.preload.empty()) hub.arguments.push_back("-preload=" + preload_folder());
+    if (options_.emulator.new_account) hub.arguments.emplace_back("-new-account");
+    if (options_.emulator.free_plan) hub.arguments.emplace_back("-free-plan");
+    if (options_.emulator.pending_verification) hub.arguments.emplace_back("-pending-verification");
+    hub.environment = lab_environment(context_);
+    hub.directory = lab_.directory();
+    hub.log = lab_.log();
+    const Result<pid_t, std::string> started = lab::start_contained(hub);
+    if (!started.ok()) return context_.refuse("The lab cannot be started", started.error());
+    const Json record = {{"pid", *started}, {"start", lab::start_of(*started)}};
+    const Status<FileError> written =
+        context_.files.write_atomic(lab::record_path(lab_.directory()), record.dump() + "\n", 0600);
+    if (!written.ok()) {
+      ::kill(*started, SIGKILL);
+      return context_.refuse("The lab cannot be started", written.error().message);
+    }
+    const Duration end = context_.clock.monotonic() + kStartPatience;
+    bool joined = false;
+    while (!interrupts_.noted()) {
+      ::waitpid(*started, nullptr, WNOHANG);
+      if (lab_.hub() == 0 || context_.clock.monotonic() >= end) {
+        const Result<std::string, FileError> log = context_.files.read(lab_.log());
+        return context_.refuse("The lab did not start", log.ok() ? *log : log.error().message);
+      }
+      if (!joined) joined = lab::join_network(*started).ok();
+      if (joined && lab_.control("GET", "/status").ok()) {
+        show_events();
+        return true;
+      }
+      ::usleep(50000);
+    }
+    return false;
+  }
+
+  bool step(const std::vector<std::string>& arguments, const std::string& directory) {
+    if (interrupts_.noted()) return false;
+    std::vector<std::string> words = {own_program()};
+    words.insert(words.end(), arguments.begin(), arguments.end());
+    const Result<int, std::string> code = lab_.run(words, {}, directory);
+    if (!code.ok()) return context_.refuse("Running terrace in the lab", code.error());
+    return *code == 0;
+  }
+
+  bool make_cluster() {
+    if (!step({"new", kCluster, "-region", kLabRegion, "-allow-ssh-cidr", "192.0.2.1/32"}, lab_.directory()))
+      return false;
+    const std::string path = lab_.cluster() + "/cluster.tfvars";
+    Result<std::string, FileError> values = context_.files.read(path);
+    if (!values.ok()) return context_.refuse("The lab's cluster", values.error().message);
+    std::string text = with_value(*values, "etcd_size", std::to_string(options_.size));
+    text = with_value(text, "worker_size",
+                      fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
+                                  std::max(options_.workers, kMostLabWorkers)));
+    text = with_value(text, "image_id", "\"ami-0123456789abcdef0\"");
+    text = with_value(text, "buckets_force_destroy", "true");
+    text = with_value(text, "reboot_window", "\"\"");
+    const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
+    if (options_.containers || text.find("container_network") != std::string::npos)
+      text = with_value(text, "container_network", network);
+    const Status<FileError> written = context_.files.write_atomic(path, text);
+    if (!written.ok()) return context_.refuse("The lab's cluster", written.error().message);
+    return step({"up", "-auto-approve", "etcd", "worker"}, lab_.cluster());
+  }
+
+  void show_events() {
+    const Result<Json, std::string> events = lab_.control("GET", fmt::format("/events?since={}", shown_));
+    if (!events.ok()) return;
+    for (const Json& event : *events) {
+      shown_ = event["number"];
+      context_.print(
+          fmt::format("{}  {}\n", event["time"].get<std::string>().substr(11, 8), event["text"].get<std::string>()));
+    }
+  }
+
+  int await_nodes() {
+    keep_ = true;
+    const Duration end = context_.clock.monotonic() + std::chrono::minutes(5);
+    while (!interrupts_.noted()) {
+      show_events();
+      const Result<Json, std::string> status = lab_.control("GET", "/status");
+      if (!status.ok()) return context_.fail("The lab does not answer", status.error());
+      const Json& nodes = (*status)["nodes"];
+      const auto well =
+          std::count_if(nodes.begin(), nodes.end(), [](const Json& node) { return node["state"] == "well"; });
+      if (options_.containers && !docker_runs(nodes)) return 1;
+      if (well == options_.size + options_.workers && (!options_.containers || is_swarm_complete(nodes))) {
+        context_.print("\n" + lab_status_text(*status, context_.terminal.color()));
+        context_.print(fmt::format(
+            "\nThe lab is up. Its cluster is in {}; to run terrace there: terrace lab exec terrace status\n"
+            "Try: terrace lab kill leader; terrace lab wipe follower; terrace lab scale 5; terrace lab status -watch\n"
+            "To remove the lab: terrace lab down\n",
+            lab_.cluster()));
+        return 0;
+      }
+      if (context_.clock.monotonic() >= end) {
+        context_.print(lab_status_text(*status, context_.terminal.color()));
+        return context_.fail("Not every node is ready after five minutes",
+                             "The lab is still running. See the nodes' logs, " + lab_.directory() + "/nodes/*/log.");
+      }
+      context_.loop.run(sleep(kAsk));
+    }
+    return 1;
+  }
+
+  // False after an error was shown: on some machines, such as an unprivileged container, no engine can start.
+  bool docker_runs(const Json& nodes) {
+    constexpr const char* kFailure = "failed to start daemon: ";
+    constexpr int kMostFailures = 5;
+    for (const Json& node : nodes) {
+      const std::string path = directory_of(node["log"].get<std::string>()) + "/docker.log";
+      const Result<std::string, FileError> log = context_.files.read(path);
+      if (!log.ok()) continue;
+      int failures = 0;
+      size_t last = 0;
+      for (size_t at = log->find(kFailure); at != std::string::npos; at = log->find(kFailure, at + 1)) {
+        ++failures;
+        last = at + std::strlen(kFailure);
+      }
+      if (failures < kMostFailures) continue;
+      keep_ = false;
+      context_.fail("Docker can't run on this machine",
+                    log->substr(last, log->find('\n', last) - last) + "\nWithout -containers the lab needs no Docker.");
+      return false;
+    }
+    return true;
+  }
+
+  Task<void> sleep(Duration length) { co_await context_.loop.sleep(length); }
+
+  Context& context_;
+  Lab& lab_;
+  LabUpOptions options_;
+  Interrupts interrupts_;
+  bool keep_ = false;  // a failure leaves the directory as it is
+  uint64_t shown_ = 0;
+};
+
+}  // namespace
+
+int lab_up_command(Context& context, const Arguments& arguments) {
+  std::string directory;
+  LabUpOptions options;
+  Flags flags(
+      "lab up [options]",
+      "Creates a cluster on this machine: an emulated AWS, the platform's etcd and worker stacks on it, and for each "
+      "instance a network namespace that runs the agent and real etcd. Nothing of it reaches the host's network.");
+  with_lab_directory(flags, &directory);
+  flags.integer("size", &options.size, "N", "Members of etcd: 1, 3, 5, 7 or 9. Defaults to 3.");
+  flags.integer("workers", &options.workers, "N", "Workers. Defaults to 1.");
+  flags.boolean("containers", &options.containers, "Run a Docker Engine on each node, all of them in one swarm.");
+  flags.list("preload", &options.preload, "FILE",
+             "An archive of \"docker save\" that each node loads. Can be repeated.");
+  flags.boolean(
+      "empty", &options.empty,
+      "Create no cluster. Each instance of the clusters that you create with \"terrace lab exec\" becomes a node.");
+  with_account_options(flags, &options.emulator);
+  if (auto code = context.parse(flags, arguments)) return *code;
+  options.emulator.new_account |= options.emulator.free_plan || options.emulator.pending_verification;
+  if (!are_valid(context, options)) return 1;
+  if (!is_root_for_lab(context)) return 1;
+  Lab lab(context, directory);
+  return Up(context, lab, std::move(options)).run();
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,210 @@
+#include "cli/run/cluster_commands.h"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/run/cluster_run.h"
+#include "cli/run/health_wait.h"
+#include "cli/run/own_process.h"
+#include "cli/run/providers.h"
+#include "cli/run/signals.h"
+#include "cli/views/apply_text.h"
+#include "cli/views/state_view.h"
+#include "cluster/value_checks.h"
+#include "cluster/values.h"
+#include "json_format/json_values.h"
+#include "json_format/state_json.h"
+#include "stacks/stacks.h"
+
+namespace terrace::cli {
+
+bool has_configuration(Context& context, const std::string& directory) {
+  Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(directory);
+  if (!entries) return false;
+  for (const DirectoryEntry& entry : *entries) {
+    if (entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json")) return true;
+  }
+  return false;
+}
+
+bool is_cluster_directory(Context& context) {
+  Result<FileInfo, FileError> stacks = context.files.info("stacks");
+  return stacks && stacks->is_directory && context.files.exists(cluster::kValuesFile);
+}
+
+int not_a_cluster(Context& context) {
+  return context.fail("Not a cluster directory",
+                      "This command needs a cluster directory, which has a cluster.tfvars and a folder stacks/. Change "
+                      "to one, or create one with \"terrace new NAME\".");
+}
+
+bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
+                   const Arguments& names) {
+  if (!run.find(names, flags.destroy)) return false;
+  const Diagnostics& unused = access.values().unused;
+  if (unused.has_errors() || !flags.json) context.show(unused);
+  if (unused.has_errors()) return false;
+  if (flags.json) return true;  // the plans say what is wrong with a value, in lines for a program
+  std::vector<SourceFilePtr> sources;
+  const Diagnostics wrong = cluster::check_values(context.files, access.stacks(), run.selected(),
+                                                  context.environment.all(), flags.variables, sources);
+  context.show(wrong);
+  return !wrong.has_errors();
+}
+
+int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
+  Signals signals(context);
+  if (!flags.out.empty())
+    return context.fail("Cannot save a plan of several stacks",
+                        "-out works on one stack. For example: terrace -chdir=stacks/NAME plan "
+                        "-var-file=../../cluster.tfvars -out=tfplan");
+  ClusterAccess access(context);
+  ClusterRun run(context, access, flags);
+  if (!choose_stacks(context, access, run, flags, names)) return 1;
+  run.plan("OperationTypePlan");
+  int code = run.show_plans(Listing::kFull);
+  if (code == 0 && !run.show_node_changes()) code = 1;
+  if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;
+  run.close();
+  if (code != 0) return code;
+  return flags.detailed_exitcode && run.has_changes() ? 2 : 0;
+}
+
+namespace {
+
+// What an apply leaves for the steps after it.
+struct Applied {
+  std::vector<std::string> stacks;
+  std::vector<std::string> roles_to_roll;  // their nodes keep what they were launched with
+  bool has_failed = false;                 // in the apply itself, and not by an interrupt
+};
+
+int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,
+              Applied& applied) {
+  Signals signals(context);
+  ClusterRun run(context, access, flags);
+  if (!choose_stacks(context, access, run, flags, names)) return 1;
+  if (!access.check_session_lock()) return 1;
+  run.plan("OperationTypeApply");
+  int code = run.show_plans(listing);
+  if (code == 0 && run.has_changes() && (!run.makes_nothing_twice() || !run.show_node_changes() || !run.approved()))
+    code = 1;
+  const bool applies = code == 0 && (run.has_changes() || listing == Listing::kFull);
+  if (applies) code = run.apply(signals);
+  run.close();
+  applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
+  return code;
+}
+
+int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names,
+                   Listing listing, Applied& applied) {
+  int code = apply_all(context, access, flags, names, listing, applied);
+  if (!flags.roll) return code;
+  for (const std::string& role : applied.roles_to_roll) {
+    if (code == 0) code = roll_command(context, {"-auto-approve", role});
+  }
+  return code;
+}
+
+}  // namespace
+
+int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing) {
+  if (flags.destroy) return take_down_stacks(context, flags, names, listing, false);
+  ClusterAccess access(context);
+  Applied applied;
+  return apply_and_roll(context, access, flags, names, listing, applied);
+}
+
+int up_command(Context& context, const Arguments& arguments) {
+  RunFlags run;
+  bool wait = false;
+  bool no_wait = false;
+  constexpr Duration kNotGiven = Duration::min();
+  Duration timeout = kNotGiven;
+  Flags flags(
+      "up [options] [STACK...|all]",
+      "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
+      "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
+      "the swarm has formed. After an interruption, run the same command again to continue.");
+  run.add_to(flags, false, true);
+  flags.boolean("roll", &run.roll,
+                "After the apply, replace the nodes that run with an older image, launch template or configuration, as "
+                "\"terrace roll\" does.");
+  flags.boolean("no-wait", &no_wait, "Don't wait until the cluster works. This overrides -wait.");
+  flags.boolean("wait", &wait, "Wait even if the endpoint is an emulator, where instances usually don't boot.");
+  flags.duration(
+      "timeout", &timeout, "DURATION",
+      "How long to wait until the cluster works; 15m by default. Also limits the wait for each group's instances.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (timeout != kNotGiven) context.timeout = timeout;
+  if (context.timeout && timeout < Duration{0})
+    return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
+  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (run.destroy) return apply_stacks(context, run, rest, Listing::kCompact);
+  ClusterAccess access(context);
+  Applied applied;
+  const int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
+  if (no_wait || run.refresh_only || (code != 0 && !applied.has_failed)) return code;
+  const HealthWait options{applied.stacks, context.timeout.value_or(std::chrono::minutes(15)), wait, run.json};
+  if (code == 0) return wait_for_cluster(context, access, options);
+  show_missing_nodes(context, access, options);
+  return code;
+}
+
+int output_stacks(Context& context, bool json, const Arguments& names) {
+  ClusterAccess access(context);
+  if (!access.read()) return 1;
+  Checked<std::vector<std::string>> selected = access.stacks().select(names, true, false);
+  context.show(selected.diagnostics);
+  if (selected.diagnostics.has_errors()) return 1;
+  nlohmann::ordered_json object = nlohmann::ordered_json::object();
+  for (const std::string& name : selected.value) {
+    std::optional<state::State> state = access.root_state(name).read();
+    if (!state) return 1;
+    if (json) {
+      object[name] = json_format::outputs_json(*state);
+    } else {
+      context.print(context.style("[bold]") + name + context.style("[reset]") +
+                    (state->lineage.empty()   ? "  (never created)\n"
+                     : state->outputs.empty() ? "  (no outputs)\n"
+                                              : "\n"));
+      std::string text = outputs_text(*state, context);
+      for (std::size_t at = 0; at < text.size();) {
+        std::size_t end = std::min(text.find('\n', at), text.size());
+        context.print("  " + text.substr(at, end - at) + "\n");
+        at = end + 1;
+      }
+    }
+  }
+  if (json) context.print(json_format::json_text(object, 2) + "\n");
+  return 0;
+}
+
+int show_stacks(Context& context, bool json, const Arguments& names) {
+  ClusterAccess access(context);
+  if (!access.read()) return 1;
+  Checked<std::vector<std::string>> selected = access.stacks().select(names, true, false);
+  context.show(selected.diagnostics);
+  if (selected.diagnostics.has_errors()) return 1;
+  Providers providers(context, nullptr);
+  nlohmann::ordered_json object = nlohmann::ordered_json::object();
+  for (const std::string& name : selected.value) {
+    const std::string& directory = access.stacks().at(name).directory;
+    std::optional<state::State> state = access.root_state(name).read();
+    if (!state) return 1;
+    if (json) {
+      object[name] =
+          json_format::state_json(providers.registry(join_path(working_directory(), directory), *state), *state);
+      continue;
+    }
+    context.print(context.style("[bold]") + "──── " + name + context.style("[reset]") + "\n");
+    std::string text = state_text(context, *state);
+    context.print(text.empty() ? (state->lineage.empty() ? "Never created.\n\n" : "The state is empty.\n\n")
+                               : text + "\n");
+  }
+  if (json) context.print(json_format::json_text(object, 2) + "\n");
+  return 0;
+}
+
+}  // namespace terrace::cli
