@@ -24,10 +24,9 @@ import re
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "acceptance"))
-import cluster  # noqa: E402
-import world  # noqa: E402
-from instant_aws import InstantAws  # noqa: E402
+import cluster
+import world
+from instant_aws import InstantAws
 
 
 class Cloud:

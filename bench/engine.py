@@ -18,7 +18,6 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools" / "agree"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "acceptance"))
 import referee  # noqa: E402
 
 CHAINS = 100

@@ -1,47 +1,25 @@
-# Tests of the program as a whole against an emulated AWS, run by the project's own Python (.venv), which has moto and boto3.
-set(ACCEPTANCE_PYTHON ${PROJECT_SOURCE_DIR}/.venv/bin/python)
-set(acceptance_folder ${CMAKE_CURRENT_LIST_DIR})
-function(acceptance_test name)
-  add_test(NAME acceptance/${name} COMMAND ${ACCEPTANCE_PYTHON} ${acceptance_folder}/${name}_test.py)
-  set_tests_properties(acceptance/${name} PROPERTIES ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;PYTHONDONTWRITEBYTECODE=1;${ARGN}" TIMEOUT 1500)
+# Tests of the whole program against an emulated AWS. Each FOLDER/NAME_test.py is the test acceptance/NAME.
+function(acceptance_test name script)
+  add_test(NAME acceptance/${name} COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python ${script} ${ARGN})
+  set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced> PYTHONDONTWRITEBYTECODE=1
+    PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR})
+  set_tests_properties(acceptance/${name} PROPERTIES ENVIRONMENT "${environment}" TIMEOUT 1500 SKIP_RETURN_CODE 77)
 endfunction()
 
 if(TARGET terrace)
-  # Each NAME_test.py here is a test of its own. These alone want more than the program:
-  set(special agent types answers terraform_backend stock)
-  foreach(name terraced ignition configuration partition)
-    list(APPEND special ${name})
-    acceptance_test(${name} TERRACED=$<TARGET_FILE:terraced>)
-  endforeach()
-  file(GLOB scripts CONFIGURE_DEPENDS ${acceptance_folder}/*_test.py)
+  file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*/*_test.py)
   foreach(script ${scripts})
     string(REGEX REPLACE ".*/(.*)_test.py" "\\1" name ${script})
-    if(NOT name IN_LIST special)
-      acceptance_test(${name})
+    if(name MATCHES "^(types|answers)$")
+      foreach(half 1 2)
+        acceptance_test(${name}_${half} ${script} --part ${half}/2)
+      endforeach()
+    elseif(name STREQUAL agent AND CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+      # An agent with sanitizers needs libraries that its archive does not bring.
+    else()
+      acceptance_test(${name} ${script})
     endif()
   endforeach()
-  # Lives of resource types, in two halves for two processors.
-  foreach(name types answers)
-    foreach(half 1 2)
-      add_test(NAME acceptance/${name}_${half} COMMAND ${ACCEPTANCE_PYTHON} ${acceptance_folder}/${name}_test.py --part ${half}/2)
-      set_tests_properties(acceptance/${name}_${half} PROPERTIES
-        ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;PYTHONDONTWRITEBYTECODE=1" TIMEOUT 900)
-    endforeach()
-  endforeach()
-  # What a node is given: its size, and that it needs nothing beside it. With sanitizers in it neither holds.
-  if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
-    acceptance_test(agent TERRACED=$<TARGET_FILE:terraced>)
-  endif()
-  # Stock Terraform as a referee, where its tools are.
-  find_program(TERRAFORM terraform)
-  if(TERRAFORM)
-    acceptance_test(terraform_backend)
-  endif()
-  find_program(GO go)
-  set(referee ${PROJECT_SOURCE_DIR}/../shared/tools)
-  if(TERRAFORM AND GO AND EXISTS ${referee}/stock-terraform/stock)
-    acceptance_test(stock TERRACE_REFEREE=${referee})
-  endif()
   # Where no earlier run says how long each test takes, the longest begin first.
   foreach(name terraced types_1 types_2 answers_1 answers_2 keys lab certs adopt kill package referee)
     set_tests_properties(acceptance/${name} PROPERTIES COST 100)

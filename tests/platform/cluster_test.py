@@ -4,13 +4,10 @@ Needs TERRACE (the binary) in the environment and moto's Python."""
 import base64
 import hashlib
 import json
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "acceptance"))
-import cluster  # noqa: E402
-import world  # noqa: E402
+import cluster
+import world
 
 ZONES = ["us-west-2a", "us-west-2b", "us-west-2c"]
 TIERS = {"etcd": 1, "admiral": 2, "elb": 3, "rds": 4, "worker": 5}

@@ -7,7 +7,8 @@ if(TARGET terrace)
   add_test(NAME platform/docs COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/docs_test.py)
   set_tests_properties(platform/docs PROPERTIES ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;BUILD=${PROJECT_BINARY_DIR}")
   add_test(NAME platform/cluster COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python ${CMAKE_CURRENT_LIST_DIR}/cluster_test.py)
-  set_tests_properties(platform/cluster PROPERTIES ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>")
+  set_tests_properties(platform/cluster PROPERTIES ENVIRONMENT
+    "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
 endif()
 # The same expectations of stock Terraform, where it is: they are its answers.
 find_program(TERRAFORM terraform)

@@ -16,7 +16,7 @@ from typing import Any
 from cases import Case
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests" / "acceptance"))
+sys.path += [str(ROOT / "tests" / "harness"), str(ROOT)]
 import world  # type: ignore[import-not-found]  # noqa: E402
 
 Answers = dict[int, str]  # of a case: "refused: WHY", "nothing", "update" or "replace"

@@ -1,4 +1,4 @@
-// PluginProvider with a real program: tests/acceptance/plugins_provider.py.
+// PluginProvider with a real program: tests/harness/plugins_provider.py.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ class PluginProviderTest : public testing::Test {
     loop_.set_waiter(&network_);
     program_.source = "registry.terraform.io/test/example";
     program_.version = "1.0.0";
-    program_.path = std::filesystem::absolute("tests/acceptance/plugins_provider.py");
+    program_.path = std::filesystem::absolute("tests/harness/plugins_provider.py");
   }
   ~PluginProviderTest() override {
     provider_.reset();

@@ -6,7 +6,6 @@ import http.server
 import json
 import os
 import pathlib
-import select
 import shutil
 import signal
 import socket
@@ -14,10 +13,10 @@ import ssl
 import subprocess
 import tempfile
 import threading
-import time
 import urllib.request
 
 import world
+from polling import until  # noqa: F401
 
 TERRACED = os.environ.get("TERRACED") or str(pathlib.Path(os.environ.get("TERRACE", "build/dev/terrace")).with_name("terraced"))
 CLUSTER = "harbor"
@@ -40,18 +39,6 @@ def install_busybox(folder):
     for name in subprocess.run(["/bin/busybox", "--list"], capture_output=True, text=True, check=True).stdout.split():
         if name != "busybox":
             (folder / name).symlink_to("busybox")
-
-
-def until(what, condition, seconds=60):
-    """Gives the first true value of `condition`; looks again and again."""
-    deadline = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {seconds} s: {what}")
-        select.select([], [], [], 0.1)
 
 
 class Metadata:

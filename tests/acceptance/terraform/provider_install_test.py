@@ -14,7 +14,7 @@ import zipfile
 
 import world
 
-PROGRAM = pathlib.Path(__file__).resolve().with_name("plugins_provider.py").read_bytes()
+PROGRAM = (world.ROOT / "tests/harness/plugins_provider.py").read_bytes()
 PLATFORM = {"x86_64": "linux_amd64", "aarch64": "linux_arm64"}[platform.machine()]
 
 

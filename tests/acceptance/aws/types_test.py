@@ -30,7 +30,7 @@ import unittest
 
 import world
 
-IDENTITIES = dict(line.split("\t") for line in (pathlib.Path(__file__).parents[1] / "golden/agree/identities.tsv").read_text().splitlines()[1:])
+IDENTITIES = dict(line.split("\t") for line in (pathlib.Path(__file__).parents[2] / "golden/agree/identities.tsv").read_text().splitlines()[1:])
 FIXTURES = world.ROOT / "tests" / "fixtures" / "types"
 RENAMED = {f"security_group_{way}_rule": f"aws_vpc_security_group_{way}_rule" for way in ("ingress", "egress")}
 TYPES = sorted(path.name for path in FIXTURES.iterdir() if path.is_dir())

@@ -5,6 +5,7 @@ import unittest
 
 import cluster
 import world
+from polling import until
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 
@@ -40,8 +41,7 @@ class Roll(unittest.TestCase):
         """Another configuration, in a later second than the nodes were launched in."""
         launched = max(instance["LaunchTime"] for reservation in self.ec2.describe_instances(InstanceIds=list(self.nodes()))["Reservations"]
                        for instance in reservation["Instances"])
-        while time.time() <= launched.timestamp() + 1:
-            time.sleep(0.05)
+        until("a second has passed since the last launch", lambda: time.time() > launched.timestamp() + 1)
         cluster.node_file(self.cluster.directory, "worker", "etc/motd", word)
         self.terrace("config", "push", "-auto-approve", "worker")
 

@@ -3,7 +3,6 @@ on a bridge, and finds its metadata at 169.254.169.254. The test runs itself aga
 the kernel removes every process, interface and address with it, however it ends, and nothing it sends leaves the machine."""
 import json
 import os
-import pathlib
 import ssl
 import subprocess
 import sys
@@ -16,9 +15,8 @@ import world
 BLOCK, HUB = "10.77.0.0/24", "10.77.0.2"  # AWS keeps the first addresses of a subnet: no instance has them
 SERVER = """
 import sys, threading
-sys.path.insert(0, sys.argv[1])
 import nodes, json
-nodes.Metadata(*sys.argv[2:4], json.loads(sys.argv[4]), ("169.254.169.254", 80))
+nodes.Metadata(*sys.argv[1:3], json.loads(sys.argv[3]), ("169.254.169.254", 80))
 print("ready", flush=True)
 threading.Event().wait()
 """
@@ -44,8 +42,7 @@ class CabledNode(nodes.Node):
         run(*self.inside("ip", "address", "add", f"{address}/24", "dev", "eth0"))
         run(*self.inside("ip", "link", "set", "eth0", "up"))
         tags = json.dumps({"Cluster": nodes.CLUSTER, "Role": "etcd"})
-        folder_of_tests = str(pathlib.Path(__file__).parent)
-        self.server = subprocess.Popen(self.inside(sys.executable, "-c", SERVER, folder_of_tests, instance, address, tags),
+        self.server = subprocess.Popen(self.inside(sys.executable, "-c", SERVER, instance, address, tags),
                                        stdout=subprocess.PIPE)
         self.server.stdout.readline()
 

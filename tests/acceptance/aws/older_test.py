@@ -8,7 +8,7 @@ import unittest
 
 import world
 
-BUCKET = pathlib.Path(__file__).resolve().parents[1] / "fixtures/older/bucket.tf"
+BUCKET = pathlib.Path(__file__).resolve().parents[2] / "fixtures/older/bucket.tf"
 PROVIDER = f'provider "aws" {{\n  region = "{world.REGION}"\n  s3_force_path_style = true\n  skip_get_ec2_platforms = true\n}}\n'
 
 

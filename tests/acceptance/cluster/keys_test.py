@@ -1,22 +1,20 @@
 """The cluster's ssh key: in the cluster directory, in EC2, encrypted in the config bucket, in a real ssh-agent, on the nodes; on a
 second machine, with bad input, and when runs are killed."""
-import contextlib
 import json
 import os
 import pathlib
 import re
-import select
 import shutil
 import socket
 import stat
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
 
 import cluster
 import world
+from polling import until
 
 BUCKET = f"{world.ACCOUNT}-harbor-config"
 STORED = "keypairs/harbor.pem"
@@ -29,14 +27,11 @@ class Agent:
         self.folder = tempfile.TemporaryDirectory(prefix="agent-")
         self.socket = self.folder.name + "/socket"
         self.process = subprocess.Popen(["ssh-agent", "-D", "-a", self.socket], stdout=subprocess.DEVNULL)
-        deadline = time.monotonic() + 30
-        while True:
-            with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
-                probe.connect(self.socket)
-                return
-            if time.monotonic() > deadline or self.process.poll() is not None:
-                raise RuntimeError("ssh-agent did not listen")
-            select.select([], [], [], 0.02)
+        until("ssh-agent listens", self.listens, 30)
+
+    def listens(self):
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(self.socket) == 0
 
     def fingerprints(self):
         listed = subprocess.run(["ssh-add", "-l"], env=dict(os.environ, SSH_AUTH_SOCK=self.socket), capture_output=True, text=True)

@@ -10,7 +10,7 @@ import time
 import unittest
 
 TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
-PROGRAM = pathlib.Path(__file__).resolve().with_name("plugins_provider.py")
+PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "harness/plugins_provider.py"
 REQUIRED = 'terraform {\n  required_providers {\n    example = {\n      source = "test/example"\n    }\n  }\n}\n'
 
 
