@@ -29,7 +29,8 @@ struct Transfer {
   CURL* easy = nullptr;
   curl_slist* headers = nullptr;
   CURLcode code = CURLE_OK;
-  int sent = 0;  // how often
+  int sent = 0;              // how often
+  std::size_t received = 0;  // bytes of the body
   bool done = false;
   char error[CURL_ERROR_SIZE] = {};
 
@@ -49,12 +50,22 @@ std::size_t take_body(char* data, std::size_t size, std::size_t count, void* use
   auto& transfer = *static_cast<Transfer*>(user);
   long status = 0;
   if (transfer.request.on_body) curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-  if (status / 100 == 2) {
-    transfer.request.on_body(std::string_view(data, size * count));
-  } else {
-    transfer.response.body.append(data, size * count);
+  std::string_view bytes(data, size * count);
+  if (const std::size_t limit = transfer.request.max_body_bytes; limit != 0) {
+    transfer.response.truncated = bytes.size() > limit - transfer.received;
+    bytes = bytes.substr(0, limit - transfer.received);
   }
-  return size * count;
+  transfer.received += bytes.size();
+  if (status / 100 == 2) {
+    transfer.request.on_body(bytes);
+  } else {
+    transfer.response.body += bytes;
+  }
+  return bytes.size();  // a short count ends the transfer
+}
+
+curl_socket_t open_callers_socket(void* user, curlsocktype, curl_sockaddr*) {
+  return static_cast<Transfer*>(user)->request.open_socket();
 }
 
 std::size_t take_header(char* data, std::size_t size, std::size_t count, void* user) {
@@ -204,7 +215,18 @@ struct CurlNetwork::Impl {
     if (!options.ca_bundle.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, options.ca_bundle.c_str());
     if (!request.proxy.empty()) curl_easy_setopt(easy, CURLOPT_PROXY, request.proxy.c_str());
     if (!request.no_proxy.empty()) curl_easy_setopt(easy, CURLOPT_NOPROXY, request.no_proxy.c_str());
-    if (!request.use_proxy || is_loopback(request.url)) {
+    if (!request.unix_socket.empty()) curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
+    if (request.open_socket) {
+      curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_callers_socket);
+      curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, &transfer);
+    }
+    // The URL does not identify such a peer, so its connection stays out of the pool.
+    const bool own_socket = !request.unix_socket.empty() || request.open_socket;
+    if (own_socket) {
+      curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+      curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    }
+    if (!request.use_proxy || own_socket || is_loopback(request.url)) {
       curl_easy_setopt(easy, CURLOPT_PROXY, "");
       curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     }
@@ -315,7 +337,8 @@ struct CurlNetwork::Impl {
       error.message = host_of(transfer.request.url) + ": the connection closed without a response";
       return error;
     }
-    error.message = host_of(transfer.request.url) + ": " +
+    const std::string& socket = transfer.request.unix_socket;
+    error.message = (socket.empty() ? host_of(transfer.request.url) : socket) + ": " +
                     (transfer.error[0] != '\0' ? transfer.error : curl_easy_strerror(transfer.code));
     error.retryable = worth_retrying(transfer.code);
     error.maybe_received = !never_connected(transfer.code, transfer.easy);
@@ -392,7 +415,7 @@ Task<HttpResult> CurlNetwork::send(HttpRequest request) {
   Impl::Guard guard{impl_, transfer};
   Impl::Exchange exchange{*guard.impl, transfer};
   co_await exchange;
-  if (transfer.code != CURLE_OK) co_return Failure(guard.impl->error_of(transfer));
+  if (transfer.code != CURLE_OK && !transfer.response.truncated) co_return Failure(guard.impl->error_of(transfer));
   long status = 0;
   curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &status);
   transfer.response.status = static_cast<int>(status);

@@ -1,6 +1,7 @@
 // HTTP as an effect: one request, one answer. The AWS client and everything else that talks goes through it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -44,12 +45,20 @@ struct HttpRequest {
   std::string body_file;
   // Takes the body of a successful answer as it arrives, in place of HttpResponse::body.
   std::function<void(std::string_view)> on_body;
+  // Ends the exchange after this many bytes of the response's body, and sets HttpResponse::truncated. 0: no limit.
+  std::size_t max_body_bytes = 0;
+  // Connects to this Unix socket instead of the URL's host, without a proxy. The connection is not reused.
+  std::string unix_socket;
+  // Creates the IPv4 socket to connect with, for example in another network namespace; returns -1 on failure. No proxy
+  // is used, and the connection is not reused.
+  std::function<int()> open_socket;
 };
 
 struct HttpResponse {
   int status = 0;
   Headers headers;
   std::string body;
+  bool truncated = false;  // the body was longer than HttpRequest::max_body_bytes
 };
 
 // No answer came: the name did not resolve, the connection was refused or broke, time ran out, TLS failed.

@@ -2,16 +2,13 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
-#include <map>
+#include <chrono>
 
 #include "base/descriptor.h"
 
@@ -21,25 +18,7 @@ namespace {
 
 // How long one wait lasts before the next one begins.
 constexpr Duration kWait = std::chrono::hours(1);
-
-std::vector<std::string> environment_with(const std::vector<std::pair<std::string, std::string>>& more) {
-  std::map<std::string, std::string> variables;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (const char* equals = std::strchr(*variable, '='))
-      variables[std::string(*variable, static_cast<size_t>(equals - *variable))] = equals + 1;
-  }
-  for (const auto& [name, value] : more) variables[name] = value;
-  std::vector<std::string> words;
-  for (const auto& [name, value] : variables) words.push_back(name + "=" + value);
-  return words;
-}
-
-std::vector<char*> pointers(std::vector<std::string>& words) {
-  std::vector<char*> made;
-  for (std::string& word : words) made.push_back(word.data());
-  made.push_back(nullptr);
-  return made;
-}
+constexpr Duration kKillGracePeriod = std::chrono::seconds(5);
 
 // A file in memory that begins with `text`.
 int make_memory_file(std::string_view text) {
@@ -62,79 +41,94 @@ std::string read_whole(int fd) {
   return text;
 }
 
-// Gives errno's kind of code. An `input` below 0 is none.
-int spawn(Command& command, int input, int output, int errors, pid_t& child) {
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  if (!command.directory.empty()) posix_spawn_file_actions_addchdir_np(&actions, command.directory.c_str());
-  if (input < 0)
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  else
-    posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
-  // Signals mean to the program what they mean to any other.
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  sigset_t signals;
-  sigemptyset(&signals);
-  posix_spawnattr_setsigmask(&attributes, &signals);
-  sigaddset(&signals, SIGPIPE);
-  posix_spawnattr_setsigdefault(&attributes, &signals);
-  std::vector<std::string> variables = environment_with(command.environment);
-  const int code = ::posix_spawnp(&child, command.arguments[0].c_str(), &actions, &attributes,
-                                  pointers(command.arguments).data(), pointers(variables).data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&actions);
-  return code;
+SpawnOptions spawn_options(const Command& command) {
+  SpawnOptions options;
+  options.arguments = command.arguments;
+  options.directory = command.directory;
+  for (const auto& [name, value] : command.environment) options.environment[name] = value;
+  options.own_process_group = command.timeout.has_value();
+  return options;
 }
 
-Status<std::string> verdict(int status) {
-  if (WIFSIGNALED(status)) return Failure{std::string("signal: ") + ::strsignal(WTERMSIG(status))};
-  if (WEXITSTATUS(status) != 0) return Failure{"exit status " + std::to_string(WEXITSTATUS(status))};
-  return {};
-}
+// Enforces Command::timeout on a process group whose leader has not been reaped.
+class GroupDeadline {
+ public:
+  GroupDeadline(pid_t group, std::optional<Duration> timeout) : group_(group) {
+    if (timeout) next_ = std::chrono::steady_clock::now() + *timeout;
+  }
+
+  // Sends the signal that is due, if any. Returns how long the caller may wait before it calls again.
+  Duration enforce() {
+    if (!next_ || killed()) return kWait;
+    const auto now = std::chrono::steady_clock::now();
+    if (now >= *next_) {
+      sent_ = expired() ? SIGKILL : SIGTERM;
+      ::kill(-group_, sent_);
+      next_ = now + kKillGracePeriod;
+    }
+    return std::min(kWait, std::chrono::ceil<Duration>(*next_ - now));
+  }
+  bool expired() const { return sent_ != 0; }
+  bool killed() const { return sent_ == SIGKILL; }
+
+ private:
+  pid_t group_;
+  std::optional<std::chrono::steady_clock::time_point> next_;
+  int sent_ = 0;  // the last signal
+};
 
 }  // namespace
 
-Task<Status<std::string>> SystemProcesses::run(Command command, std::function<void(std::string_view)> output) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) co_return Failure{std::string("pipe: ") + std::strerror(errno)};
-  const Descriptor reading(ends[0]);
-  Descriptor writing(ends[1]);
-  ::fcntl(reading.get(), F_SETFL, O_NONBLOCK);
+Task<Status<std::string>> Processes::run(Command command, std::function<void(std::string_view)> output) {
+  const Result<ExitStatus, std::string> status = co_await execute(std::move(command), std::move(output));
+  if (!status) co_return Failure{status.error()};
+  if (!status->success()) co_return Failure{status->text()};
+  co_return Status<std::string>();
+}
+
+Task<Result<ExitStatus, std::string>> SystemProcesses::execute(Command command,
+                                                               std::function<void(std::string_view)> output) {
+  Result<Pipe, std::string> pipe = Pipe::open();
+  if (!pipe) co_return Failure{"pipe: " + pipe.error()};
+  const int reading = pipe->reader.get();
+  ::fcntl(reading, F_SETFL, O_NONBLOCK);
   const Descriptor input(command.input.empty() ? -1 : make_memory_file(command.input));
   const Descriptor errors(command.errors == nullptr ? -1 : make_memory_file(""));
-  pid_t child = 0;
-  const int code = spawn(command, input.get(), writing.get(), errors.get() < 0 ? writing.get() : errors.get(), child);
-  writing.close();
-  if (code != 0) {
+  SpawnOptions options = spawn_options(command);
+  options.input = input.valid() ? input.get() : SpawnOptions::kDevNull;
+  options.output = pipe->writer.get();
+  options.errors = errors.valid() ? errors.get() : options.output;
+  Result<Subprocess, std::string> child = Subprocess::spawn(options);
+  pipe->writer.close();
+  if (!child) {
     const std::string where = command.directory.empty() ? "" : " in " + command.directory;
-    co_return Failure{command.arguments[0] + " cannot be run" + where + ": " + std::strerror(code)};
+    co_return Failure{command.arguments[0] + " cannot be run" + where + ": " + child.error()};
   }
-  const Descriptor ended(static_cast<int>(::syscall(SYS_pidfd_open, child, 0)));
+  GroupDeadline deadline(child->pid(), command.timeout);
   std::array<char, 4096> buffer{};
   while (true) {
-    const ssize_t got = ::read(reading.get(), buffer.data(), buffer.size());
+    const Duration wait = deadline.enforce();
+    if (deadline.killed()) break;  // a process that left the group may keep the pipe open
+    const ssize_t got = ::read(reading, buffer.data(), buffer.size());
     if (got > 0) {
       output(std::string_view(buffer.data(), static_cast<size_t>(got)));
     } else if (got == 0) {
       break;
     } else if (errno == EAGAIN) {
-      Task<bool> waiting = readiness_.ready(reading.get(), Want::kRead, kWait);
+      Task<bool> waiting = readiness_.ready(reading, Want::kRead, wait);
       co_await waiting;
     } else if (errno != EINTR) {
       break;
     }
   }
-  int status = 0;
-  while (::waitpid(child, &status, WNOHANG) == 0) {
-    Task<bool> waiting = readiness_.ready(ended.get(), Want::kRead, kWait);
+  while (!child->poll()) {
+    Task<bool> waiting = readiness_.ready(child->exit_fd(), Want::kRead, deadline.enforce());
     co_await waiting;
   }
   if (command.errors != nullptr) *command.errors = read_whole(errors.get());
-  co_return verdict(status);
+  ExitStatus status = child->wait();
+  status.timed_out = deadline.expired();
+  co_return status;
 }
 
 }  // namespace terrace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "base/readiness.h"
 #include "base/result.h"
+#include "base/subprocess.h"
 #include "base/task.h"
 
 namespace terrace {
@@ -19,20 +21,26 @@ struct Command {
   std::vector<std::pair<std::string, std::string>> environment;  // beside this process's own
   std::string input = {};                                        // what it can read
   std::string* errors = nullptr;  // where its standard error goes, once it has ended; null: into the output
+  // When it expires, the program and its children get SIGTERM, and SIGKILL five seconds later. A program with a timeout
+  // has its own process group, so it cannot read the terminal.
+  std::optional<Duration> timeout = {};
 };
 
 class Processes {
  public:
   virtual ~Processes() = default;
   // Runs a program to its end. `output` is given what it and its children write; the run goes on until all of them have
-  // closed it. The error says how the program ended ("exit status 3", "signal: Killed") or why it could not begin.
-  virtual Task<Status<std::string>> run(Command command, std::function<void(std::string_view)> output) = 0;
+  // closed it. The error says why the program could not be started.
+  virtual Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                        std::function<void(std::string_view)> output) = 0;
+  // Like execute(), but also fails unless the program succeeds. That error is ExitStatus::text().
+  Task<Status<std::string>> run(Command command, std::function<void(std::string_view)> output);
 };
 
 class SystemProcesses final : public Processes {
  public:
   explicit SystemProcesses(Readiness& readiness) : readiness_(readiness) {}
-  Task<Status<std::string>> run(Command command, std::function<void(std::string_view)> output) override;
+  Task<Result<ExitStatus, std::string>> execute(Command command, std::function<void(std::string_view)> output) override;
 
  private:
   Readiness& readiness_;

@@ -2,61 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "base/json_string.h"
 #include "diag/place.h"
 #include "hcl/json_reader.h"
 
 namespace terrace::lang {
 
 namespace {
-
-void append_string(std::string& out, std::string_view text) {
-  out += '"';
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      case '\b':
-        out += "\\b";
-        break;
-      case '\f':
-        out += "\\f";
-        break;
-      case '<':
-        out += "\\u003c";
-        break;
-      case '>':
-        out += "\\u003e";
-        break;
-      case '&':
-        out += "\\u0026";
-        break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
-        } else if (text.substr(i, 3) == "\xe2\x80\xa8" || text.substr(i, 3) == "\xe2\x80\xa9") {
-          out += text[i + 2] == '\xa8' ? "\\u2028" : "\\u2029";
-          i += 2;
-        } else {
-          out += c;
-        }
-    }
-  }
-  out += '"';
-}
 
 void append(std::string& out, const Value& value) {
   if (value.is_null()) {
@@ -66,7 +18,7 @@ void append(std::string& out, const Value& value) {
   const Type& type = value.type();
   switch (type.kind()) {
     case TypeKind::kString:
-      return append_string(out, value.as_string());
+      return append_json_string(out, value.as_string());
     case TypeKind::kNumber:
       out += value.as_number().text();
       return;
@@ -78,7 +30,7 @@ void append(std::string& out, const Value& value) {
       out += '{';
       for (std::size_t i = 0; i < value.length(); ++i) {
         if (i > 0) out += ',';
-        append_string(out, type.is_object() ? type.attributes()[i].name : value.keys()[i]);
+        append_json_string(out, type.is_object() ? type.attributes()[i].name : value.keys()[i]);
         out += ':';
         append(out, value.elements()[i]);
       }
@@ -134,7 +86,7 @@ std::string encode_json(const Value& value) {
 
 std::string json_string(std::string_view text) {
   std::string out;
-  append_string(out, text);
+  append_json_string(out, text);
   return out;
 }
 

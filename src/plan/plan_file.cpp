@@ -1,11 +1,12 @@
 #include "plan/plan_file.h"
 
 #include <fmt/format.h>
-#include <zlib.h>
 
 #include <set>
 #include <tuple>
 
+#include "base/compression.h"
+#include "base/json_string.h"
 #include "plan/provider_table.h"
 #include "state/json_text.h"
 #include "state/value_json.h"
@@ -21,35 +22,6 @@ using lang::Value;
 using state::JsonCursor;
 
 constexpr std::string_view kMagic = "terrace plan 1\n";
-constexpr size_t kMostBytes = size_t{1} << 30;
-
-std::string deflate(std::string_view text) {
-  uLongf size = compressBound(text.size());
-  std::string out(size, '\0');
-  compress2(reinterpret_cast<Bytef*>(out.data()), &size, reinterpret_cast<const Bytef*>(text.data()), text.size(), 6);
-  out.resize(size);
-  return out;
-}
-
-// Nothing where the bytes are damaged.
-std::optional<std::string> inflate_all(std::string_view bytes) {
-  z_stream stream{};
-  if (inflateInit(&stream) != Z_OK) return std::nullopt;
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  std::string out;
-  char buffer[1 << 16];
-  int status = Z_OK;
-  while (status == Z_OK && out.size() < kMostBytes) {
-    stream.next_out = reinterpret_cast<Bytef*>(buffer);
-    stream.avail_out = sizeof buffer;
-    status = inflate(&stream, Z_NO_FLUSH);
-    if (status == Z_OK || status == Z_STREAM_END) out.append(buffer, sizeof buffer - stream.avail_out);
-  }
-  inflateEnd(&stream);
-  if (status != Z_STREAM_END) return std::nullopt;
-  return out;
-}
 
 // Builds compact JSON; the caller keeps the brackets balanced.
 class Out {
@@ -65,13 +37,13 @@ class Out {
   }
   void key(std::string_view name) {
     comma();
-    state::append_json_string(text_, name);
+    append_json_string(text_, name);
     text_ += ':';
     fresh_ = true;
   }
   void string(std::string_view text) {
     comma();
-    state::append_json_string(text_, text);
+    append_json_string(text_, text);
   }
   void number(int64_t number) { raw(std::to_string(number)); }
   void raw(std::string_view json) {
@@ -523,7 +495,7 @@ std::string encode_plan(const SavedPlan& saved, schema::ProviderRegistry& provid
   }
   out.close(']');
   out.close('}');
-  return std::string(kMagic) + deflate(out.text());
+  return std::string(kMagic) + zlib_compress(out.text());
 }
 
 Checked<SavedPlan> decode_plan(std::string_view bytes, const std::string& name, schema::ProviderRegistry& providers,
@@ -538,7 +510,7 @@ Checked<SavedPlan> decode_plan(std::string_view bytes, const std::string& name, 
     refuse(is_plan_file(bytes) ? "another release wrote it" : "it is not a plan file");
     return result;
   }
-  std::optional<std::string> text = inflate_all(bytes.substr(kMagic.size()));
+  std::optional<std::string> text = zlib_decompress(bytes.substr(kMagic.size()));
   if (!text) {
     refuse("it is damaged, incomplete, or over the limit of 1 GiB when unpacked");
     return result;

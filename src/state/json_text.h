@@ -63,9 +63,6 @@ class JsonCursor {
   std::string unescaped_;  // the last string that had escapes
 };
 
-// Appends `text` as a JSON string; <, > and & as \u escapes, as Go's encoder does.
-void append_json_string(std::string& out, std::string_view text);
-
 // Builds a file with two-space indentation. Calls nest as the JSON does.
 class JsonWriter {
  public:

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_string.h"
 #include "state/json_text.h"
 #include "state/version.h"
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/json_string.h"
 #include "state/json_text.h"
 
 namespace terrace::state {

@@ -53,10 +53,10 @@ class Answers final : public Network {
 
 class Programs final : public Processes {
  public:
-  Status<std::string> ends;
+  ExitStatus ends;
   std::string says, complains;
   Command command;
-  Task<Status<std::string>> run(Command given, std::function<void(std::string_view)> output) override {
+  Task<Result<ExitStatus, std::string>> execute(Command given, std::function<void(std::string_view)> output) override {
     output(says);
     if (given.errors != nullptr) *given.errors = complains;
     command = std::move(given);
@@ -171,7 +171,7 @@ TEST_F(DataProvidersTest, ExternalGivesAProgramAQueryAndTakesItsAnswer) {
     processes.says = said;
     EXPECT_THAT(refusal("external", "external", {{"program", program}}), HasSubstr(why));
   }
-  processes.ends = Failure{std::string("exit status 3")};
+  processes.ends.code = 3;
   processes.complains = "it broke\n";
   EXPECT_THAT(refusal("external", "external", {{"program", program}}),
               HasSubstr("Error Message: it broke\nState: exit status 3"));
