@@ -1,4 +1,4 @@
-// Ages and counts as people read them.
+// Formats ages and counts for output.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +13,10 @@ inline int64_t whole_seconds(Duration duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
 }
 
-// "1 node", "3 nodes".
+// Returns "1 node" or "3 nodes".
 std::string count_text(int64_t number, std::string_view unit);
 
-// "3 days", "5 hours", "12 minutes", "8 seconds": how long ago `then_s` is at `now_s`, both since 1970. "-" for none.
+// Returns the time from `then_s` to `now_s` (Unix seconds), such as "3 days" or "8 seconds"; "-" if `then_s` is unset.
 std::string age_text(int64_t then_s, int64_t now_s);
 
 }  // namespace terrace

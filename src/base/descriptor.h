@@ -1,4 +1,4 @@
-// An open file descriptor, which is closed when it goes.
+// Owns a file descriptor and closes it on destruction.
 #pragma once
 
 #include <fcntl.h>
@@ -20,14 +20,14 @@ class Descriptor {
   }
   int get() const { return fd_; }
   bool valid() const { return fd_ >= 0; }
-  // Closes now; 0 or errno.
+  // Closes the descriptor. Returns 0 or errno.
   int close() { return ::close(std::exchange(fd_, -1)) == 0 ? 0 : errno; }
 
  private:
   int fd_;
 };
 
-// Not valid where it fails; errno says why. Other programs don't inherit it.
+// Opens a file with O_CLOEXEC. On failure, returns an invalid descriptor and sets errno.
 inline Descriptor open_file(const std::string& path, int flags, mode_t mode = 0) {
   int fd = -1;
   do {

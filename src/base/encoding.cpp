@@ -191,7 +191,7 @@ std::string crc32c(std::string_view bytes) {
 
 namespace {
 
-// How many bytes at the start of `text` make one UTF-8 character; 0 where they make none.
+// Returns the length of the UTF-8 character at the start of `text`, or 0 if it is invalid.
 std::size_t utf8_length(std::string_view text) {
   auto byte = [&text](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u; };
   auto follows = [&byte](std::size_t i) { return (byte(i) & 0xc0u) == 0x80u; };
@@ -199,7 +199,7 @@ std::size_t utf8_length(std::string_view text) {
   if (first < 0x80) return 1;
   if (first >= 0xc2 && first <= 0xdf && follows(1)) return 2;
   bool three = first >= 0xe0 && first <= 0xef && follows(1) && follows(2);
-  // Neither overlong forms nor surrogates.
+  // Reject overlong forms and surrogates.
   if (three && !(first == 0xe0 && byte(1) < 0xa0) && !(first == 0xed && byte(1) > 0x9f)) return 3;
   bool four = first >= 0xf0 && first <= 0xf4 && follows(1) && follows(2) && follows(3);
   if (four && !(first == 0xf0 && byte(1) < 0x90) && !(first == 0xf4 && byte(1) > 0x8f)) return 4;

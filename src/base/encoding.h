@@ -1,4 +1,4 @@
-// Bytes as text and digests of bytes.
+// Text encodings and digests.
 #pragma once
 
 #include <array>
@@ -11,15 +11,15 @@ namespace terrace {
 
 // Escapes every byte but A-Z a-z 0-9 - . _ ~ (and "/" where `keep_slash`) as %XX, upper case.
 std::string percent_encode(std::string_view text, bool keep_slash = false);
-// Undoes %XX; a "%" that no two hex digits follow stands for itself. "+" is left alone.
+// Decodes %XX. Keeps "+", and any "%" that is not followed by two hex digits.
 std::string percent_decode(std::string_view text);
 
 std::string base64_encode(std::string_view bytes);
-// With - and _ for + and /, and without padding.
+// Encodes with the URL-safe alphabet, without padding.
 std::string base64_url(std::string_view bytes);
-// Nothing where `text` is not base64 of either alphabet; whitespace is passed over.
+// Decodes either alphabet and skips whitespace. Returns nullopt if `text` is not base64.
 std::optional<std::string> base64_decode(std::string_view text);
-// The same for what base64_encode() writes and nothing else, but for line breaks.
+// Accepts only the format of base64_encode(), with optional line breaks.
 std::optional<std::string> base64_decode_strictly(std::string_view text);
 std::string hex_encode(std::string_view bytes);
 
@@ -31,7 +31,7 @@ std::string hmac_sha256(std::string_view key, std::string_view bytes);  // 32 by
 std::string crc32(std::string_view bytes);                              // 4 bytes, big endian
 std::string crc32c(std::string_view bytes);                             // 4 bytes, big endian
 
-// `text` with every byte that is not part of UTF-8 replaced by U+FFFD: results are JSON, which holds nothing else.
+// Replaces every byte that is not valid UTF-8 with U+FFFD, so that the text can be written as JSON.
 std::string to_utf8(std::string text);
 
 }  // namespace terrace

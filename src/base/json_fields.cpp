@@ -14,7 +14,7 @@ using Json = nlohmann::json;
 
 namespace {
 
-// Nothing where the object has no such member, or is no object.
+// Returns null if the member is missing or `object` is not an object.
 template <typename Document>
 const Document* find(const Document& object, const char* key) {
   const auto found = object.find(key);
@@ -33,7 +33,7 @@ std::optional<uint64_t> number_in(const std::string& text, int base) {
   return value;
 }
 
-// Answers of AWS hold whole numbers with a sign, parsed text those without.
+// AWS responses hold signed integers; parsed text holds unsigned ones.
 std::optional<uint64_t> number_in(const Json& value) {
   if (value.is_number_unsigned()) return value.get<uint64_t>();
   if (value.is_number_integer() && value.get<int64_t>() >= 0) return static_cast<uint64_t>(value.get<int64_t>());

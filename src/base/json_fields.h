@@ -1,5 +1,5 @@
-// Members of JSON documents that others wrote: S3 objects, answers of AWS and etcd, files. A value that is missing or
-// of another type never ends the program.
+// Reads members of untrusted JSON: S3 objects, responses of AWS and etcd, files. A missing member or a wrong type never
+// crashes the program.
 #pragma once
 
 #include <cstdint>
@@ -12,34 +12,34 @@ namespace terrace {
 
 inline constexpr int kJsonDepth = 1000;
 
-// The document in `text`. It is_discarded() where that is no JSON, or has more than kJsonDepth levels: the library
-// copies, compares and writes a document by recursion.
+// Parses `text`. The result is_discarded() if the text is invalid or nested deeper than kJsonDepth, because the library
+// copies, compares and writes documents recursively.
 template <typename Document = nlohmann::json>
 Document checked_json(std::string_view text);
 
-// ---- Of what may be missing. Each gives nothing, false or 0 where the member is missing or of another type. ----
+// ---- Optional members. Each returns empty, false or 0 if the member is missing or has another type. ----
 
 std::string text_at(const nlohmann::json& object, const char* key);
 std::string text_at(const nlohmann::ordered_json& object, const char* key);
 bool flag_at(const nlohmann::json& object, const char* key);
-// A whole number that is not negative; also one written as text, as etcd's gateway does.
+// Reads a non-negative integer, also from a string, as etcd's gateway sends it.
 uint64_t number_at(const nlohmann::json& object, const char* key);
 const nlohmann::json& list_at(const nlohmann::json& object, const char* key);
 const nlohmann::json& object_at(const nlohmann::json& object, const char* key);
 
-// ---- Of what must be there. Each throws std::invalid_argument, which names the member. ----
+// ---- Required members. Each throws std::invalid_argument with the member's name. ----
 
 std::string need_text(const nlohmann::json& object, const char* key);
 bool need_flag(const nlohmann::json& object, const char* key);
 uint64_t need_number(const nlohmann::json& object, const char* key);
-// Ids of etcd have 64 bits, and many readers of JSON lose them as numbers: they are written in hexadecimal.
+// Reads an etcd ID. IDs are stored in hexadecimal, because many JSON readers round 64-bit numbers.
 uint64_t need_id(const nlohmann::json& object, const char* key);
 std::string id_text(uint64_t id);
 
-// The JSON object in `text`; throws std::invalid_argument where it holds none.
+// Parses a JSON object. Throws std::invalid_argument for any other text.
 nlohmann::json need_object(const std::string& text);
 
-// The document as text, whatever bytes others put into it. `indent` below 0 for one line.
+// Serializes the document, even if it holds invalid UTF-8. A negative `indent` writes one line.
 std::string json_text(const nlohmann::json& document, int indent = -1);
 
 }  // namespace terrace

@@ -13,7 +13,7 @@ namespace {
 
 using Ordered = nlohmann::ordered_json;
 
-// Values and names wait on two stacks until their array or object ends, and its size is known.
+// Keeps values and names on two stacks until their array or object ends and its size is known.
 class OrderedBuilder {
  public:
   bool null() { return add(nullptr); }
@@ -64,7 +64,7 @@ class OrderedBuilder {
   Ordered take() { return std::move(values_.back()); }
 
  private:
-  static constexpr std::size_t kFewMembers = 16;  // which are searched faster than hashed
+  static constexpr std::size_t kFewMembers = 16;  // up to here, searching beats hashing
 
   bool add(Ordered value) {
     values_.push_back(std::move(value));

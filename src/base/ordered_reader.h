@@ -1,5 +1,5 @@
-// Reads JSON whose members keep their order. The library's own reader searches an object for each new member, and
-// copies all that it holds whenever it grows.
+// Parses JSON and keeps the order of members. The library's own parser is slow at this: it searches the object for each
+// new member, and copies all members whenever the object grows.
 #pragma once
 
 #include <string_view>
@@ -8,8 +8,8 @@
 
 namespace terrace {
 
-// The document is_discarded() where `text` is no JSON. Of two members with one name the last value counts, at the place
-// of the first. For text from outside use checked_json, which limits the depth.
+// Parses `text`; the result is_discarded() if it is invalid. A duplicate name keeps its first position and its last
+// value. For untrusted text use checked_json, which limits the depth.
 nlohmann::ordered_json read_ordered_json(std::string_view text);
 
 }  // namespace terrace

@@ -1,4 +1,4 @@
-// Command lines of /bin/sh.
+// Quoting for /bin/sh.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace terrace {
 
-// `text` as one word, in single quotes.
+// Returns `text` as one word, in single quotes.
 std::string shell_word(std::string_view text);
 
 }  // namespace terrace

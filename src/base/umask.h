@@ -1,11 +1,11 @@
-// What the process's umask does to modes that a configuration gives. Files of our own have exact modes.
+// Applies the umask to file modes from a configuration. terrace's own files have exact modes.
 #pragma once
 
 #include <cstdint>
 
 namespace terrace {
 
-// `mode` less what the umask takes away.
+// Returns `mode` without the bits of the umask.
 uint32_t less_umask(uint32_t mode);
 
 }  // namespace terrace

@@ -1,13 +1,13 @@
-// Addresses as libcurl reads them. Whoever follows redirects includes it.
+// Parses URLs as libcurl does, for code that follows redirects.
 #pragma once
 
 #include <string>
 
 namespace terrace {
 
-// `address` as seen from `base`, both URLs; a relative one starts there.
+// Resolves the URL `address`, which may be relative, against `base`.
 std::string resolve_url(const std::string& base, const std::string& address);
-// "https://host:port" of a URL; empty where it is none.
+// Returns "https://host:port", or an empty string for an invalid URL.
 std::string origin_of(const std::string& url);
 
 }  // namespace terrace

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "base/seldom.h"
+#include "base/rarely_set.h"
 #include "base/text.h"
 #include "config/provisioner.h"
 #include "diag/diagnostic.h"
@@ -125,11 +125,11 @@ struct Resource {
   const hcl::Expression* count = nullptr;
   const hcl::Expression* for_each = nullptr;
   std::shared_ptr<const ProviderReference> provider;  // as written; otherwise the type's first word
-  Seldom<std::vector<hcl::Traversal>> depends_on;
-  Seldom<Lifecycle> lifecycle;
-  Seldom<std::vector<Provisioner>> provisioners;
+  RarelySet<std::vector<hcl::Traversal>> depends_on;
+  RarelySet<Lifecycle> lifecycle;
+  RarelySet<std::vector<Provisioner>> provisioners;
   const hcl::Body* body = nullptr;  // with the arguments above, which schema::decode_body leaves out
-  Seldom<std::string> in_check;     // of a data source inside a `check` block: that block's name
+  RarelySet<std::string> in_check;  // of a data source inside a `check` block: that block's name
   SourceRange range;
 
   // "aws_vpc.main", "data.aws_ami.flatcar".

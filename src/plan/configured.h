@@ -83,7 +83,8 @@ class Configured final : public Desired {
     const config::Resource* resource = nullptr;
     uint32_t path = 0;
     const schema::TypeSchema* type = nullptr;
-    Seldom<std::map<std::string, config::Expansion>> expansions;  // of count and for_each, by module instance address
+    RarelySet<std::map<std::string, config::Expansion>>
+        expansions;  // of count and for_each, by module instance address
   };
   // What an `import` block is for: the instances by address, as indices of its for_each.
   struct ImportTargets {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/seldom.h"
+#include "base/rarely_set.h"
 #include "diag/diagnostic.h"
 #include "lang/path.h"
 #include "lang/value.h"
@@ -57,7 +57,7 @@ struct DesiredResource {
   bool ignore_all = false;
   bool in_check = false;   // a data source inside a `check` block: read with each plan and apply, errors are warnings
   bool has_rules = false;  // check_request() or check_result() may say something
-  Seldom<MetaArguments> meta;
+  RarelySet<MetaArguments> meta;
   SourceRange range;  // of the block's header
 };
 

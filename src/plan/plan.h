@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/seldom.h"
+#include "base/rarely_set.h"
 #include "diag/diagnostic.h"
 #include "lang/path.h"
 #include "lang/value.h"
@@ -86,7 +86,7 @@ struct ResourceChange {
   lang::Value before;
   lang::Value after;
   lang::Value config;  // what the block says, without marks; unknown parts are evaluated by the apply
-  Seldom<ChangeDetails> details;
+  RarelySet<ChangeDetails> details;
 };
 
 struct OutputChange {

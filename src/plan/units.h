@@ -27,8 +27,8 @@ struct Unit {
   std::vector<uint32_t> needs;       // by the configuration; by the state where it is not in the configuration
   std::vector<uint32_t> dependents;  // the other way round
   // What its existing objects were made with, which is what the order of destruction follows, and the other way round.
-  Seldom<std::vector<uint32_t>> destroy_needs;
-  Seldom<std::vector<uint32_t>> destroy_dependents;
+  RarelySet<std::vector<uint32_t>> destroy_needs;
+  RarelySet<std::vector<uint32_t>> destroy_dependents;
   std::vector<StoredResource*> in_state;  // by module instance
 };
 

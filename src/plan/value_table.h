@@ -38,7 +38,7 @@ class ValueTable final : public ResourceValues {
     bool begun = false;
     bool failed = false;
     std::optional<lang::Value> only;  // the instance without a key in the root module: most resources have no other
-    Seldom<std::map<std::string, Entry>> modules;
+    RarelySet<std::map<std::string, Entry>> modules;
   };
   const Desired& desired_;
   std::vector<Resource> resources_;

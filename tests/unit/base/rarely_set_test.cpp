@@ -1,4 +1,4 @@
-#include "base/seldom.h"
+#include "base/rarely_set.h"
 
 #include <gtest/gtest.h>
 
@@ -7,11 +7,11 @@
 namespace terrace {
 namespace {
 
-TEST(Seldom, IsTheDefaultUntilItIsEditedAndCopiesAreIndependent) {
-  Seldom<std::string> one;
-  const Seldom<std::string> unedited = one;
+TEST(RarelySet, IsTheDefaultUntilItIsEditedAndCopiesAreIndependent) {
+  RarelySet<std::string> one;
+  const RarelySet<std::string> unedited = one;
   one.edit() = "a";
-  Seldom<std::string> copy = one;
+  RarelySet<std::string> copy = one;
   copy.edit() += "b";
   EXPECT_EQ(*unedited, "");
   EXPECT_EQ(*one, "a");

@@ -1,5 +1,5 @@
-// A member that most objects leave at its default, such as a resource's `lifecycle`. Until it is edited it takes the
-// room of one pointer.
+// A member that most objects leave at its default, such as a resource's `lifecycle`. It is allocated lazily: until
+// the first edit() it takes the space of one pointer.
 #pragma once
 
 #include <memory>
@@ -7,16 +7,16 @@
 namespace terrace {
 
 template <typename T>
-class Seldom {
+class RarelySet {
  public:
-  Seldom() = default;
-  Seldom(const Seldom& other) : value_(other.value_ ? std::make_unique<T>(*other.value_) : nullptr) {}
-  Seldom(Seldom&&) noexcept = default;
-  Seldom& operator=(Seldom other) noexcept {
+  RarelySet() = default;
+  RarelySet(const RarelySet& other) : value_(other.value_ ? std::make_unique<T>(*other.value_) : nullptr) {}
+  RarelySet(RarelySet&&) noexcept = default;
+  RarelySet& operator=(RarelySet other) noexcept {
     value_.swap(other.value_);
     return *this;
   }
-  ~Seldom() = default;
+  ~RarelySet() = default;
 
   const T& operator*() const { return value_ ? *value_ : kDefault; }
   const T* operator->() const { return &**this; }
