@@ -11,6 +11,7 @@ import tempfile
 import time
 import unittest
 
+import missing
 import nodes
 
 TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
@@ -206,8 +207,7 @@ class LabCase(unittest.TestCase):
 
 
 def main():
-    if os.geteuid() != 0:
-        sys.exit("a lab needs root: run this test as root")
+    missing.require_root()
     try:
         unittest.main()
     finally:

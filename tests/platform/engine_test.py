@@ -2,7 +2,8 @@
 
 usage: engine_test.py ENGINE [unittest arguments]
 
-ENGINE is terrace or stock Terraform: both have to answer the same. TERRACE_ACCEPT=1 writes the expected configurations anew."""
+ENGINE is the path of terrace, or "terraform" for the Terraform that tools/agree installs: both have to answer the same.
+TERRACE_ACCEPT=1 writes the expected configurations anew."""
 import base64
 import json
 import os
@@ -16,7 +17,6 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PLATFORM = ROOT / "platform"
 GOLDEN = ROOT / "tests" / "golden" / "platform"
-ENGINE = pathlib.Path(sys.argv.pop(1)).resolve()
 
 RENDER = '''
 module "node_config" {
@@ -320,5 +320,17 @@ class NodeConfigTest(Folder):
             self.assertEqual("flanneld" in units["flannel.service"], role == "worker", "a member of etcd runs no flannel")
 
 
+def installed_terraform():
+    sys.path += [str(ROOT), str(ROOT / "tests" / "harness")]
+    import missing
+    from tools.agree import referee
+
+    if isinstance(installed := referee.find(), str):
+        missing.skip_all(installed, test="platform/terraform")
+    return installed.terraform
+
+
 if __name__ == "__main__":
+    name = sys.argv.pop(1)
+    ENGINE = installed_terraform() if name == "terraform" else pathlib.Path(name).resolve()
     unittest.main()

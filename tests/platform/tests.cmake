@@ -10,8 +10,6 @@ if(TARGET terrace)
   set_tests_properties(platform/cluster PROPERTIES ENVIRONMENT
     "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
 endif()
-# The same expectations of stock Terraform, where it is: they are its answers.
-find_program(TERRAFORM terraform)
-if(TERRAFORM)
-  add_test(NAME platform/terraform COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/engine_test.py ${TERRAFORM})
-endif()
+# The same expectations of stock Terraform: they are its answers.
+add_test(NAME platform/terraform COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/engine_test.py terraform)
+set_tests_properties(platform/terraform PROPERTIES SKIP_RETURN_CODE 77)

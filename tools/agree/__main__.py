@@ -69,7 +69,8 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
         print(f"Comparing with recorded answers of hashicorp/aws {referee.AWS} only: {real}.")
         return values.compare_recorded(terrace, work / "values", kinds)
     print(f"Comparing with hashicorp/aws {referee.AWS}, Terraform {referee.TERRAFORM} and OpenTofu {referee.TOFU}.", flush=True)
-    programs, results = [terrace, *real], []
+    programs = [terrace, Program("Terraform", real.terraform, real.settings), Program("OpenTofu", real.tofu, real.settings)]
+    results = []
     if kinds and how == "sample":
         results = values.compare_recorded(terrace, work / "values", kinds)
         programs, kinds = programs[:2], kinds[datetime.date.today().toordinal() % DAYS::DAYS]

@@ -1,4 +1,5 @@
-"""The real programs: Terraform and OpenTofu with hashicorp/aws, which micromamba installs once into the user's cache (1.7 GB)."""
+"""Terraform, OpenTofu and hashicorp/aws, which micromamba installs once into the user's cache (1.7 GB)."""
+
 from __future__ import annotations
 
 import fcntl
@@ -6,18 +7,30 @@ import os
 import pathlib
 import shutil
 import subprocess
-
-from programs import Program
+from typing import NamedTuple
 
 AWS, TERRAFORM, TOFU = "6.46.0", "1.15.5", "1.11.5"
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace-dev", f"referee-{AWS}-{TERRAFORM}-{TOFU}")
+DOWNLOADS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace-dev")
+CACHE = DOWNLOADS / f"referee-{AWS}-{TERRAFORM}-{TOFU}"
+
+
+class Installation(NamedTuple):
+    terraform: pathlib.Path
+    tofu: pathlib.Path
+    settings: pathlib.Path  # for TF_CLI_CONFIG_FILE: with it, the provider needs neither `init` nor a lock file
+
+
+def install_packages(prefix: pathlib.Path, *packages: str) -> bool:
+    """Installs packages of conda-forge into `prefix`. Returns whether that succeeded."""
+    command = ["micromamba", "create", "-q", "-y", "-p", str(prefix), "-c", "conda-forge", "--override-channels"]
+    return subprocess.run([*command, *packages], check=False).returncode == 0
 
 
 def install(settings: pathlib.Path) -> bool:
-    """`settings` is written last. With it the programs need neither `init` nor a lock file."""
+    """Installs the three programs. Writes `settings` last, so that an interrupted installation starts over."""
     print(f"Installing Terraform, OpenTofu and hashicorp/aws into {CACHE}", flush=True)
     packages = [f"terraform={TERRAFORM}", f"opentofu={TOFU}", f"terraform-provider-aws={AWS}"]
-    if subprocess.run(["micromamba", "create", "-q", "-y", "-p", CACHE / "env", "-c", "conda-forge", "--override-channels", *packages], check=False).returncode:
+    if not install_packages(CACHE / "env", *packages):
         return False
     provider = next(CACHE.glob(f"env/plugins/*/hashicorp/aws/{AWS}/*"))
     draft = settings.with_suffix(".new")
@@ -26,15 +39,15 @@ def install(settings: pathlib.Path) -> bool:
     return True
 
 
-def find() -> tuple[Program, Program] | str:
-    """Terraform and OpenTofu, or why they are not there."""
+def find() -> Installation | str:
+    """Returns the programs, after installing them if necessary, or the reason why they are missing."""
     settings = CACHE / "cli.tfrc"
     if not settings.exists():
         if shutil.which("micromamba") is None:
-            return "micromamba is not installed"
+            return "micromamba, which installs Terraform and hashicorp/aws, is not on PATH"
         CACHE.mkdir(parents=True, exist_ok=True)
         with open(CACHE / "lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not settings.exists() and not install(settings):
-                return "micromamba could not install the provider"
-    return Program("Terraform", CACHE / "env/bin/terraform", settings), Program("OpenTofu", CACHE / "env/bin/tofu", settings)
+                return "micromamba could not install Terraform and hashicorp/aws"
+    return Installation(CACHE / "env/bin/terraform", CACHE / "env/bin/tofu", settings)

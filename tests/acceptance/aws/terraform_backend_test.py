@@ -1,12 +1,13 @@
-"""Terraform itself and terrace in turn on one state in S3: each goes on from the other's, and keeps the other out while it works.
-Runs where the binary is."""
+"""Terraform itself and terrace in turn on one state in S3: each goes on from the other's, and keeps the other out while it works."""
 import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
+import missing
 import world
+from tools.agree import referee
 
 CONFIGURATION = '''terraform {
   backend "s3" {
@@ -56,25 +57,25 @@ class TerraformBackendTest(unittest.TestCase):
     def test_each_goes_on_from_the_others_state(self):
         terrace = os.environ["TERRACE"]
         theirs = self.directory("theirs", CONFIGURATION % "x")
-        self.run_in(theirs, "terraform", "init")
-        self.run_in(theirs, "terraform", "apply", "-auto-approve")
+        self.run_in(theirs, TERRAFORM, "init")
+        self.run_in(theirs, TERRAFORM, "apply", "-auto-approve")
         ours = self.directory("ours", CONFIGURATION % "x")
         self.run_in(ours, terrace, "plan", "-detailed-exitcode")
         self.run_in(theirs, terrace, "plan", "-detailed-exitcode")
         self.directory("ours", CONFIGURATION % "y")
         self.assertIn("1 changed", self.run_in(ours, terrace, "apply", "-auto-approve"))
         # What terrace recorded of the backend is as good as `terraform init`.
-        self.run_in(ours, "terraform", "plan", "-detailed-exitcode")
+        self.run_in(ours, TERRAFORM, "plan", "-detailed-exitcode")
         self.run_in(ours, terrace, "workspace", "new", "dev")
-        self.assertIn("* dev", self.run_in(ours, "terraform", "workspace", "list"))
+        self.assertIn("* dev", self.run_in(ours, TERRAFORM, "workspace", "list"))
 
     def test_each_keeps_the_other_out(self):
         terrace = os.environ["TERRACE"]
-        for holder, other in (("terraform", terrace), (terrace, "terraform")):
+        for holder, other in ((TERRAFORM, terrace), (terrace, TERRAFORM)):
             there = self.directory("there", CONFIGURATION % "x")
-            self.run_in(there, "terraform", "init")
+            self.run_in(there, TERRAFORM, "init")
             here = self.directory("here", CONFIGURATION % "x" + INSIDE % other)
-            self.run_in(here, "terraform", "init")
+            self.run_in(here, TERRAFORM, "init")
             self.run_in(here, holder, "apply", "-auto-approve")
             said = (there / "said").read_text()
             self.assertIn("Error acquiring the state lock", said)
@@ -83,4 +84,7 @@ class TerraformBackendTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if isinstance(installed := referee.find(), str):
+        missing.skip_all(installed)
+    TERRAFORM = str(installed.terraform)
     unittest.main(verbosity=2)

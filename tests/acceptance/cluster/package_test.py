@@ -3,10 +3,10 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
+import missing
 import world
 
 USER = "1000"
@@ -104,6 +104,5 @@ class PackageTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit("package_test.py makes root file systems: run it as root")
+    missing.require_root()
     unittest.main()

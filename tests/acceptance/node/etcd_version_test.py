@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import unittest
 
+import missing
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
@@ -24,9 +26,11 @@ class Version(unittest.TestCase):
 
     def test_the_lab_runs_it(self):
         folder = subprocess.run([ROOT / "src/lab/build-etcd"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-        if shutil.which("go"):
-            self.assertTrue(folder)
-        for tool, words in (("etcd", ["--version"]), ("etcdctl", ["version"]), ("etcdutl", ["version"])) if folder else ():
+        if not folder:
+            self.assertIsNone(shutil.which("go"))
+            missing.report(f"every case with etcd {self.version} (Debian's etcd ran instead)", "Go is not on PATH")
+            return
+        for tool, words in (("etcd", ["--version"]), ("etcdctl", ["version"]), ("etcdutl", ["version"])):
             said = subprocess.run([f"{folder}/{tool}", *words], capture_output=True, text=True, check=True).stdout
             self.assertIn(f"ersion: {self.version}\n", said)
 

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import cluster
+import missing
 import nodes
 import world
 
@@ -89,8 +90,7 @@ class FirstBoot(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit("ignition_test.py makes namespaces: run it as root")
+    missing.require_root()
     if os.environ.get("IGNITION_INSIDE") != "1":
         os.environ["IGNITION_INSIDE"] = "1"
         os.execvp("unshare", ["unshare", "--net", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv])

@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 
+import missing
 import nodes
 import world
 
@@ -133,8 +134,7 @@ class Partition(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit("partition_test.py makes network namespaces: run it as root")
+    missing.require_root()
     if os.environ.get("PARTITION_INSIDE") != "1":
         os.environ["PARTITION_INSIDE"] = "1"
         os.execvp("unshare", ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
