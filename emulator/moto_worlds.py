@@ -1,12 +1,11 @@
-"""moto's server as a process that can be copied: POST /worlds?HOST forks it, and the copy answers on a port of its own with
+"""moto's server as a process that can be copied: POST /worlds?HOST&OWNER forks it, and the copy answers on a port of its own with
 everything that was made until then. So a test gets an empty AWS without waiting for Python to load it, and a half-made one to
 try again and again. POST /objects counts what there is, of every kind; POST /delay?SECONDS has every answer come that much later, and
-POST /calls tells what was asked since the last time; controls.py has more. Every world ends with the process that started the first,
-whose port it prints."""
+POST /calls tells what was asked since the last time; controls.py has more. The first world prints its port. Every world ends with its
+owner, a process."""
 import argparse
 import collections
 import copy
-import functools
 import io
 import json
 import os
@@ -18,37 +17,17 @@ import urllib.parse
 
 from moto import backends
 from moto.autoscaling.models import FakeAutoScalingGroup
-from moto.core import responses
-from moto.moto_server.werkzeug_app import (
-    DomainDispatcherApplication,
-    create_backend_app,
-)
+from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
-from werkzeug.test import Client
 
-from . import launches, moto_certificates, moto_more, moto_provider, shared_network, strict, terminations
+from . import launches, moto_certificates, moto_more, moto_provider, shared_network, strict, terminations, tuning
 from .account import Account
 from .controls import Controls
 from .request import Request
+from .tuning import REGION
 
-REGION = "us-west-2"
 CALLS_KEPT = 200_000
-# One question for each service that most tests use, by the name that signatures have for it. It is asked before the first copy is
-# made: the first answer of a service takes up to a second.
-FIRST = {
-    "ec2": "Action=DescribeImages&Version=2016-11-15",
-    "iam": "Action=ListRoles&Version=2010-05-08",
-    "sts": "Action=GetCallerIdentity&Version=2011-06-15",
-    "autoscaling": "Action=DescribeAutoScalingGroups&Version=2011-01-01",
-    "elasticloadbalancing": "Action=DescribeLoadBalancers&Version=2012-06-01",
-    "rds": "Action=DescribeDBInstances&Version=2014-10-31",
-    "s3": "/",
-    "route53": "/2013-04-01/hostedzone",
-    "elasticfilesystem": "/2015-02-01/file-systems",
-    "cloudtrail": "CloudTrail_20131101.DescribeTrails",
-    "ssm": "AmazonSSM.DescribeParameters",
-}
 
 
 class Handler(WSGIRequestHandler):
@@ -98,8 +77,9 @@ class World(ThreadedWSGIServer):
         calls, self.calls = self.calls, collections.deque(maxlen=CALLS_KEPT)
         return list(calls)
 
-    def copy(self, host):
+    def copy(self, argument):
         """Gives the copy's port and process id. In the copy it never returns."""
+        host, owner = argument.split("&")
         reader, writer = os.pipe()
         pid = os.fork()
         if pid:
@@ -108,7 +88,7 @@ class World(ThreadedWSGIServer):
                 return {"port": int(port.read()), "pid": pid}
         try:
             release_sockets()
-            world = World(host, self.moto, self.controls, self.owner)
+            world = World(host, self.moto, self.controls, int(owner))
             os.write(writer, str(world.port).encode())
             os.close(writer)
             world.serve_forever()
@@ -160,13 +140,6 @@ def release_sockets():
             os.dup2(nothing, int(number))
 
 
-def remember():
-    """What moto finds out anew for each request, by 180 looks at the disk and one through a class, stays as it is."""
-    modules = frozenset(backends.list_of_moto_modules())
-    backends.list_of_moto_modules = lambda: modules
-    responses.method_names_from_class = functools.cache(responses.method_names_from_class)
-
-
 def keep_policies():
     """An update that does not say what a group launches leaves it its policy of several types."""
     update = FakeAutoScalingGroup.update
@@ -180,26 +153,15 @@ def keep_policies():
     FakeAutoScalingGroup.update = as_said
 
 
-def ask(client, service, question):
-    """By path, by parameters, or by what X-Amz-Target says."""
-    headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/{service}/aws4_request"}
-    if question.startswith("/"):
-        answer = client.get(question, headers=headers)
-    elif "=" in question:
-        answer = client.post("/", data=question, headers=headers, content_type="application/x-www-form-urlencoded")
-    else:
-        answer = client.post("/", data="{}", headers={**headers, "X-Amz-Target": question}, content_type="application/x-amz-json-1.1")
-    assert answer.status_code == 200, answer.text
-
-
 def main():
     parser = argparse.ArgumentParser(description="The emulated AWS.")
     parser.add_argument("host")
     parser.add_argument("--port", type=int, default=0, help="by default a free one")
+    parser.add_argument("--owner", type=int, default=os.getppid(), help="the process with which it ends")
     parser.add_argument("--nodes", type=pathlib.Path, help="the lab's folder of nodes: NODES/INSTANCE/log is a console")
     parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
     options = parser.parse_args()
-    remember()
+    tuning.cache_lookups()
     keep_policies()
     moto_more.add_placement_groups()
     moto_more.mend_dhcp_options()
@@ -221,13 +183,12 @@ def main():
         shared_network.keep_addresses_unique()
         terminations.list_nodes_until_they_end(options.nodes)
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
-    moto = DomainDispatcherApplication(create_backend_app)
+    moto = DomainDispatcherApplication(tuning.create_application)
     checked = strict.Strict(moto, Account())
     controls = Controls(checked.account, checked.late, options.nodes)  # before the first request: it adds operations
-    client = Client(moto)
-    for service, question in FIRST.items():
-        ask(client, service, question)
-    world = World(options.host, checked, controls, os.getppid(), options.port)
+    tuning.warm_up(moto)
+    tuning.freeze_objects()
+    world = World(options.host, checked, controls, options.owner, options.port)
     for control in options.control:
         path, _, argument = control.partition("?")
         world.own[path](argument)

@@ -3,6 +3,7 @@ what passes, and an inventory taken with boto3, which is not our client."""
 import atexit
 import base64
 import contextlib
+import gc
 import http.client
 import http.server
 import json
@@ -23,33 +24,45 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
 ACCOUNT = "123456789012"
 AMIS = ROOT / "tests" / "fixtures" / "amis.json"
+SHARED = "TERRACE_TEST_EMULATOR"  # names the file with the port of the emulator that all tests fork
+
+gc.set_threshold(20_000)  # boto3's models are millions of objects that never become garbage
+
+
+def start_emulator(owner):
+    """Starts an empty emulator that ends with the process `owner`. Returns its process and its port."""
+    command = [sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1", f"--owner={owner}"]
+    process = subprocess.Popen(command, cwd=ROOT, env=dict(os.environ, MOTO_AMIS_PATH=str(AMIS)),
+                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
+    with process.stdout:
+        return process, int(process.stdout.readline())
 
 
 class Moto:
-    """An emulated AWS of its own on a free port of `host`: a copy of one that this process started empty, or of another world as it
+    """An emulated AWS of its own on a free port of `host`: a copy of an empty one, or of another world as it
     stands. It refuses what AWS refuses (strict.py)."""
 
     first = None
 
     def __init__(self, host="127.0.0.1", of=None):
         self.host = host
-        made = json.loads(ask(of.port if of else self.empty(), f"/worlds?{host}", of.host if of else "127.0.0.1"))
+        made = json.loads(ask(of.port if of else self.empty(), f"/worlds?{host}&{os.getpid()}", of.host if of else "127.0.0.1"))
         self.port, self.pid = made["port"], made["pid"]
         self.endpoint = f"http://{host}:{self.port}"
         self.process = os.pidfd_open(self.pid)
+        os.setpriority(os.PRIO_PROCESS, self.pid, os.nice(0))
         if not of:
             ask(self.port, f"/hold?{pathlib.Path(sys.argv[0]).stem}", host)
 
     @classmethod
     def empty(cls):
+        """Returns the port of the emulator to fork: that of ctest's fixture, else one that this process starts."""
+        if cls.first is None and SHARED in os.environ:
+            cls.first = int(pathlib.Path(os.environ[SHARED]).read_text())
         if cls.first is None:
-            environment = dict(os.environ, MOTO_AMIS_PATH=str(AMIS))
-            process = subprocess.Popen([sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1"], cwd=ROOT, env=environment,
-                                       stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
+            process, cls.first = start_emulator(os.getpid())
             atexit.register(process.wait)
             atexit.register(process.kill)
-            with process.stdout:
-                cls.first = int(process.stdout.readline())
         return cls.first
 
     def copy(self):

@@ -93,5 +93,6 @@ if __name__ == "__main__":
     missing.require_root()
     if os.environ.get("IGNITION_INSIDE") != "1":
         os.environ["IGNITION_INSIDE"] = "1"
+        os.environ.pop(world.SHARED, None)  # out of reach from the new network
         os.execvp("unshare", ["unshare", "--net", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
     unittest.main()

@@ -137,5 +137,6 @@ if __name__ == "__main__":
     missing.require_root()
     if os.environ.get("PARTITION_INSIDE") != "1":
         os.environ["PARTITION_INSIDE"] = "1"
+        os.environ.pop(world.SHARED, None)  # out of reach from the new network
         os.execvp("unshare", ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
     unittest.main()

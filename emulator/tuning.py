@@ -1,0 +1,69 @@
+"""Makes moto cheaper to run and to fork. No response changes."""
+
+import functools
+import gc
+from typing import Any
+
+from botocore.session import get_session
+from moto import backends
+from moto.core import errors, responses, utils
+from moto.moto_server import werkzeug_app
+from werkzeug.test import Client
+
+REGION = "us-west-2"
+# One request for each service that most tests use, by its signing name. A service's first response takes up to a
+# second, so these are sent before the first fork.
+FIRST_REQUESTS = {
+    "ec2": "Action=DescribeImages&Version=2016-11-15",
+    "iam": "Action=ListRoles&Version=2010-05-08",
+    "sts": "Action=GetCallerIdentity&Version=2011-06-15",
+    "autoscaling": "Action=DescribeAutoScalingGroups&Version=2011-01-01",
+    "elasticloadbalancing": "Action=DescribeLoadBalancers&Version=2012-06-01",
+    "rds": "Action=DescribeDBInstances&Version=2014-10-31",
+    "s3": "/",
+    "route53": "/2013-04-01/hostedzone",
+    "elasticfilesystem": "/2015-02-01/file-systems",
+    "cloudtrail": "CloudTrail_20131101.DescribeTrails",
+    "ssm": "AmazonSSM.DescribeParameters",
+}
+
+
+def cache_lookups() -> None:
+    """Caches the tables that moto builds again for each request, error or service."""
+    modules = frozenset(backends.list_of_moto_modules())
+    backends.list_of_moto_modules = lambda: modules
+    responses.method_names_from_class = functools.cache(responses.method_names_from_class)
+    factory = errors.ErrorLookupFactory()
+    errors.ErrorLookupFactory = lambda: factory
+    services = {name.replace("-", ""): name for name in get_session().get_available_services()}
+    utils.service_name_from_moto_package_name = lambda package: services.get(package, package)
+
+
+def create_application(service: str) -> Any:
+    """Returns moto's application for a service, without CORS and Flask's debugging aids."""
+    werkzeug_app.DISABLE_GLOBAL_CORS = True
+    application = werkzeug_app.create_backend_app(service)
+    application.debug = False
+    application.config["PROPAGATE_EXCEPTIONS"] = True
+    return application
+
+
+def warm_up(moto: Any) -> None:
+    client = Client(moto)
+    for service, request in FIRST_REQUESTS.items():
+        headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/{service}/aws4_request"}
+        if request.startswith("/"):
+            response = client.get(request, headers=headers)
+        elif "=" in request:
+            form = "application/x-www-form-urlencoded"
+            response = client.post("/", data=request, headers=headers, content_type=form)
+        else:
+            headers["X-Amz-Target"] = request
+            response = client.post("/", data="{}", headers=headers, content_type="application/x-amz-json-1.1")
+        assert response.status_code == 200, response.text
+
+
+def freeze_objects() -> None:
+    """Hides all existing objects from the garbage collector. Scanning them would copy every page of a fork."""
+    gc.freeze()
+    gc.set_threshold(20_000)
