@@ -158,6 +158,7 @@ def main():
     parser.add_argument("host")
     parser.add_argument("--port", type=int, default=0, help="by default a free one")
     parser.add_argument("--owner", type=int, default=os.getppid(), help="the process with which it ends")
+    parser.add_argument("--preload", action="store_true", help="load all services now, not on first use")
     parser.add_argument("--nodes", type=pathlib.Path, help="the lab's folder of nodes: NODES/INSTANCE/log is a console")
     parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
     options = parser.parse_args()
@@ -186,7 +187,10 @@ def main():
     moto = DomainDispatcherApplication(tuning.create_application)
     checked = strict.Strict(moto, Account())
     controls = Controls(checked.account, checked.late, options.nodes)  # before the first request: it adds operations
-    tuning.warm_up(moto)
+    tuning.warm_up(moto, tuning.FIRST_REQUESTS)
+    if options.preload:
+        tuning.warm_up(moto, tuning.OTHER_REQUESTS)
+        tuning.load_models(moto)
     tuning.freeze_objects()
     world = World(options.host, checked, controls, options.owner, options.port)
     for control in options.control:

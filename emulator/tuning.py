@@ -10,6 +10,8 @@ from moto.core import errors, responses, utils
 from moto.moto_server import werkzeug_app
 from werkzeug.test import Client
 
+from .calls import rest_operations
+
 REGION = "us-west-2"
 # One request for each service that most tests use, by its signing name. A service's first response takes up to a
 # second, so these are sent before the first fork.
@@ -25,6 +27,20 @@ FIRST_REQUESTS = {
     "elasticfilesystem": "/2015-02-01/file-systems",
     "cloudtrail": "CloudTrail_20131101.DescribeTrails",
     "ssm": "AmazonSSM.DescribeParameters",
+}
+# The same for the other services. They pay off only in an emulator that many tests fork.
+OTHER_REQUESTS = {
+    "acm": "CertificateManager.ListCertificates",
+    "dynamodb": "DynamoDB_20120810.ListTables",
+    "ecr": "AmazonEC2ContainerRegistry_V20150921.DescribeRepositories",
+    "elasticloadbalancing": "Action=DescribeLoadBalancers&Version=2015-12-01",
+    "events": "AWSEvents.ListRules",
+    "kms": "TrentService.ListKeys",
+    "logs": "Logs_20140328.DescribeLogGroups",
+    "monitoring": "Action=DescribeAlarms&Version=2010-08-01",
+    "secretsmanager": "secretsmanager.ListSecrets",
+    "sns": "Action=ListTopics&Version=2010-03-31",
+    "sqs": "AmazonSQS.ListQueues",
 }
 
 
@@ -48,9 +64,9 @@ def create_application(service: str) -> Any:
     return application
 
 
-def warm_up(moto: Any) -> None:
+def warm_up(moto: Any, requests: dict[str, str]) -> None:
     client = Client(moto)
-    for service, request in FIRST_REQUESTS.items():
+    for service, request in requests.items():
         headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/{service}/aws4_request"}
         if request.startswith("/"):
             response = client.get(request, headers=headers)
@@ -61,6 +77,15 @@ def warm_up(moto: Any) -> None:
             headers["X-Amz-Target"] = request
             response = client.post("/", data="{}", headers=headers, content_type="application/x-amz-json-1.1")
         assert response.status_code == 200, response.text
+
+
+def load_models(moto: Any) -> None:
+    """Loads the models that the strict checks and S3's routing would load on first use, in each fork."""
+    for package in moto.app_instances:
+        model = utils.get_service_model(utils.service_name_from_moto_package_name(package))
+        if model.protocol.startswith("rest"):
+            rest_operations(model.service_name)
+            responses._get_method_urls(package, REGION)
 
 
 def freeze_objects() -> None:

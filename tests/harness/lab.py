@@ -213,19 +213,3 @@ def main():
     finally:
         if RESULTS:
             print_results()
-
-
-class Checker(unittest.TestCase):
-    """The checker itself: it must see what is wrong."""
-
-    def operation(self, kind, began, ended, value, revision):
-        return {"kind": kind, "began": began, "ended": ended, "value": value, "revision": revision}
-
-    def test_it_sees_stale_reads_and_values_from_nowhere(self):
-        write, read = (lambda *a: self.operation("write", *a)), (lambda *a: self.operation("read", *a))
-        good = [write(0, 1, "a", 5), read(2, 3, "a", 5), write(2, 6, "b", 7), read(4, 5, "b", 7), read(4, 5, "a", 5)]
-        self.assertIsNone(not_linearizable(good))
-        self.assertIsNotNone(not_linearizable(good + [read(7, 8, "a", 5)]), "older than what ended before it")
-        self.assertIsNotNone(not_linearizable(good + [read(7, 8, "c", 7)]), "another value than was written there")
-        self.assertIsNotNone(not_linearizable(good + [read(7, 8, None, 0)]), "nothing, after something")
-        self.assertIsNotNone(not_linearizable([read(0, 1, "a", 5), write(2, 3, "b", 5)]), "a write in the place of another")

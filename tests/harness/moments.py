@@ -7,6 +7,7 @@ import concurrent.futures
 import os
 import pathlib
 import re
+import shutil
 import signal
 import tempfile
 import threading
@@ -37,13 +38,20 @@ class Files:
 
 
 class Moment:
-    """One killed run: the request after which it was, the files, and an AWS of its own."""
+    """One killed run: when it was killed, the files, and an AWS of its own."""
 
-    def __init__(self, number, request, files, moto):
-        self.number, self.request, self.files, self.moto = number, request, files, moto
+    def __init__(self, when, files, moto):
+        self.when, self.files, self.moto = when, files, moto
 
     def __str__(self):
-        return f"killed after request {self.number}, {self.request}"
+        return f"killed {self.when}"
+
+    def restore(self, terrace):
+        """Replaces the directory of `terrace` with this moment's files, and points it at this moment's AWS."""
+        shutil.rmtree(terrace.directory)
+        os.mkdir(terrace.directory)
+        self.files.write(terrace.directory)
+        terrace.environment["AWS_ENDPOINT_URL"] = self.moto.endpoint
 
 
 class Recorder:
@@ -56,9 +64,10 @@ class Recorder:
         self.process, self.started = None, threading.Event()
         self.changes, self.last, self.moments = 0, None, []
 
-    def run(self, *command, every=1):
-        """Gives the moments after every n-th request. Where nothing has changed since the last, it is the same moment."""
-        self.every = every
+    def run(self, *command, every=1, also_before=False):
+        """Gives the moments after every n-th request. Where nothing has changed since the last, it is the same moment.
+        `also_before` adds those at which a request was sent and not carried out."""
+        self.every, self.also_before = every, also_before
         self.proxy.before, self.proxy.after = self.sent, self.answered
         self.process = self.terrace.start(*command)
         self.started.set()
@@ -69,6 +78,8 @@ class Recorder:
         return self.moments
 
     def sent(self, number, request):
+        if self.also_before:
+            self.take(f"before request {number}, {request}")
         with self.carried_out:
             self.on_the_way += 1
 
@@ -77,8 +88,10 @@ class Recorder:
             self.on_the_way -= 1
             self.changes += not READING.match(request.operation)
             self.carried_out.notify_all()
-        if number % self.every:
-            return
+        if number % self.every == 0:
+            self.take(f"after request {number}, {request}")
+
+    def take(self, when):
         self.started.wait()
         with self.turn:
             os.kill(self.process.pid, signal.SIGSTOP)
@@ -87,7 +100,7 @@ class Recorder:
                 self.carried_out.wait_for(lambda: self.on_the_way == 0)
             files = Files(self.terrace.directory)
             if (self.changes, files) != self.last:
-                self.moments.append(Moment(number, request, files, self.moto.copy()))
+                self.moments.append(Moment(when, files, self.moto.copy()))
             self.last = (self.changes, files)
             os.kill(self.process.pid, signal.SIGCONT)
 

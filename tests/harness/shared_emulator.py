@@ -5,5 +5,5 @@ import pathlib
 
 import world
 
-_, port = world.start_emulator(owner=os.getppid())
+_, port = world.start_emulator(os.getppid(), "--preload")
 pathlib.Path(os.environ[world.SHARED]).write_text(str(port))

@@ -29,9 +29,9 @@ SHARED = "TERRACE_TEST_EMULATOR"  # names the file with the port of the emulator
 gc.set_threshold(20_000)  # boto3's models are millions of objects that never become garbage
 
 
-def start_emulator(owner):
+def start_emulator(owner, *options):
     """Starts an empty emulator that ends with the process `owner`. Returns its process and its port."""
-    command = [sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1", f"--owner={owner}"]
+    command = [sys.executable, "-m", "emulator.moto_worlds", "127.0.0.1", f"--owner={owner}", *options]
     process = subprocess.Popen(command, cwd=ROOT, env=dict(os.environ, MOTO_AMIS_PATH=str(AMIS)),
                                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL)
     with process.stdout:

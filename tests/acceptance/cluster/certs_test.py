@@ -14,6 +14,7 @@ import threading
 import unittest
 
 import cluster
+import moments
 import world
 
 PASSPHRASE = "correct horse battery"
@@ -266,32 +267,20 @@ class CertsTest(unittest.TestCase):
         self.assert_whole()
 
     def test_killed_at_any_request_goes_on(self):
-        for command, prepare in ((("create",), False), (("renew", "-new-key", "etcd-ca"), True)):
-            for kill_before in (True, False):
-                point = 0
-                while True:
-                    point += 1
-                    self.moto.reset()
-                    shutil.rmtree(self.certs, ignore_errors=True)
-                    self.proxy.before = self.proxy.after = None
-                    if prepare:
-                        self.terrace("certs", "create")
-                    process, started = None, len(self.proxy.requests)
-
-                    def kill(index, _):
-                        if process is not None and index - started == point:
-                            process.kill()
-
-                    setattr(self.proxy, "before" if kill_before else "after", kill)
-                    process = self.terrace.start("certs", *command)
-                    process.communicate(timeout=60)
-                    self.proxy.before = self.proxy.after = None
-                    if process.returncode == 0:
-                        break
-                    self.assertEqual(process.returncode, -9)
+        moto = self.moto
+        for command in (("create",), ("renew", "-new-key", "etcd-ca")):
+            recorder = moments.Recorder(moto, self.directory)
+            recorder.terrace.environment["TERRACE_CA_PASSPHRASE"] = PASSPHRASE
+            for moment in recorder.run("certs", *command, also_before=True):
+                self.addCleanup(moment.moto.close)
+                with self.subTest(command=command, moment=str(moment)):
+                    moto = moment.moto  # the next command starts from the last result
+                    moment.restore(self.terrace)
+                    self.ssm = world.session(moto.endpoint)("ssm")
                     self.terrace("certs", *command)
                     self.assert_whole()
-                self.assertGreater(point, 2)
+            self.assertGreater(len(recorder.proxy.requests), 1)
+            self.assertGreater(len(recorder.moments), 1)
 
     def test_the_session_lock_is_honoured(self):
         self.terrace("up", "-auto-approve", "s3")

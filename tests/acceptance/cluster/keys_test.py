@@ -13,6 +13,7 @@ import threading
 import unittest
 
 import cluster
+import moments
 import world
 from polling import until
 
@@ -32,6 +33,9 @@ class Agent:
     def listens(self):
         with socket.socket(socket.AF_UNIX) as probe:
             return probe.connect_ex(self.socket) == 0
+
+    def clear(self):
+        subprocess.run(["ssh-add", "-qD"], env=dict(os.environ, SSH_AUTH_SOCK=self.socket), check=True)
 
     def fingerprints(self):
         listed = subprocess.run(["ssh-add", "-l"], env=dict(os.environ, SSH_AUTH_SOCK=self.socket), capture_output=True, text=True)
@@ -245,32 +249,26 @@ class KeysTest(unittest.TestCase):
 
     def test_killed_at_any_request_goes_on(self):
         self.bucket()
+        moto = self.moto
         for command in (("create",), ("delete", "-auto-approve")):
-            for moment in ("before", "after"):
-                for point in range(1, 100):
-                    self.proxy.before = self.proxy.after = None
-                    self.terrace("keys", "delete", "-auto-approve")
-                    if command[0] == "delete":
-                        self.terrace("keys", "create")
-                    process, started = None, len(self.proxy.requests)
-
-                    def kill(index, _):
-                        if process is not None and index - started == point:
-                            process.kill()
-
-                    setattr(self.proxy, moment, kill)
-                    process = self.terrace.start("keys", *command)
-                    process.communicate(timeout=60)
-                    self.proxy.before = self.proxy.after = None
-                    if process.returncode == 0:
-                        break
-                    self.assertEqual(process.returncode, -9)
+            recorder = moments.Recorder(moto, self.directory)
+            recorder.terrace.environment["SSH_AUTH_SOCK"] = self.agent.socket
+            for moment in recorder.run("keys", *command, also_before=True):
+                self.addCleanup(moment.moto.close)
+                with self.subTest(command=command, moment=str(moment)):
+                    moto = moment.moto  # the next command starts from the last result
+                    moment.restore(self.terrace)
+                    client = world.session(moto.endpoint)
+                    self.ec2, self.s3 = client("ec2"), client("s3")
+                    if command[0] == "create":
+                        self.agent.clear()
                     self.terrace("keys", *command)
                     if command[0] == "create":
                         self.assert_whole()
                     else:
                         self.assertEqual((self.pairs(), self.where(1)["file"], self.where(1)["stored"]), ({}, None, False))
-                self.assertGreater(point, 3)
+            self.assertGreater(len(recorder.proxy.requests), 2)
+            self.assertGreater(len(recorder.moments), 2)
 
 
 if __name__ == "__main__":

@@ -7,11 +7,12 @@ import re
 import signal
 import subprocess
 import time
+import unittest
 
 import lab
 import lab_secrets
 import nodes
-from lab import Checker  # noqa: F401: the checker is tested with what it checks
+from lab import not_linearizable
 
 
 class Cases(lab.LabCase):
@@ -166,6 +167,22 @@ class Cases(lab.LabCase):
         self.assertEqual(up.returncode, 130, rest)
         self.assertIn("Removing the lab", rest)
         self.assertFalse(one.directory.exists())
+
+
+class Checker(unittest.TestCase):
+    """The checker itself: it must see what is wrong."""
+
+    def operation(self, kind, began, ended, value, revision):
+        return {"kind": kind, "began": began, "ended": ended, "value": value, "revision": revision}
+
+    def test_it_sees_stale_reads_and_values_from_nowhere(self):
+        write, read = (lambda *a: self.operation("write", *a)), (lambda *a: self.operation("read", *a))
+        good = [write(0, 1, "a", 5), read(2, 3, "a", 5), write(2, 6, "b", 7), read(4, 5, "b", 7), read(4, 5, "a", 5)]
+        self.assertIsNone(not_linearizable(good))
+        self.assertIsNotNone(not_linearizable(good + [read(7, 8, "a", 5)]), "older than what ended before it")
+        self.assertIsNotNone(not_linearizable(good + [read(7, 8, "c", 7)]), "another value than was written there")
+        self.assertIsNotNone(not_linearizable(good + [read(7, 8, None, 0)]), "nothing, after something")
+        self.assertIsNotNone(not_linearizable([read(0, 1, "a", 5), write(2, 3, "b", 5)]), "a write in the place of another")
 
 
 if __name__ == "__main__":
