@@ -1,27 +1,72 @@
 # Tests of the whole program against an emulated AWS. Each FOLDER/NAME_test.py is the test acceptance/NAME.
-function(acceptance_test name script)
-  add_test(NAME acceptance/${name} COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python ${script} ${ARGN})
-  set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced> PYTHONDONTWRITEBYTECODE=1
-    PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR})
-  set_tests_properties(acceptance/${name} PROPERTIES ENVIRONMENT "${environment}" TIMEOUT 1500 SKIP_RETURN_CODE 77)
+if(NOT TARGET terrace)
+  return()
+endif()
+
+# These mostly wait for timers. They start first and take one of ctest's slots. All others take two, and run with a
+# lower priority, so that they do not delay those timers.
+set(waiting_tests terraced lab containers first_cluster apps partition configuration node_policies ignition
+  health capacity delays late_answers roll selftest images interrupt menu)
+# Each case of these is a test of its own, acceptance/NAME/CASE.
+set(split_tests terraced lab containers partition apps)
+# These compute for the longest time, and start before the other computing tests.
+set(long_tests referee stock types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs package)
+
+set(python ${PROJECT_SOURCE_DIR}/.venv/bin/python)
+set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced>
+  TERRACE_TEST_EMULATOR=${CMAKE_CURRENT_BINARY_DIR}/emulator.port
+  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR} PYTHONDONTWRITEBYTECODE=1)
+
+add_test(NAME fixture/emulator COMMAND ${python} ${PROJECT_SOURCE_DIR}/tests/harness/shared_emulator.py)
+set_tests_properties(fixture/emulator PROPERTIES FIXTURES_SETUP emulator ENVIRONMENT "${environment}" COST 1000)
+
+# acceptance_test(NAME[/CASE] SCRIPT [ARGUMENT...])
+function(acceptance_test test)
+  string(REGEX REPLACE "/.*" "" name ${test})
+  if(name IN_LIST waiting_tests)
+    add_test(NAME acceptance/${test} COMMAND ${python} ${ARGN})
+    set_tests_properties(acceptance/${test} PROPERTIES COST 300)
+  else()
+    add_test(NAME acceptance/${test} COMMAND nice -n 10 ${python} ${ARGN})
+    set_tests_properties(acceptance/${test} PROPERTIES PROCESSORS 2 COST 10)
+  endif()
+  if(name IN_LIST long_tests)
+    set_tests_properties(acceptance/${test} PROPERTIES COST 200)
+  endif()
+  set_tests_properties(acceptance/${test} PROPERTIES
+    ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT 1500 SKIP_RETURN_CODE 77)
 endfunction()
 
-if(TARGET terrace)
-  file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*/*_test.py)
-  foreach(script ${scripts})
-    string(REGEX REPLACE ".*/(.*)_test.py" "\\1" name ${script})
-    if(name MATCHES "^(types|answers)$")
-      foreach(half 1 2)
-        acceptance_test(${name}_${half} ${script} --part ${half}/2)
-      endforeach()
-    elseif(name STREQUAL agent AND CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
-      # An agent with sanitizers needs libraries that its archive does not bring.
-    else()
-      acceptance_test(${name} ${script})
+# Adds a test for each case that is written in the script. The cases of a class with a setUpClass stay together.
+function(acceptance_cases name script)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
+  file(READ ${script} text)
+  string(REGEX MATCHALL "\n(class [A-Za-z0-9_]+|    def setUpClass|    def test_[A-Za-z0-9_]+)" definitions "${text}")
+  foreach(definition ${definitions})
+    if(definition MATCHES "class (.+)")
+      set(class ${CMAKE_MATCH_1})
+      set(together FALSE)
+    elseif(definition MATCHES "def setUpClass")
+      set(together TRUE)
+      acceptance_test(${name}/${class} ${script} ${class})
+    elseif(NOT together AND definition MATCHES "def test_(.+)")
+      acceptance_test(${name}/${CMAKE_MATCH_1} ${script} -k *.test_${CMAKE_MATCH_1})
     endif()
   endforeach()
-  # Where no earlier run says how long each test takes, the longest begin first.
-  foreach(name terraced types_1 types_2 answers_1 answers_2 keys lab certs adopt kill package referee)
-    set_tests_properties(acceptance/${name} PROPERTIES COST 100)
-  endforeach()
-endif()
+endfunction()
+
+file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*/*_test.py)
+foreach(script ${scripts})
+  string(REGEX REPLACE ".*/(.*)_test.py" "\\1" name ${script})
+  if(name IN_LIST split_tests)
+    acceptance_cases(${name} ${script})
+  elseif(name MATCHES "^(types|answers)$")
+    foreach(half 1 2)
+      acceptance_test(${name}_${half} ${script} --part ${half}/2)
+    endforeach()
+  elseif(name STREQUAL agent AND CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+    # An agent with sanitizers needs libraries that its archive does not bring.
+  else()
+    acceptance_test(${name} ${script})
+  endif()
+endforeach()
