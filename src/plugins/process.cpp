@@ -1,8 +1,8 @@
 #include "plugins/process.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/epoll.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -17,7 +17,6 @@
 #include "base/text.h"
 #include "pki/certificate.h"
 #include "plugins/package.h"
-#include "plugins/spawn.h"
 #include "plugins/wire.h"
 
 namespace terrace::plugins {
@@ -93,24 +92,38 @@ Diagnostics Process::start() {
     return error_of("Provider " + name + " could not be started",
                     fmt::format("{} could not be created: {}.", std::exchange(folder_, ""), why));
   }
-  const Result<Child, std::string> child = spawn(
-      program_.path, {{"TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"},
-                      {"PLUGIN_PROTOCOL_VERSIONS", "5,6"},
-                      {"PLUGIN_CLIENT_CERT", certificate_},
-                      {"PLUGIN_UNIX_SOCKET_DIR", folder_}});
-  if (!child.ok()) {
+  if (const Status<std::string> child = spawn(); !child.ok()) {
     remove_socket();
     return error_of("Provider " + name + " could not be started",
                     fmt::format("{} can't be run: {}. Install the provider again with \"terrace init\".", program_.path,
                                 child.error()));
   }
-  pid_ = child->pid;
-  pid_fd_ = child->pid_fd;
-  output_ = child->output;
-  errors_ = child->errors;
-  poller_.watch(pid_fd_, EPOLLIN, [this](uint32_t) { note_end(); });
-  poller_.watch(output_, EPOLLIN, [this](uint32_t) { read_output(output_, false); });
-  poller_.watch(errors_, EPOLLIN, [this](uint32_t) { read_output(errors_, true); });
+  poller_.watch(child_->exit_fd(), EPOLLIN, [this](uint32_t) { note_end(); });
+  poller_.watch(output_->get(), EPOLLIN, [this](uint32_t) { read_output(output_->get(), false); });
+  poller_.watch(errors_->get(), EPOLLIN, [this](uint32_t) { read_output(errors_->get(), true); });
+  return {};
+}
+
+Status<std::string> Process::spawn() {
+  Result<Pipe, std::string> output = Pipe::open();
+  Result<Pipe, std::string> errors = Pipe::open();
+  if (!output || !errors) return Failure{(output ? errors : output).error()};
+  SpawnOptions options;
+  options.arguments = {program_.path};
+  options.environment = {{"TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"},
+                         {"PLUGIN_PROTOCOL_VERSIONS", "5,6"},
+                         {"PLUGIN_CLIENT_CERT", certificate_},
+                         {"PLUGIN_UNIX_SOCKET_DIR", folder_}};
+  options.input = SpawnOptions::kDevNull;
+  options.output = output->writer.get();
+  options.errors = errors->writer.get();
+  options.parent_death_signal = SIGKILL;
+  Result<Subprocess, std::string> child = Subprocess::spawn(options);
+  if (!child) return Failure{child.error()};
+  child_.emplace(*std::move(child));
+  output_.emplace(std::move(output->reader));
+  errors_.emplace(std::move(errors->reader));
+  for (const int fd : {output_->get(), errors_->get()}) ::fcntl(fd, F_SETFL, O_NONBLOCK);
   return {};
 }
 
@@ -255,7 +268,7 @@ Diagnostics Process::no_answer(const Call& call, std::string_view method) {
                     fmt::format("It could not take or finish the call {}. Another error of this run has the provider's "
                                 "last output.",
                                 method));
-  const int signal = WIFSIGNALED(status_) ? WTERMSIG(status_) : 0;
+  const int signal = status_.signal;
   std::string why =
       "This is a bug in the provider. Report it to the provider's developers with the output below." + last_words();
   if (signal == SIGKILL) why = "Something outside stopped it, often because the machine has too little memory.";
@@ -313,20 +326,20 @@ void Process::interrupt() {
 // ---- the end ----
 
 void Process::note_end() {
-  if (has_ended_ || pid_ == 0) return;
-  if (::waitpid(pid_, &status_, WNOHANG) != pid_) return;
+  if (has_ended_ || !child_ || !child_->poll()) return;
+  status_ = child_->wait();
   has_ended_ = true;
-  poller_.forget(pid_fd_);
+  poller_.forget(child_->exit_fd());
   // What it said last is still in the pipe.
   for (int i = 0; i < 16; ++i) {
-    read_output(errors_, true);
-    read_output(output_, false);
+    read_output(errors_->get(), true);
+    read_output(output_->get(), false);
   }
 }
 
 std::string Process::ending() {
-  if (WIFSIGNALED(status_)) return fmt::format("signal {} ({})", WTERMSIG(status_), ::strsignal(WTERMSIG(status_)));
-  return fmt::format("exit status {}", WEXITSTATUS(status_));
+  if (status_.signal != 0) return fmt::format("signal {} ({})", status_.signal, ::strsignal(status_.signal));
+  return status_.text();
 }
 
 void Process::remove_socket() {
@@ -343,7 +356,7 @@ void Process::ask_to_end() {
 }
 
 void Process::end() {
-  if (pid_ == 0) return;
+  if (!child_) return;
   ask_to_end();
   const Duration limit = services_.loop.clock().monotonic() + kEndTime;
   while (!has_ended_) {
@@ -352,20 +365,19 @@ void Process::end() {
     poller_.dispatch(std::max<Duration>(left, std::chrono::milliseconds(1)));
   }
   if (!has_ended_) {
-    ::kill(pid_, SIGKILL);
-    ::waitpid(pid_, &status_, 0);
+    child_->signal(SIGKILL);
+    status_ = child_->wait();
     has_ended_ = true;
   }
   prints_.reset();
   stop_.reset();
   shutdown_.reset();
   connection_.reset();
-  for (const int fd : {pid_fd_, output_, errors_}) {
-    poller_.forget(fd);
-    ::close(fd);
-  }
+  for (const int fd : {child_->exit_fd(), output_->get(), errors_->get()}) poller_.forget(fd);
+  child_.reset();
+  output_.reset();
+  errors_.reset();
   remove_socket();
-  pid_ = 0;
 }
 
 }  // namespace terrace::plugins

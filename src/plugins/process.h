@@ -3,10 +3,12 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/loop.h"
+#include "base/subprocess.h"
 #include "diag/diagnostic.h"
 #include "plugins/connection.h"
 #include "plugins/poller.h"
@@ -50,6 +52,7 @@ class Process : public std::enable_shared_from_this<Process> {
   bool has_ended() const { return has_ended_; }
 
  private:
+  Status<std::string> spawn();
   void read_output(int fd, bool is_errors);
   void take_output(std::string_view bytes, std::string& line);
   void take_line(const std::string& line);
@@ -72,11 +75,10 @@ class Process : public std::enable_shared_from_this<Process> {
   std::string certificate_;
   std::string key_;
   std::string handshake_;  // what it has written to its standard output before the first line was whole
-  int pid_ = 0;
-  int status_ = 0;  // as waitpid() gives it
-  int pid_fd_ = -1;
-  int output_ = -1;
-  int errors_ = -1;
+  std::optional<Subprocess> child_;
+  std::optional<Descriptor> output_;  // the reading ends of its standard output and error
+  std::optional<Descriptor> errors_;
+  ExitStatus status_;
   int protocol_ = 0;
   int waiting_ = 0;  // calls on the loop
   bool is_driven_ = false;
