@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "modules/archive.h"
+#include "modules/download.h"
 
 namespace terrace::modules {
 
@@ -121,23 +122,13 @@ Task<Status<std::string>> Installer::clone(std::string url, std::string into) {
 }
 
 Task<Status<std::string>> Installer::download(std::string url, std::string path, uint64_t most, Headers* headers) {
-  (void)effects_.files.remove(path);
-  Result<std::unique_ptr<AppendFile>, FileError> file = effects_.files.open_append(path);
-  if (!file) co_return Failure{file.error().message};
-  uint64_t size = 0;
-  Status<FileError> written;
-  const std::function<void(std::string_view)> keep = [&](std::string_view bytes) {
-    size += bytes.size();
-    if (size <= most && written.ok()) written = (*file)->append(bytes);
-  };
-  Headers none;
-  const Result<HttpResponse, std::string> answer = co_await get(effects_.network, url, none, nullptr, keep);
-  if (!answer) co_return Failure{answer.error()};
-  if (!written.ok()) co_return Failure{written.error().message};
-  if (size > most)
+  const Result<Download, std::string> file =
+      co_await modules::download(effects_.network, effects_.files, url, path, most);
+  if (!file) co_return Failure{file.error()};
+  if (file->too_large)
     co_return Failure{
-        fmt::format("{} has {} bytes; the limit is {} MiB", url.substr(0, url.find('?')), size, most >> 20)};
-  *headers = answer->headers;
+        fmt::format("{} has {} bytes; the limit is {} MiB", url.substr(0, url.find('?')), file->size, most >> 20)};
+  *headers = file->headers;
   co_return Status<std::string>();
 }
 

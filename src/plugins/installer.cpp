@@ -6,6 +6,7 @@
 
 #include "config/version_constraints.h"
 #include "modules/archive.h"
+#include "modules/download.h"
 #include "plugins/package.h"
 
 namespace terrace::plugins {
@@ -137,22 +138,13 @@ Task<Result<ProviderInstaller::Found, std::string>> ProviderInstaller::choose(Pr
 }
 
 Task<Status<std::string>> ProviderInstaller::download(std::string address, std::string name, std::string archive) {
-  (void)effects_.files.remove(archive);
-  Result<std::unique_ptr<AppendFile>, FileError> file = effects_.files.open_append(archive);
-  if (!file) co_return Failure{file.error().message};
-  uint64_t size = 0;
-  Status<FileError> written;
-  const std::function<void(std::string_view)> keep = [&](std::string_view bytes) {
-    size += bytes.size();
-    if (size <= kLargestArchive && written.ok()) written = (*file)->append(bytes);
+  const std::function<void(uint64_t)> report = [&](uint64_t size) {
     progress_(fmt::format("{}: {} MiB", name, size >> 20));
   };
-  Headers none;
-  const Result<HttpResponse, std::string> answer =
-      co_await modules::get(effects_.network, address, none, nullptr, keep);
-  if (!answer) co_return Failure{answer.error()};
-  if (!written.ok()) co_return Failure{written.error().message};
-  if (size > kLargestArchive) co_return Failure{fmt::format("the archive is over {} MiB", kLargestArchive >> 20)};
+  const Result<modules::Download, std::string> file =
+      co_await modules::download(effects_.network, effects_.files, address, archive, kLargestArchive, report);
+  if (!file) co_return Failure{file.error()};
+  if (file->too_large) co_return Failure{fmt::format("the archive is over {} MiB", kLargestArchive >> 20)};
   co_return Status<std::string>();
 }
 
