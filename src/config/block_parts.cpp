@@ -16,22 +16,13 @@ using hcl::Block;
 using hcl::BodyContent;
 using hcl::BodySchema;
 
-std::string unique_name(std::string_view what) {
-  if (what == "variable declaration") return "Variable names";
-  if (what == "output definition") return "Output names";
-  if (what == "module call") return "Module names";
-  if (what == "local value definition") return "Local value names";
-  return "Resource names";
-}
-
 }  // namespace
 
-void say_duplicate(const SourceRange& first, const char* what, const std::string& detail_name, const SourceRange& range,
-                   Diagnostics& diagnostics) {
-  diagnostics.error(fmt::format("Duplicate {}", what),
+void say_duplicate(const SourceRange& first, const DuplicateWording& wording, const std::string& detail_name,
+                   const SourceRange& range, Diagnostics& diagnostics) {
+  diagnostics.error(fmt::format("Duplicate {}", wording.what),
                     fmt::format("{} was already {} at {}. {} must be unique within a module.", detail_name,
-                                std::string_view(what).ends_with("definition") ? "defined" : "declared",
-                                file_and_range(first), unique_name(what)),
+                                wording.verb, file_and_range(first), wording.names),
                     range);
 }
 

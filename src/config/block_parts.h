@@ -36,15 +36,21 @@ std::map<std::string, ProviderReference> provider_map(const hcl::Attribute& attr
 // A `validation`, `precondition`, `postcondition` or `assert` block.
 std::optional<CheckRule> read_rule(const hcl::Block& block, Diagnostics& diagnostics);
 
-void say_duplicate(const SourceRange& first, const char* what, const std::string& detail_name, const SourceRange& range,
-                   Diagnostics& diagnostics);
+// The parts of the error about a duplicate that depend on the kind of block.
+struct DuplicateWording {
+  const char* what;   // "module call"
+  const char* verb;   // "declared"
+  const char* names;  // "Module names"
+};
+void say_duplicate(const SourceRange& first, const DuplicateWording& wording, const std::string& detail_name,
+                   const SourceRange& range, Diagnostics& diagnostics);
 // Does `map` have the key already? Then that is an error at `range`.
 template <typename Map>
-bool is_duplicate(const Map& map, const std::string& key, const char* what, const std::string& detail_name,
-                  const SourceRange& range, Diagnostics& diagnostics) {
+bool is_duplicate(const Map& map, const std::string& key, const DuplicateWording& wording,
+                  const std::string& detail_name, const SourceRange& range, Diagnostics& diagnostics) {
   auto found = map.find(key);
   if (found == map.end()) return false;
-  say_duplicate(found->second.range, what, detail_name, range, diagnostics);
+  say_duplicate(found->second.range, wording, detail_name, range, diagnostics);
   return true;
 }
 

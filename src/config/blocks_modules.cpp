@@ -45,8 +45,8 @@ void read_module_call(Module& module, const Block& block, Diagnostics& diagnosti
   ModuleCall call;
   call.name = block.labels[0];
   call.range = block.definition_range;
-  if (is_duplicate(module.calls, call.name, "module call", fmt::format("A module call named \"{}\"", call.name),
-                   block.definition_range, diagnostics))
+  if (is_duplicate(module.calls, call.name, {"module call", "declared", "Module names"},
+                   fmt::format("A module call named \"{}\"", call.name), block.definition_range, diagnostics))
     return;
   static const std::set<std::string> kMeta = {"source", "version", "count", "for_each", "depends_on", "providers"};
   read_early(content.value, "source", call.source, call.source_expression, diagnostics);

@@ -91,7 +91,7 @@ void read_locals(Module& module, const Block& block, bool overriding, Diagnostic
       continue;
     }
     if (!overriding &&
-        is_duplicate(module.locals, attribute.name, "local value definition",
+        is_duplicate(module.locals, attribute.name, {"local value definition", "defined", "Local value names"},
                      fmt::format("A local value named \"{}\"", attribute.name), attribute.name_range, diagnostics))
       continue;
     module.locals[attribute.name] = Local{attribute.name, attribute.expression, attribute.name_range};
@@ -123,7 +123,7 @@ void read_variable(Module& module, const Block& block, Diagnostics& diagnostics)
         block.label_ranges[0]);
     return;
   }
-  if (is_duplicate(module.variables, variable.name, "variable declaration",
+  if (is_duplicate(module.variables, variable.name, {"variable declaration", "declared", "Variable names"},
                    fmt::format("A variable named \"{}\"", variable.name), block.definition_range, diagnostics))
     return;
   set_string(content.value, "description", variable.description, diagnostics);
@@ -186,8 +186,8 @@ void read_output(Module& module, const Block& block, Diagnostics& diagnostics) {
   Output output;
   output.name = block.labels[0];
   output.range = block.definition_range;
-  if (is_duplicate(module.outputs, output.name, "output definition", fmt::format("An output named \"{}\"", output.name),
-                   block.definition_range, diagnostics))
+  if (is_duplicate(module.outputs, output.name, {"output definition", "defined", "Output names"},
+                   fmt::format("An output named \"{}\"", output.name), block.definition_range, diagnostics))
     return;
   set_string(content.value, "description", output.description, diagnostics);
   set_bool(content.value, "sensitive", output.sensitive, diagnostics);

@@ -116,21 +116,17 @@ class RegistryOrigin final : public Origin {
       const Status<FileError> written = effects_.files.write_atomic(*path, *content);
       if (!written.ok()) co_return Failure{written.error().message};
     }
-    std::string said;
+    const std::function<void(std::string_view)> discard = [](std::string_view) {};
     for (const Json& key : keys) {
       const Status<FileError> written = effects_.files.write_atomic(ring, without_armor(key.value("ascii_armor", "")));
       if (!written.ok()) co_return Failure{written.error().message};
       Command command;
       command.arguments = {"gpgv", "--quiet", "--keyring", ring, signature_path, list_path};
-      said.clear();
-      const std::function<void(std::string_view)> keep = [&said](std::string_view text) { said += text; };
-      const Status<std::string> done = co_await effects_.processes.run(std::move(command), keep);
-      if (!done.ok()) {
-        if (done.error().find("exit status") == std::string::npos)
-          co_return Failure{"signatures are checked with gpgv, which can't be run: " + done.error() +
-                            ". Install the package gpgv"};
-        continue;
-      }
+      const Result<ExitStatus, std::string> status = co_await effects_.processes.execute(std::move(command), discard);
+      if (!status || status->signal != 0)
+        co_return Failure{"signatures are checked with gpgv, which can't be run: " +
+                          (status ? status->text() : status.error()) + ". Install the package gpgv"};
+      if (!status->success()) continue;
       const std::string id = key.value("key_id", "");
       co_return id == kHashiCorpKey ? std::string("signed by HashiCorp") : "self-signed, key ID " + id;
     }
