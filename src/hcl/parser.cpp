@@ -24,35 +24,6 @@ ExpressionPtr Parser::whole_template() {
   return failed_ ? nullptr : std::move(expression);
 }
 
-Traversal Parser::whole_traversal() {
-  Traversal traversal;
-  NewlineScope ignore(*this, false);
-  Token root = next();
-  if (root.type != T::kIdentifier) {
-    error("Variable name required", "Must begin with a variable name.", range_of(root));
-    return traversal;
-  }
-  traversal.root = text_of(root);
-  traversal.root_range = range_of(root);
-  while (!failed_ && peek().type != T::kEnd) {
-    Token token = next();
-    if (token.type == T::kDot) {
-      Token name = next();
-      if (name.type != T::kIdentifier) {
-        error("Attribute name required", "Dot must be followed by attribute name.", range_of(name));
-        return traversal;
-      }
-      traversal.steps.push_back(
-          {TraversalStep::Kind::kAttribute, text_of(name), between(range_of(token), range_of(name))});
-    } else if (token.type == T::kOpenBracket) {
-      traversal_key(token, traversal);
-    } else {
-      error("Invalid character", "Expected an attribute access or an index operator.", range_of(token));
-    }
-  }
-  return traversal;
-}
-
 void Parser::error(std::string summary, std::string detail, SourceRange subject, SourceRange context) {
   if (!failed_) diagnostics_.error(std::move(summary), std::move(detail), subject, context);
   failed_ = true;
@@ -158,29 +129,6 @@ void Parser::skip_block() {
   }
 }
 
-void Parser::traversal_key(const Token& open, Traversal& traversal) {
-  Token key = next();
-  std::string text;
-  TraversalStep::Kind kind = TraversalStep::Kind::kNumberKey;
-  if (key.type == T::kNumber) {
-    text = text_of(key);
-  } else if (key.type == T::kOpenQuote) {
-    SourceRange place = range_of(key);
-    text = literal_string(key, place);
-    kind = TraversalStep::Kind::kStringKey;
-  } else {
-    error("Index value required", "Index brackets must contain either a literal number or a literal string.",
-          range_of(key));
-  }
-  if (failed_) return;
-  Token close = next();
-  if (close.type != T::kCloseBracket) {
-    error("Unclosed index brackets", "Index key must be followed by a closing bracket.", range_of(close));
-    return;
-  }
-  traversal.steps.push_back({kind, std::move(text), between(range_of(open), range_of(close))});
-}
-
 Checked<File> parse_file(SourceFilePtr source) {
   Checked<File> result;
   if (is_readable(*source, result.diagnostics) && has_usable_line_ends(*source, result.diagnostics)) {
@@ -220,13 +168,6 @@ Checked<ExpressionPtr> parse_expression_text(std::string text, const SourceRange
   Parser parser(piece, scan(piece, ScanMode::kNormal), place);
   ExpressionPtr expression = parser.whole_expression();
   return {std::move(expression), parser.take_diagnostics()};
-}
-
-Checked<Traversal> parse_traversal(const SourceFile& source) {
-  if (Diagnostics problem; !is_readable(source, problem)) return {{}, std::move(problem)};
-  Parser parser(source, scan(source, ScanMode::kNormal));
-  Traversal traversal = parser.whole_traversal();
-  return {std::move(traversal), parser.take_diagnostics()};
 }
 
 }  // namespace terrace::hcl

@@ -1,5 +1,4 @@
-// Parses HCL native syntax: files, expressions, templates, traversals. Errors have the reference implementation's
-// summaries.
+// Parses HCL native syntax: files, expressions, templates. Errors have the reference implementation's summaries.
 #pragma once
 
 #include "diag/diagnostic.h"
@@ -20,8 +19,5 @@ Checked<ExpressionPtr> parse_template(const SourceFile& source);
 Checked<ExpressionPtr> parse_template_text(std::string text, const SourceRange& place);
 // The same for an expression, which JSON has as a string where a type or an address belongs.
 Checked<ExpressionPtr> parse_expression_text(std::string text, const SourceRange& place);
-
-// A static traversal such as module.a["k"].aws_vpc.main[0].
-Checked<Traversal> parse_traversal(const SourceFile& source);
 
 }  // namespace terrace::hcl

@@ -30,7 +30,6 @@ class Parser {
   std::unique_ptr<NativeBody> file_body() { return parse_body(T::kEnd); }
   ExpressionPtr whole_expression();
   ExpressionPtr whole_template();
-  Traversal whole_traversal();
 
  private:
   static constexpr int kDeepestNesting = 1000;
@@ -145,9 +144,6 @@ class Parser {
   void unterminated_object(const SourceRange& open);
   ExpressionPtr parse_object_key();
   ExpressionPtr parse_for(const SourceRange& open, TokenType closing);
-
-  // the static traversals of addresses
-  void traversal_key(const Token& open, Traversal& traversal);
 
   // templates
   // A quoted string without any template sequence, after its opening quote; `place` grows to the whole of it.

@@ -173,11 +173,4 @@ Result<PrivateKey, std::string> read_key(std::string_view pem, std::string_view 
   return Failure<std::string>{with_reason("no private key in PEM could be read")};
 }
 
-Result<PublicKey, std::string> read_public_key(std::string_view pem) {
-  BioPtr bio = reading(pem);
-  EVP_PKEY* key = PEM_read_bio_PUBKEY(bio.get(), nullptr, nullptr, nullptr);
-  if (key == nullptr) return Failure<std::string>{with_reason("no public key in PEM could be read")};
-  return PublicKey(own(key));
-}
-
 }  // namespace terrace::pki

@@ -60,7 +60,4 @@ Result<PrivateKey, std::string> make_key(KeyKind kind, int rsa_bits = 2048);
 // The first private key in `pem`, PKCS#8 or traditional, with the passphrase where it is encrypted.
 Result<PrivateKey, std::string> read_key(std::string_view pem, std::string_view passphrase = {});
 
-// The first "PUBLIC KEY" in `pem`.
-Result<PublicKey, std::string> read_public_key(std::string_view pem);
-
 }  // namespace terrace::pki

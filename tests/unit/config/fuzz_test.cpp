@@ -101,7 +101,7 @@ TEST(Fuzz, Addresses) {
        "git::https://me:pw@example.com/a.git//sub?ref=v1", "hashicorp/consul/aws//modules/x", "./local"},
       [](const std::string& text) {
         const SourceFile source{"x", text};
-        (void)hcl::parse_traversal(source);
+        (void)hcl::parse_expression(source);
         (void)parse_module_source(text);
         return std::string();
       });

@@ -153,16 +153,6 @@ TEST(Expression, RangesCountGraphemes) {
   EXPECT_EQ(last.range.start, 20U);
 }
 
-TEST(Traversals, AreStatic) {
-  SourceFile file{"x", "module.a[\"k\"].aws_vpc.main[0]"};
-  Checked<Traversal> result = parse_traversal(file);
-  ASSERT_FALSE(result.diagnostics.has_errors());
-  EXPECT_EQ(result.value.root + dump_steps(result.value.steps), "module.a[\"k\"].aws_vpc.main[0]");
-  for (const char* bad : {"a[b]", "a.", "1", "a[*]", "a b", "a[0"}) {
-    EXPECT_TRUE(parse_traversal(SourceFile{"x", bad}).diagnostics.has_errors()) << bad;
-  }
-}
-
 // Inputs and the first error of each, as Terraform 1.11.4 has it: summary, detail, line.
 TEST(SyntaxErrors, EqualTerraforms) {
   std::vector<GoldenCase> cases = read_golden("errors.txt");

@@ -29,7 +29,6 @@ TEST_F(Key, EveryKindIsMadeAsAsked) {
     }
     write("key.pem", key->pem());
     EXPECT_EQ(expect_run("openssl pkey -in key.pem -pubout"), key->public_key().pem());
-    EXPECT_EQ(read_public_key(key->public_key().pem())->pem(), key->public_key().pem());
   }
 }
 
@@ -72,7 +71,6 @@ TEST_F(Key, WhatIsNoKeyIsRefused) {
   EXPECT_THAT(read_key("").error(), HasSubstr("no private key in PEM"));
   std::string pem = make_key(KeyKind::kEcdsaP256)->pem();
   EXPECT_THAT(read_key(pem.substr(0, 90)).error(), HasSubstr("no private key in PEM"));
-  EXPECT_THAT(read_public_key(pem).error(), HasSubstr("no public key in PEM"));
 }
 
 }  // namespace
