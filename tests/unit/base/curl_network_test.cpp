@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <thread>
@@ -33,6 +34,16 @@ class TinyServer {
     ::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size);
     ::listen(socket_, 16);
     port_ = ntohs(address.sin_port);
+    thread_ = std::thread([this] { serve(); });
+  }
+  // Listens on a Unix socket instead.
+  TinyServer(const std::string& path, std::vector<std::string> answers) : answers_(std::move(answers)), pace_(0) {
+    socket_ = ::socket(AF_UNIX, SOCK_STREAM, 0);
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    ::bind(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address);
+    ::listen(socket_, 16);
     thread_ = std::thread([this] { serve(); });
   }
   ~TinyServer() {
@@ -114,6 +125,49 @@ TEST_F(CurlTest, SendsWhatItIsGivenAndNothingElse) {
   EXPECT_THAT(sent, testing::EndsWith(request.body));
   for (const char* own : {"Expect:", "Accept:", "Content-Type:", "User-Agent:"}) {
     EXPECT_THAT(sent, Not(HasSubstr(own)));
+  }
+}
+
+TEST_F(CurlTest, ConnectsToAUnixSocketWithoutAProxy) {
+  TinyServer proxy({"HTTP/1.1 502 Bad Gateway\r\nConnection: close\r\n\r\n"});
+  HttpRequest request;
+  request.url = "http://engine.test/info";
+  request.proxy = proxy.url();
+  request.unix_socket = testing::TempDir() + "curl_network_test_" + std::to_string(::getpid());
+  const HttpResult missing = send(request);
+  ASSERT_FALSE(missing.ok());
+  EXPECT_THAT(missing.error().message, testing::StartsWith(request.unix_socket + ": "));
+  EXPECT_FALSE(missing.error().maybe_received);
+  TinyServer server(request.unix_socket, {"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nok"});
+  const HttpResult result = send(request);
+  ::unlink(request.unix_socket.c_str());
+  ASSERT_TRUE(result.ok()) << result.error().message;
+  EXPECT_EQ(result->body, "ok");
+  EXPECT_THAT(server.requests().at(0), testing::StartsWith("GET /info HTTP/1.1\r\n"));
+}
+
+TEST_F(CurlTest, OpensTheCallersSocketForEveryRequest) {
+  TinyServer server({"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 2\r\n\r\nok", ""});
+  HttpRequest request;
+  request.url = server.url();
+  int opened = 0;
+  request.open_socket = [&opened] { return ++opened == 1 ? ::socket(AF_INET, SOCK_STREAM, 0) : -1; };
+  EXPECT_EQ(send(request)->body, "ok");
+  EXPECT_FALSE(send(request).ok());
+  EXPECT_EQ(opened, 2);
+}
+
+TEST_F(CurlTest, TruncatesABodyAtTheLimit) {
+  for (const std::size_t limit : {1U, 4U, 5U, 6U}) {
+    TinyServer server({"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n01234"});
+    HttpRequest request;
+    request.url = server.url();
+    request.max_body_bytes = limit;
+    const HttpResult result = send(request);
+    ASSERT_TRUE(result.ok()) << result.error().message;
+    EXPECT_EQ(result->status, 200);
+    EXPECT_EQ(result->body, std::string("01234").substr(0, limit));
+    EXPECT_EQ(result->truncated, limit < 5);
   }
 }
 
