@@ -40,7 +40,7 @@ Task<void> tick(Loop& loop, std::shared_ptr<Ticker> ticker) {
 
 }  // namespace
 
-void Executor::say(Diagnostics diagnostics, const ResourceChange& change) {
+void Executor::add_diagnostics(Diagnostics diagnostics, const ResourceChange& change) {
   const PlannedResource& resource = resource_of(change);
   for (Diagnostic& diagnostic : diagnostics.items()) {
     if (diagnostic.address.empty()) diagnostic.address = plan_.address_of(change);

@@ -1,5 +1,4 @@
-// Runs an execution graph. apply.cpp has the order of the steps, each executor_*.cpp one part of the work. Internal to
-// src/apply.
+// Runs an execution graph. apply.cpp orders the steps; each executor_*.cpp implements one part. Internal to src/apply.
 #pragma once
 
 #include <map>
@@ -26,7 +25,7 @@ using state::Object;
 using state::ObjectPtr;
 using state::Outcome;
 
-// A step under way, for the reports of those that take long.
+// A step in progress, for the "Still creating..." reports.
 struct Running {
   const ResourceChange* change = nullptr;
   const PlannedResource* resource = nullptr;
@@ -38,7 +37,7 @@ struct Running {
   int64_t reported = 0;  // tens of seconds
 };
 
-// What the ticking task sees of the executor; it may outlive it by a second.
+// The state that the progress task shares with the executor. The task may outlive the executor by a second.
 struct Ticker {
   bool stopped = false;
   std::unordered_map<uint32_t, Running> running;  // by node
@@ -63,13 +62,13 @@ class Executor {
   Task<ApplyResult> execute();
 
  private:
-  // What one step came to.
+  // The result of one step.
   struct Outcomes {
     bool failed = false;
     std::string id;
-    bool tolerated = false;  // what needs it goes on all the same
+    bool tolerated = false;  // its dependents run despite the failure
   };
-  // The configuration and the planned value of a change, with everything known by now.
+  // The configuration and the planned value of a change, evaluated with the values known so far.
   struct Resolved {
     bool failed = false;
     schema::Provider* provider = nullptr;
@@ -119,7 +118,7 @@ class Executor {
   Value without_unknowns(Value value, const std::string& address);
   void put(const ResourceChange& change, const std::string& deposed, ObjectPtr object, const std::string& token);
   void record(const std::vector<Outcome>& outcomes, const std::string& token);
-  void say(Diagnostics diagnostics, const ResourceChange& change);
+  void add_diagnostics(Diagnostics diagnostics, const ResourceChange& change);
   std::set<uint32_t> unfinished() const;
   bool needs_any(const std::vector<uint32_t>& needs, const std::set<uint32_t>& units) const;
   void write_outputs();
@@ -143,10 +142,10 @@ class Executor {
 
   enum class NodeState : uint8_t { kWaiting, kStarted, kDone, kFailed, kSkipped };
   std::vector<NodeState> states_;
-  std::vector<uint32_t> waiting_;                  // by node: needs that are not done
+  std::vector<uint32_t> waiting_;                  // by node: the number of unfinished dependencies
   std::vector<std::vector<uint32_t>> dependents_;  // by node
-  std::vector<uint32_t> followed_;                 // by node: how many others come after it, one after the other
-  std::set<std::pair<int64_t, uint32_t>> ready_;   // the longest way first: {-followed_, node}
+  std::vector<uint32_t> followed_;                 // by node: the length of the longest chain of dependents
+  std::set<std::pair<int64_t, uint32_t>> ready_;   // longest chain first: {-followed_, node}
   int running_ = 0;
   bool journal_failed_ = false;
   std::unordered_map<const ResourceChange*, std::string> deposed_by_;  // keys made for create-then-delete

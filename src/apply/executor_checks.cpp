@@ -5,7 +5,7 @@
 
 namespace terrace::apply {
 
-// False where a rule does not hold; then nothing is begun.
+// Returns false if a condition fails. The change is then not started.
 bool Executor::check_request(const ResourceChange& change) {
   const PlannedResource& resource = resource_of(change);
   if (!resource.in_config || !run_.desired().resources()[resource.unit].has_rules) return true;
@@ -13,11 +13,11 @@ bool Executor::check_request(const ResourceChange& change) {
   const plan::DesiredInstance* instance = instance_of(change, diagnostics);
   if (instance) diagnostics.append(run_.desired().check_request(resource.unit, *instance));
   bool holds = !diagnostics.has_errors();
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
   return holds;
 }
 
-// False where a rule does not hold for the object that was made; what needs it then waits for the next run.
+// Returns false if a condition fails for the new object. Its dependents then wait for the next run.
 bool Executor::check_result(const ResourceChange& change) {
   const PlannedResource& resource = resource_of(change);
   if (!resource.in_config || !run_.desired().resources()[resource.unit].has_rules) return true;
@@ -29,11 +29,11 @@ bool Executor::check_result(const ResourceChange& change) {
   if (const std::string* name = std::get_if<std::string>(&change.key)) value = all.attribute(*name);
   if (instance) diagnostics.append(run_.desired().check_result(resource.unit, *instance, value));
   bool holds = !diagnostics.has_errors();
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
   return holds;
 }
 
-// Checks what could not be told while planning and no step has asked for, and keeps what came of all rules.
+// Evaluates the checks that were unknown during planning and that no step evaluated, and records all results.
 void Executor::settle_checks() {
   if (plan_.mode == plan::Mode::kNormal) {
     for (const ResourceChange& change : plan_.changes) {

@@ -1,4 +1,4 @@
-// The provisioners of an object that was made or is about to go.
+// Runs the provisioners of an object after it is created or before it is destroyed.
 #include <algorithm>
 
 #include "apply/executor.h"
@@ -14,7 +14,7 @@ bool Executor::has_provisioners(const ResourceChange& change, bool at_destroy) c
   return std::any_of(all.begin(), all.end(), [at_destroy](const auto& one) { return one.at_destroy == at_destroy; });
 }
 
-// Runs them one after the other; false once one fails whose failure counts.
+// Runs the provisioners in order. Returns false at the first failure that is not tolerated.
 Task<bool> Executor::provision(const ResourceChange& change, Value self, bool at_destroy) {
   const PlannedResource& resource = resource_of(change);
   const std::string address = plan_.address_of(change);
@@ -31,14 +31,14 @@ Task<bool> Executor::provision(const ResourceChange& change, Value self, bool at
     Checked<Value> config = run_.desired().evaluate_provisioner(resource.unit, i, instance, self);
     diagnostics.append(std::move(config.diagnostics));
     if (!diagnostics.has_errors()) {
-      std::function<void(const std::string&)> say = [this, &address, &one](const std::string& line) {
+      std::function<void(const std::string&)> print = [this, &address, &one](const std::string& line) {
         if (options_.observer) options_.observer->provisioner_said(address, one.type, line);
       };
       Task<Diagnostics> running =
           one.type == "local-exec"
-              ? local_exec(*options_.processes, config.value, options_.directory, say)
+              ? local_exec(*options_.processes, config.value, options_.directory, print)
               : remote_provisioner({*options_.processes, loop_, random_, [this] { return stopping(); }}, one.type,
-                                   config.value, options_.directory, say);
+                                   config.value, options_.directory, print);
       diagnostics.append(co_await running);
     }
     const bool failed = diagnostics.has_errors();
@@ -47,7 +47,7 @@ Task<bool> Executor::provision(const ResourceChange& change, Value self, bool at
     for (Diagnostic& diagnostic : diagnostics.items()) {
       if (!diagnostic.subject.valid()) diagnostic.subject = one.range;
     }
-    say(std::move(diagnostics), change);
+    add_diagnostics(std::move(diagnostics), change);
     if (failed) co_return false;
   }
   co_return true;

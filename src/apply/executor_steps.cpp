@@ -1,4 +1,4 @@
-// Creating, updating, destroying and reading one object, and recording what came of it.
+// Creates, updates, destroys and reads one object, and records the result.
 #include <fmt/format.h>
 
 #include "apply/executor.h"
@@ -24,7 +24,7 @@ std::string sensitive_json(const std::vector<lang::PathMarks>& marks) {
   return paths.empty() ? std::string() : state::encode_paths(paths);
 }
 
-// The object with or without its taint.
+// Returns the object with its taint set or cleared.
 ObjectPtr with_taint(const ObjectPtr& object, bool tainted) {
   if (object->tainted == tainted) return object;
   auto other = std::make_shared<Object>(*object);
@@ -38,11 +38,11 @@ Task<schema::Provider*> Executor::provider_of(const ResourceChange& change) {
   Diagnostics diagnostics;
   Task<schema::Provider*> getting = run_.providers().get(*resource_of(change).provider, diagnostics);
   schema::Provider* provider = co_await getting;
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
   co_return provider;
 }
 
-// A provider's lines are shown as a provisioner's are, under the provider's name.
+// Prints a provider's progress lines like a provisioner's, under the provider's name.
 std::function<void(const std::string&)> Executor::reporter(const ResourceChange& change) {
   return [this, &change](const std::string& line) {
     const std::string source = plan::provider_source(*resource_of(change).provider);
@@ -91,7 +91,7 @@ Value Executor::without_unknowns(Value value, const std::string& address) {
                   "values must be known after apply, so this is always a bug in the provider. The object "
                   "was saved with what is known of it.",
                   address));
-  // Stored, an unknown value is null.
+  // Unknown values are stored as null.
   Result<Value, std::string> known = state::decode_value(state::encode_value(value, value.type()), value.type());
   return known.ok() ? *known : value;
 }
@@ -120,7 +120,7 @@ void Executor::put(const ResourceChange& change, const std::string& deposed, Obj
   state_.prune(resource.address, change.key);
 }
 
-// Puts the current object aside for the one that is made before it goes; gives its key.
+// Deposes the current object for create_before_destroy, and returns its deposed key.
 std::string Executor::depose(const ResourceChange& change) {
   const PlannedResource& resource = resource_of(change);
   state::Instance& instance = state_.at(resource.address, change.key, *resource.provider);
@@ -135,7 +135,7 @@ std::string Executor::depose(const ResourceChange& change) {
   return deposed;
 }
 
-// Nothing was made, so the old object takes its place again.
+// Restores the deposed object, because its replacement was not created.
 void Executor::reinstate(const ResourceChange& change, const std::string& deposed, const std::string& token) {
   const PlannedResource& resource = resource_of(change);
   state::Instance& instance = state_.at(resource.address, change.key, *resource.provider);
@@ -147,7 +147,7 @@ void Executor::reinstate(const ResourceChange& change, const std::string& depose
          token);
 }
 
-// Writes down what is about to be made; false where that failed.
+// Records the intent to create an object. Returns false if that fails.
 Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolved, std::string token, bool deposes) {
   const PlannedResource& resource = resource_of(change);
   state::Intent intent;
@@ -168,7 +168,7 @@ Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolv
         fmt::format("{} was not created: {}. Without a record of what is about to be created, a run that is "
                     "stopped could lose it.",
                     plan_.address_of(change), written.error().message));
-    say(std::move(diagnostics), change);
+    add_diagnostics(std::move(diagnostics), change);
     journal_failed_ = true;
   }
   co_return written.ok();
@@ -199,7 +199,7 @@ Task<Executor::Outcomes> Executor::create(const ResourceChange& change, Resolved
   Task<schema::ApplyResponse> applying = provider->apply_resource(request);
   schema::ApplyResponse response = co_await applying;
   bool wrong = response.diagnostics.has_errors();
-  say(std::move(response.diagnostics), change);
+  add_diagnostics(std::move(response.diagnostics), change);
   if (response.unsettled && !response.new_state.has_content()) {
     session_.leave_open();
     co_return failed;
@@ -211,7 +211,7 @@ Task<Executor::Outcomes> Executor::create(const ResourceChange& change, Resolved
         make_object(change, *type, value, resolved.marks, std::move(response.private_data));
     made->identity = std::move(response.identity);
     made->identity_schema_version = type->identity_version;
-    // One whose provisioners have not run is not whole yet, whatever becomes of this run.
+    // The object stays tainted until its provisioners have run, in case this run is killed.
     object = with_taint(made, (wrong && !response.is_resumable) || has_provisioners(change, false));
     values_.set(resource.unit, *type, resource.address.module, change.key,
                 schema::mark_sensitive(type->block, lang::mark_paths(value, resolved.marks)));
@@ -222,7 +222,7 @@ Task<Executor::Outcomes> Executor::create(const ResourceChange& change, Resolved
         fmt::format("When applying changes to {}, the provider returned no object and no error. This is a bug in "
                     "the provider.",
                     address));
-    say(std::move(diagnostics), change);
+    add_diagnostics(std::move(diagnostics), change);
     wrong = true;
   }
   if (!object && !deposed.empty()) {
@@ -261,7 +261,7 @@ Task<Executor::Outcomes> Executor::update(const ResourceChange& change, Resolved
   request.report = reporter(change);
   schema::ApplyResponse response;
   if (resolved.planned.identical(prior)) {
-    // Only what is sensitive changed.
+    // Only the sensitivity of values changed.
     response.new_state = prior;
     response.private_data = old->private_data;
   } else {
@@ -269,7 +269,7 @@ Task<Executor::Outcomes> Executor::update(const ResourceChange& change, Resolved
     response = co_await applying;
   }
   bool wrong = response.diagnostics.has_errors();
-  say(std::move(response.diagnostics), change);
+  add_diagnostics(std::move(response.diagnostics), change);
   if (!response.new_state.has_content()) co_return Outcomes{wrong, lang::text_of(prior, "id")};
   Value value = without_unknowns(response.new_state.without_marks_deep(), address);
   if (response.private_data.empty()) response.private_data = old->private_data;
@@ -298,7 +298,7 @@ Task<Executor::Outcomes> Executor::destroy(const ResourceChange& change, std::st
   if (!old) co_return Outcomes{};
   const Value marked = stored_value(old, *type, address);
   Value prior = marked.without_marks_deep();
-  // An object that was never whole, or that another one has replaced already, goes without them.
+  // Tainted and deposed objects are destroyed without provisioners.
   if (deposed.empty() && !old->tainted && has_provisioners(change, true)) {
     const Value self = schema::mark_sensitive(type->block, marked);
     Task<bool> provisioning = provision(change, self, true);
@@ -314,7 +314,7 @@ Task<Executor::Outcomes> Executor::destroy(const ResourceChange& change, std::st
   Task<schema::ApplyResponse> applying = provider->apply_resource(request);
   schema::ApplyResponse response = co_await applying;
   bool wrong = response.diagnostics.has_errors();
-  say(std::move(response.diagnostics), change);
+  add_diagnostics(std::move(response.diagnostics), change);
   std::string id = lang::text_of(prior, "id");
   if (!wrong) {
     put(change, deposed, nullptr, "");
@@ -366,10 +366,10 @@ Task<Executor::Outcomes> Executor::read(const ResourceChange& change) {
   const plan::DesiredInstance* checked =
       wrong && run_.desired().resources()[resource.unit].in_check ? instance_of(change, none) : nullptr;
   if (checked) {
-    say(plan::check_failed(run_.desired(), resource.unit, *checked, std::move(diagnostics)), change);
+    add_diagnostics(plan::check_failed(run_.desired(), resource.unit, *checked, std::move(diagnostics)), change);
     co_return Outcomes{true, "", true};
   }
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
   if (wrong || !state.has_content()) co_return failed;
   Value value = without_unknowns(state.without_marks_deep(), address);
   put(change, "", make_object(change, *type, value, marks, ""), "");

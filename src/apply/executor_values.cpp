@@ -1,4 +1,4 @@
-// What a change comes to with the values that are known by now.
+// Resolves a change with the values that are known so far.
 #include <fmt/format.h>
 
 #include "apply/executor.h"
@@ -20,7 +20,7 @@ const plan::DesiredInstance* Executor::instance_of(const ResourceChange& change,
   return found == place->second.end() ? nullptr : &found->second;
 }
 
-// Those of its provider, and those of its own block unless the object only goes.
+// Opens the ephemeral resources that the provider needs and, unless the object is only destroyed, those of its block.
 Task<bool> Executor::open_ephemerals(const ResourceChange& change, bool is_made) {
   const PlannedResource& resource = resource_of(change);
   std::vector<uint32_t> needs;
@@ -31,11 +31,11 @@ Task<bool> Executor::open_ephemerals(const ResourceChange& change, bool is_made)
   Task<Diagnostics> opening = run_.ephemerals().open_needed(std::move(needs), values_);
   Diagnostics diagnostics = co_await opening;
   const bool are_open = !diagnostics.has_errors();
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
   co_return are_open;
 }
 
-// The configuration with what is known by now, and the plan that the provider makes of it.
+// Evaluates the configuration with the values that are known so far, and has the provider plan it again.
 Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& resolved) {
   const PlannedResource& resource = resource_of(change);
   const plan::DesiredResource& desired = run_.desired().resources()[resource.unit];
@@ -81,7 +81,7 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
     }
   }
   resolved.failed = diagnostics.has_errors();
-  say(std::move(diagnostics), change);
+  add_diagnostics(std::move(diagnostics), change);
 }
 
 Task<Executor::Resolved> Executor::resolve(const ResourceChange& change, Step step) {
@@ -110,7 +110,7 @@ Task<Executor::Resolved> Executor::resolve(const ResourceChange& change, Step st
   co_return resolved;
 }
 
-// Where the values that are known now are those that the object has, there is nothing to do and nothing to say.
+// Skips the change silently if the values that are now known equal the object's.
 bool Executor::keep_unchanged(const ResourceChange& change, const Resolved& resolved) {
   const schema::Block& block = resolved.type->block;
   const Value after = schema::mark_sensitive(block, lang::mark_paths(resolved.planned, resolved.marks));

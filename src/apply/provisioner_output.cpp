@@ -32,7 +32,7 @@ void ProvisionerOutput::add(std::string_view text) {
 
 void ProvisionerOutput::end_line() {
   line_.erase(line_.find_last_not_of(" \t\r") + 1);
-  say_(hidden_.empty() ? line_ : hidden_);
+  print_(hidden_.empty() ? line_ : hidden_);
   line_.clear();
 }
 

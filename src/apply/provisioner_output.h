@@ -1,5 +1,4 @@
-// What a provisioner's program writes: line by line for the terminal, and its end for an error. The provisioners share
-// it.
+// Collects a provisioner's output: prints it line by line, and keeps its tail for error messages.
 #pragma once
 
 #include <functional>
@@ -10,22 +9,22 @@
 
 namespace terrace::apply {
 
-// Why nothing of a provisioner with these marks may be shown; empty where it may.
+// Returns why the output of a provisioner with these marks is hidden, or an empty string if it may be shown.
 std::string hidden_because(lang::Marks marks);
 
 class ProvisionerOutput {
  public:
-  // With `hidden`, that is said in place of each line.
-  ProvisionerOutput(std::function<void(const std::string&)> say, std::string hidden)
-      : say_(std::move(say)), hidden_(std::move(hidden)) {}
+  // If `hidden` is set, it is printed instead of each line.
+  ProvisionerOutput(std::function<void(const std::string&)> print, std::string hidden)
+      : print_(std::move(print)), hidden_(std::move(hidden)) {}
   void add(std::string_view text);
-  // Says a last line without an end, and gives the last 8 KiB of all.
+  // Prints an unterminated last line, and returns the last 8 KiB of the output.
   std::string end();
 
  private:
   void end_line();
 
-  std::function<void(const std::string&)> say_;
+  std::function<void(const std::string&)> print_;
   std::string hidden_, line_, written_;
 };
 

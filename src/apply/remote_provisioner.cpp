@@ -30,38 +30,40 @@ std::vector<std::string> texts(const Value& config, const char* name) {
 class RemoteRun {
  public:
   RemoteRun(RemoteEffects& effects, Ssh& ssh, Value config, std::string directory,
-            std::function<void(const std::string&)> say, std::string hidden)
+            std::function<void(const std::string&)> print, std::string hidden)
       : effects_(effects),
         ssh_(ssh),
         config_(std::move(config)),
         directory_(std::move(directory)),
-        say_(std::move(say)),
+        print_(std::move(print)),
         hidden_(std::move(hidden)) {}
 
-  // A machine that was just made takes a while until it lets anybody in.
+  // Retries, because a new machine takes a while to accept connections.
   Task<Status<std::string>> connect() {
     const SshTarget& machine = ssh_.connection().machine;
     const auto is_given = [](const std::string& secret) { return secret.empty() ? "false" : "true"; };
-    say_("Connecting to remote host via SSH...");
-    say_(fmt::format("  Host: {}", machine.host));
-    say_(fmt::format("  User: {}", machine.user));
-    say_(fmt::format("  Password: {}", is_given(machine.password)));
-    say_(fmt::format("  Private key: {}", is_given(machine.private_key)));
-    say_(fmt::format("  Checking Host Key: {}", is_given(machine.host_key)));
-    if (!ssh_.connection().bastion.host.empty()) say_(fmt::format("  Bastion: {}", ssh_.connection().bastion.host));
+    print_("Connecting to remote host via SSH...");
+    print_(fmt::format("  Host: {}", machine.host));
+    print_(fmt::format("  User: {}", machine.user));
+    print_(fmt::format("  Password: {}", is_given(machine.password)));
+    print_(fmt::format("  Private key: {}", is_given(machine.private_key)));
+    print_(fmt::format("  Checking Host Key: {}", is_given(machine.host_key)));
+    if (!ssh_.connection().bastion.host.empty()) print_(fmt::format("  Bastion: {}", ssh_.connection().bastion.host));
     const Duration begin = effects_.loop.clock().monotonic();
     while (true) {
-      std::string said;
-      const std::function<void(std::string_view)> keep = [&said](std::string_view bytes) { said += bytes; };
+      std::string error_output;
+      const std::function<void(std::string_view)> keep = [&error_output](std::string_view bytes) {
+        error_output += bytes;
+      };
       const Status<std::string> done = co_await ssh_.run("exit 0", "", keep);
       if (done.ok()) break;
-      while (said.ends_with('\n') || said.ends_with('\r')) said.pop_back();
+      while (error_output.ends_with('\n') || error_output.ends_with('\r')) error_output.pop_back();
       if (effects_.is_interrupted()) co_return Failure{std::string("interrupted while waiting for the machine")};
       if (effects_.loop.clock().monotonic() - begin + kBetweenTries > ssh_.connection().timeout)
-        co_return Failure{fmt::format("timeout - last error: {}", said.empty() ? done.error() : said)};
+        co_return Failure{fmt::format("timeout - last error: {}", error_output.empty() ? done.error() : error_output)};
       co_await effects_.loop.sleep(kBetweenTries);
     }
-    say_("Connected!");
+    print_("Connected!");
     co_return Status<std::string>();
   }
 
@@ -76,7 +78,7 @@ class RemoteRun {
     } else {
       source = join_path(directory_, source);
     }
-    ProvisionerOutput output(say_, hidden_);
+    ProvisionerOutput output(print_, hidden_);
     const std::function<void(std::string_view)> take = [&output](std::string_view bytes) { output.add(bytes); };
     const std::string destination = text_of(config_, "destination");
     const Status<std::string> done = co_await ssh_.copy(std::move(source), destination, take);
@@ -115,7 +117,7 @@ class RemoteRun {
     if (const std::size_t at = path.find("%RAND%"); at != std::string::npos)
       path.replace(at, std::string_view("%RAND%").size(), effects_.random.uuid().substr(0, 8));
     const std::string quoted = shell_word(path);
-    ProvisionerOutput output(say_, hidden_);
+    ProvisionerOutput output(print_, hidden_);
     const std::function<void(std::string_view)> take = [&output](std::string_view bytes) { output.add(bytes); };
     const std::string upload = fmt::format("umask 077; cat >{0} && chmod 0700 {0}", quoted);
     const Status<std::string> sent = co_await ssh_.run(upload, std::move(script), take);
@@ -132,17 +134,17 @@ class RemoteRun {
   Ssh& ssh_;
   Value config_;
   std::string directory_;
-  std::function<void(const std::string&)> say_;
+  std::function<void(const std::string&)> print_;
   std::string hidden_;
 };
 
 }  // namespace
 
 Task<Diagnostics> remote_provisioner(RemoteEffects effects, std::string type, Value config, std::string directory,
-                                     std::function<void(const std::string&)> say) {
+                                     std::function<void(const std::string&)> print) {
   Diagnostics diagnostics;
   const std::string summary = type == "file" ? "file provisioner error" : "remote-exec provisioner error";
-  // Secrets of the connection don't show in what the command writes.
+  // The connection's secrets do not appear in the command's output.
   std::string hidden;
   for (const lang::Type::Attribute& each : config.type().attributes()) {
     if (each.name != "connection" && hidden.empty())
@@ -155,7 +157,7 @@ Task<Diagnostics> remote_provisioner(RemoteEffects effects, std::string type, Va
     co_return diagnostics;
   }
   Ssh ssh(effects.processes, *std::move(connection));
-  RemoteRun run(effects, ssh, std::move(config), std::move(directory), std::move(say), hidden);
+  RemoteRun run(effects, ssh, std::move(config), std::move(directory), std::move(print), hidden);
   Status<std::string> done = co_await run.connect();
   if (done.ok() && type == "file")
     done = co_await run.send_file();

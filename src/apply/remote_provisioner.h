@@ -21,9 +21,9 @@ struct RemoteEffects {
   std::function<bool()> is_interrupted;
 };
 
-// Runs a provisioner of `type` with `config`, a value of schema::provisioner(type) with its `connection`. Files of this
-// machine start from `directory`. `say` is given one line at a time.
+// Runs a provisioner of `type`. `config` is a value of schema::provisioner(type), including its `connection`. Local
+// paths are relative to `directory`. `print` receives one line at a time.
 Task<Diagnostics> remote_provisioner(RemoteEffects effects, std::string type, lang::Value config, std::string directory,
-                                     std::function<void(const std::string&)> say);
+                                     std::function<void(const std::string&)> print);
 
 }  // namespace terrace::apply

@@ -47,7 +47,7 @@ Result<SshConnection, std::string> read_connection(const Value& value) {
   SshTarget& machine = connection.machine;
   SshTarget& bastion = connection.bastion;
   if (machine.user.empty()) machine.user = "root";
-  // As in Terraform, the bastion has the machine's user and keys where it has none of its own.
+  // As in Terraform, the bastion's user and keys default to the machine's.
   if (bastion.user.empty()) bastion.user = machine.user;
   if (bastion.password.empty()) bastion.password = machine.password;
   if (bastion.private_key.empty()) bastion.private_key = machine.private_key;
@@ -107,7 +107,7 @@ Result<std::vector<std::string>, std::string> Ssh::options_of(const SshTarget& t
     options.push_back("-o");
     options.push_back(option);
   };
-  // Whoever reads these files could enter the machine.
+  // These files grant access to the machine.
   const auto file = [&](const char* kind, std::string content, const char* option) -> Status<std::string> {
     if (content.empty()) return {};
     if (!content.ends_with('\n')) content += '\n';
@@ -152,13 +152,13 @@ Status<std::string> Ssh::prepare() {
     options->push_back("-o");
     options->push_back(command + " -W '[%h]:%p' -- " + shell_word(connection_.bastion.host));
   }
-  // ssh asks a program for the password, never the terminal.
+  // ssh gets the password from a program, never from the terminal.
   if (!connection_.machine.password.empty()) {
     const Result<std::string, std::string> kept = keep("password", connection_.machine.password + "\n");
     if (!kept) return Failure{kept.error()};
-    const Result<std::string, std::string> ask = keep("ask", "#!/bin/sh\nexec cat " + shell_word(*kept) + "\n");
-    if (!ask) return Failure{ask.error()};
-    common_.environment = {{"SSH_ASKPASS", *ask}, {"SSH_ASKPASS_REQUIRE", "force"}};
+    const Result<std::string, std::string> askpass = keep("ask", "#!/bin/sh\nexec cat " + shell_word(*kept) + "\n");
+    if (!askpass) return Failure{askpass.error()};
+    common_.environment = {{"SSH_ASKPASS", *askpass}, {"SSH_ASKPASS_REQUIRE", "force"}};
   }
   common_.arguments = *std::move(options);
   return {};
@@ -184,7 +184,7 @@ Task<Status<std::string>> Ssh::run(std::string command, std::string input,
 Task<Status<std::string>> Ssh::copy(std::string from, const std::string& to,
                                     std::function<void(std::string_view)> output) {
   const std::string& host = connection_.machine.host;
-  // With a slash at its end, what is in the directory is copied, and not itself.
+  // A trailing slash copies the directory's content, not the directory.
   if (from.ends_with('/')) from += '.';
   if (!from.starts_with('/') && !from.starts_with("./")) from.insert(0, "./");
   const std::string there = (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + to;

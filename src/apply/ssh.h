@@ -1,4 +1,4 @@
-// A machine that provisioners reach with the system's ssh and scp, as a `connection` block says.
+// Connects provisioners to the machine of a `connection` block, with the system's ssh and scp.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ struct SshTarget {
 };
 
 struct SshConnection {
-  SshTarget machine, bastion;  // a bastion without a host is none
+  SshTarget machine, bastion;  // the bastion is unused if its host is empty
   bool agent = true;
   std::string script_path;
   Duration timeout = std::chrono::minutes(5);
@@ -38,24 +38,24 @@ class Ssh {
   Ssh& operator=(const Ssh&) = delete;
 
   const SshConnection& connection() const { return connection_; }
-  // Runs a command of the remote shell. `input` is what it can read.
+  // Runs a command in the remote shell, with `input` as its standard input.
   Task<Status<std::string>> run(std::string command, std::string input, std::function<void(std::string_view)> output);
-  // Copies a file or directory of this machine.
+  // Copies a local file or directory to the machine.
   Task<Status<std::string>> copy(std::string from, const std::string& to, std::function<void(std::string_view)> output);
-  // A file of this machine with that content, until this object goes.
+  // Writes a temporary local file that lives as long as this object, and returns its path.
   Result<std::string, std::string> keep(const std::string& name, const std::string& content);
 
  private:
   Status<std::string> prepare();
-  // `program` with its own arguments before those that both have, and `rest` behind them.
+  // Runs `program`, followed by the options common to ssh and scp, followed by `rest`.
   Task<Status<std::string>> start(std::vector<std::string> program, std::vector<std::string> rest, std::string input,
                                   std::function<void(std::string_view)> output);
   Result<std::vector<std::string>, std::string> options_of(const SshTarget& target, const std::string& name);
 
   Processes& processes_;
   SshConnection connection_;
-  std::string folder_;  // keys and passwords, for this user alone
-  Command common_;      // what ssh and scp are told alike, once the files that it names are there
+  std::string folder_;  // holds keys and passwords; only this user can read it
+  Command common_;      // the options common to ssh and scp, set by prepare()
 };
 
 }  // namespace terrace::apply

@@ -10,7 +10,7 @@
 
 #include "aws/pages.h"
 #include "aws/retry.h"
-#include "aws/silence.h"
+#include "aws/slow_call_log.h"
 #include "aws/timestamp.h"
 #include "base/encoding.h"
 #include "base/text.h"
@@ -403,7 +403,7 @@ struct Client::Impl {
     call.params = std::move(params);
     call.options = std::move(options);
     if (auto problem = prepare(call, operation)) co_return Failure(std::move(*problem));
-    Waiting waiting(loop, log, call.model->service_id);
+    SlowCallLog waiting(loop, log, call.model->service_id);
     while (true) {
       ++call.attempt;
       std::optional<NetworkError> network_error;

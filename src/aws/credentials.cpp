@@ -10,7 +10,7 @@
 #include "aws/client.h"
 #include "aws/retry.h"
 #include "aws/sign_in.h"
-#include "aws/silence.h"
+#include "aws/slow_call_log.h"
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -382,7 +382,7 @@ struct CredentialChain::Impl {
       if (auto value = section->second.find("sso_region"); value != section->second.end())
         profile.region = value->second;
     }
-    Waiting waiting(loop, log, "SSO");
+    SlowCallLog waiting(loop, log, "SSO");
     Result<Credentials, std::string> credentials = co_await sso_credentials(sign_in(), profile);
     co_return signed_in(std::move(credentials), "aws sso login", name);
   }
@@ -391,7 +391,7 @@ struct CredentialChain::Impl {
     std::string session = setting(profiles, name, "login_session");
     std::string region = setting(profiles, name, "region");
     if (region.empty()) region = settings.region;
-    Waiting waiting(loop, log, "Signin");
+    SlowCallLog waiting(loop, log, "Signin");
     Result<Credentials, std::string> credentials = co_await login_credentials(sign_in(), session, region);
     co_return signed_in(std::move(credentials), "aws login", name);
   }

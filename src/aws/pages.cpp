@@ -32,7 +32,7 @@ const Json* at_path(const Json& json, std::string_view path) {
   return at;
 }
 
-bool is_nothing(const Json* value) {
+bool is_unset(const Json* value) {
   return value == nullptr || value->is_null() || (value->is_string() && value->get_ref<const std::string&>().empty()) ||
          (value->is_boolean() && !value->get<bool>());
 }
@@ -43,7 +43,7 @@ const Json* evaluate(const Json& json, std::string_view expression) {
   while (true) {
     std::size_t end = expression.find(kOr);
     const Json* value = at_path(json, trim(expression.substr(0, end)));
-    if (!is_nothing(value)) return value;
+    if (!is_unset(value)) return value;
     if (end == std::string_view::npos) return nullptr;
     expression.remove_prefix(end + kOr.size());
   }
@@ -62,7 +62,7 @@ Json& make_path(Json& json, std::string_view path) {
 }  // namespace
 
 bool next_page(const Paginator& paginator, const Json& page, Json& params) {
-  if (!paginator.more_results.empty() && is_nothing(evaluate(page, paginator.more_results))) return false;
+  if (!paginator.more_results.empty() && is_unset(evaluate(page, paginator.more_results))) return false;
   bool any = false;
   bool changed = false;
   for (std::size_t i = 0; i < paginator.input_tokens.size() && i < paginator.output_tokens.size(); ++i) {

@@ -22,7 +22,7 @@ namespace terrace::aws {
 namespace {
 
 using Json = nlohmann::json;
-using Answer = Result<Json, std::string>;
+using Response = Result<Json, std::string>;
 
 constexpr Duration kSsoRenewal = std::chrono::minutes(15);
 constexpr Duration kLoginRenewal = std::chrono::minutes(5);
@@ -34,12 +34,12 @@ Json object_at(const Json& json, const char* key) {
   return found != json.end() && found->is_object() ? *found : Json::object();
 }
 
-// How long until `time`; nothing where it is no time.
+// Returns the time left until `time`, or nullopt if it cannot be parsed.
 std::optional<Duration> left_until(const SignInEffects& effects, std::string time) {
   if (time.ends_with("UTC")) time.replace(time.size() - 3, 3, "Z");  // as older CLIs write it
-  std::optional<Duration> moment = parse_timestamp(time);
-  if (moment) *moment -= effects.loop.clock().wall();
-  return moment;
+  std::optional<Duration> expiry = parse_timestamp(time);
+  if (expiry) *expiry -= effects.loop.clock().wall();
+  return expiry;
 }
 
 std::string below_home(const SignInEffects& effects, const char* path) {
@@ -53,21 +53,22 @@ Json read_kept(const SignInEffects& effects, const std::string& path) {
   return kept.is_object() ? kept : Json();
 }
 
-// The CLI reads it, too. A token that can't be kept still works.
+// Caches a token, which the AWS CLI also reads. The token still works if the write fails.
 void keep(const SignInEffects& effects, const std::string& path, const Json& token) {
   (void)effects.files.write_atomic(path, token.dump(2, ' ', false, Json::error_handler_t::replace), 0600);
 }
 
-Task<Answer> ask(SignInEffects effects, HttpRequest request) {
+Task<Response> send_request(SignInEffects effects, HttpRequest request) {
   const std::string host = request.url.substr(0, request.url.find('/', std::string_view("https://").size()));
-  HttpResult answer =
+  HttpResult response =
       co_await send_patiently(effects.loop, effects.network, effects.random, std::move(request), kAttempts);
-  if (!answer.ok()) co_return Failure(answer.error().message);
-  Json json = checked_json(answer->body);
-  if (answer->status != 200) {
+  if (!response.ok()) co_return Failure(response.error().message);
+  Json json = checked_json(response->body);
+  if (response->status != 200) {
     std::string why = text_at(json, "error_description");
     if (why.empty()) why = text_at(json, "message");
-    co_return Failure(fmt::format("{} answered with status {}{}", host, answer->status, why.empty() ? "" : ": " + why));
+    co_return Failure(
+        fmt::format("{} answered with status {}{}", host, response->status, why.empty() ? "" : ": " + why));
   }
   if (!json.is_object()) co_return Failure(host + " did not return a JSON object");
   co_return json;
@@ -82,30 +83,30 @@ HttpRequest post(std::string url, const Json& body) {
   return request;
 }
 
-Duration after(const SignInEffects& effects, const Json& answer) {
-  auto seconds = answer.find("expiresIn");
-  const bool is_said = seconds != answer.end() && seconds->is_number();
+Duration after(const SignInEffects& effects, const Json& response) {
+  auto seconds = response.find("expiresIn");
+  const bool is_given = seconds != response.end() && seconds->is_number();
   constexpr int64_t kLongest = 365 * 24 * 3600;
   return effects.loop.clock().wall() +
-         std::chrono::seconds(is_said ? std::clamp<int64_t>(seconds->get<int64_t>(), 0, kLongest) : 0);
+         std::chrono::seconds(is_given ? std::clamp<int64_t>(seconds->get<int64_t>(), 0, kLongest) : 0);
 }
 
 // --- aws sso login
 
-Task<Answer> renew_sso(SignInEffects effects, const Json& token, std::string host) {
+Task<Response> renew_sso(SignInEffects effects, const Json& token, std::string host) {
   std::optional<Duration> registered = left_until(effects, text_at(token, "registrationExpiresAt"));
   if (text_at(token, "refreshToken").empty() || !registered || *registered <= Duration{0})
     co_return Failure(std::string("the login has expired"));
   Json body = Json::object({{"grantType", "refresh_token"}});
   for (const char* same : {"clientId", "clientSecret", "refreshToken"}) body[same] = text_at(token, same);
   HttpRequest request = post("https://oidc." + host + "/token", body);
-  Answer answer = co_await ask(effects, std::move(request));
-  if (!answer.ok()) co_return answer;
-  if (text_at(*answer, "accessToken").empty()) co_return Failure(std::string("no new token was returned"));
+  Response response = co_await send_request(effects, std::move(request));
+  if (!response.ok()) co_return response;
+  if (text_at(*response, "accessToken").empty()) co_return Failure(std::string("no new token was returned"));
   Json renewed = token;
-  renewed["accessToken"] = text_at(*answer, "accessToken");
-  renewed["expiresAt"] = iso8601(after(effects, *answer));
-  if (std::string next = text_at(*answer, "refreshToken"); !next.empty()) renewed["refreshToken"] = next;
+  renewed["accessToken"] = text_at(*response, "accessToken");
+  renewed["expiresAt"] = iso8601(after(effects, *response));
+  if (std::string next = text_at(*response, "refreshToken"); !next.empty()) renewed["refreshToken"] = next;
   co_return renewed;
 }
 
@@ -133,7 +134,7 @@ std::string coordinate(const Key& key, const char* name) {
   return of_32_bytes(Number(number).get());
 }
 
-// Signed with SHA-256 over P-256, as the two numbers side by side.
+// Signs with ES256: SHA-256 over P-256, with both numbers concatenated.
 std::string signed_es256(const Key& key, const std::string& text) {
   std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
   const auto* bytes = reinterpret_cast<const unsigned char*>(text.data());
@@ -150,10 +151,10 @@ std::string signed_es256(const Key& key, const std::string& text) {
   return of_32_bytes(ECDSA_SIG_get0_r(signature.get())) + of_32_bytes(ECDSA_SIG_get0_s(signature.get()));
 }
 
-// Proves that who sends the request has the key of the login (RFC 9449). Empty where `pem` is no such key.
+// Returns a DPoP proof (RFC 9449) that the sender holds the login's key, or an empty string if `pem` is invalid.
 std::string proof_of_key(const SignInEffects& effects, const std::string& pem, const std::string& url) {
   std::unique_ptr<BIO, Free<BIO_free>> memory(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  // Without a callback OpenSSL would ask the terminal for the passphrase of an encrypted key.
+  // Without a callback, OpenSSL would prompt on the terminal for the passphrase of an encrypted key.
   char no_passphrase[] = "";
   const Key key(PEM_read_bio_PrivateKey(memory.get(), nullptr, nullptr, no_passphrase));
   if (!key || EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_EC || EVP_PKEY_get_bits(key.get()) != 256) return {};
@@ -174,7 +175,7 @@ std::string login_url(const std::string& region) {
   return "https://" + region + ".signin.aws.amazon.com/v1/token";
 }
 
-Task<Answer> renew_login(SignInEffects effects, const Json& token, std::string region) {
+Task<Response> renew_login(SignInEffects effects, const Json& token, std::string region) {
   const std::string url = login_url(region);
   Json body = Json::object({{"grantType", "refresh_token"}});
   for (const char* same : {"clientId", "refreshToken"}) body[same] = text_at(token, same);
@@ -182,15 +183,15 @@ Task<Answer> renew_login(SignInEffects effects, const Json& token, std::string r
   std::string proof = proof_of_key(effects, text_at(token, "dpopKey"), url);
   if (proof.empty()) co_return Failure(std::string("the cached login has no valid key"));
   request.headers.emplace_back("DPoP", std::move(proof));
-  Answer answer = co_await ask(effects, std::move(request));
-  if (!answer.ok()) co_return answer;
-  const Json keys = object_at(*answer, "accessToken");
+  Response response = co_await send_request(effects, std::move(request));
+  if (!response.ok()) co_return response;
+  const Json keys = object_at(*response, "accessToken");
   if (text_at(keys, "accessKeyId").empty()) co_return Failure(std::string("no new credentials were returned"));
   Json renewed = token;
   renewed["accessToken"] = object_at(token, "accessToken");
   renewed["accessToken"].update(keys);
-  renewed["accessToken"]["expiresAt"] = iso8601(after(effects, *answer));
-  if (std::string next = text_at(*answer, "refreshToken"); !next.empty()) renewed["refreshToken"] = next;
+  renewed["accessToken"]["expiresAt"] = iso8601(after(effects, *response));
+  if (std::string next = text_at(*response, "refreshToken"); !next.empty()) renewed["refreshToken"] = next;
   co_return renewed;
 }
 
@@ -204,7 +205,7 @@ Task<Result<Credentials, std::string>> sso_credentials(SignInEffects effects, Ss
   if (token.is_null()) co_return Failure(std::string("not logged in"));
   std::optional<Duration> left = left_until(effects, text_at(token, "expiresAt"));
   if (!left || *left < kSsoRenewal) {
-    Answer renewed = co_await renew_sso(effects, token, host);
+    Response renewed = co_await renew_sso(effects, token, host);
     // Another run may have renewed it meanwhile.
     if (!renewed.ok()) token = read_kept(effects, path);
     left = left_until(effects, text_at(token, "expiresAt"));
@@ -219,9 +220,9 @@ Task<Result<Credentials, std::string>> sso_credentials(SignInEffects effects, Ss
   request.url = fmt::format("https://portal.sso.{}/federation/credentials?role_name={}&account_id={}", host,
                             percent_encode(profile.role_name), percent_encode(profile.account_id));
   request.headers.emplace_back("x-amz-sso_bearer_token", text_at(token, "accessToken"));
-  Answer answer = co_await ask(effects, std::move(request));
-  if (!answer.ok()) co_return Failure(answer.error());
-  const Json role = object_at(*answer, "roleCredentials");
+  Response response = co_await send_request(effects, std::move(request));
+  if (!response.ok()) co_return Failure(response.error());
+  const Json role = object_at(*response, "roleCredentials");
   Credentials credentials{text_at(role, "accessKeyId"), text_at(role, "secretAccessKey"), text_at(role, "sessionToken"),
                           std::nullopt, ""};
   if (credentials.access_key_id.empty()) co_return Failure(std::string("the SSO portal returned no credentials"));
@@ -240,7 +241,7 @@ Task<Result<Credentials, std::string>> login_credentials(SignInEffects effects, 
   std::optional<Duration> left = left_until(effects, text_at(object_at(token, "accessToken"), "expiresAt"));
   if (!left || *left < kLoginRenewal) {
     if (region.empty()) region = "us-east-1";
-    Answer renewed = co_await renew_login(effects, token, region);
+    Response renewed = co_await renew_login(effects, token, region);
     if (!renewed.ok()) token = read_kept(effects, path);
     left = left_until(effects, text_at(object_at(token, "accessToken"), "expiresAt"));
     if (renewed.ok()) {

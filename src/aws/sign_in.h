@@ -1,5 +1,5 @@
-// Credentials of people who signed in with the AWS CLI: `aws sso login` and `aws login` leave tokens below ~/.aws,
-// which are renewed here as the CLI does it. The credential chain includes it.
+// Credentials of users who signed in with the AWS CLI. `aws sso login` and `aws login` cache tokens under ~/.aws, and
+// this code refreshes them as the CLI does. Part of the credential chain.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace terrace::aws {
 
-// What the requests and the kept tokens need.
+// The effects needed to send requests and to cache tokens.
 struct SignInEffects {
   Loop& loop;
   Network& network;
@@ -18,14 +18,14 @@ struct SignInEffects {
 };
 
 struct SsoProfile {
-  std::string session;    // of the section sso-session; empty where the profile itself names the portal
-  std::string start_url;  // then that
+  std::string session;    // the sso-session section; empty if the profile names the portal itself
+  std::string start_url;  // the portal, if `session` is empty
   std::string region;
   std::string account_id;
   std::string role_name;
 };
 
-// The errors say what happened; that signing in again helps is for the caller to say.
+// Returns the role's credentials. An error gives only the cause; the caller advises signing in again.
 Task<Result<Credentials, std::string>> sso_credentials(SignInEffects effects, SsoProfile profile);
 // `session` is the profile's login_session.
 Task<Result<Credentials, std::string>> login_credentials(SignInEffects effects, std::string session,

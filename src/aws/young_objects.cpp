@@ -15,7 +15,7 @@ bool holds_one_of(std::string_view text, std::initializer_list<std::string_view>
   return std::ranges::any_of(parts, [&](std::string_view part) { return text.find(part) != std::string_view::npos; });
 }
 
-// Does `text` hold `name`, and not only as a part of a longer name?
+// Returns true if `text` contains `name`, other than as part of a longer name.
 bool holds_name(std::string_view text, std::string_view name) {
   const auto is_of_name = [&](std::size_t at) {
     return at < text.size() &&
@@ -27,7 +27,7 @@ bool holds_name(std::string_view text, std::string_view name) {
   return false;
 }
 
-// Does `test` hold for one of the texts in `value`? It is also given the member that the text stands in.
+// Returns true if `test` holds for a string in `value`. `test` also receives the name of the string's member.
 bool any_text(const nlohmann::json& value, std::string_view member, const auto& test) {
   if (value.is_string()) return test(member, value.get_ref<const std::string&>());
   if (!value.is_structured()) return false;
@@ -46,7 +46,7 @@ bool lacks_service_linked_role(const ApiError& error) {
 
 }  // namespace
 
-bool says_not_found(const ApiError& error) {
+bool is_not_found(const ApiError& error) {
   if (error.kind != ApiError::Kind::kService) return false;
   const std::string message = ascii_lower(error.message);
   if (holds_one_of(message, {"invalid principal", "invalid iam instance profile", "invalid iaminstanceprofile"}))
@@ -102,7 +102,7 @@ bool YoungObjects::is_named_in(const nlohmann::json& value) const {
 
 bool YoungObjects::is_late(const nlohmann::json& params, const ApiError& error) const {
   if (lacks_service_linked_role(error)) return true;
-  if (!says_not_found(error)) return false;
+  if (!is_not_found(error)) return false;
   const std::string words =
       ascii_lower(error.operation == "HeadBucket" ? error.operation : error.code + " " + error.message);
   std::vector<std::string> keys;
@@ -114,7 +114,7 @@ bool YoungObjects::is_late(const nlohmann::json& params, const ApiError& error) 
     return std::ranges::any_of(keys, [&](const std::string& key) { return holds_name(text, key); });
   };
   if (holds_young("", error.message)) return true;
-  // A message that names no young object may name another one: by an id, or as the request does.
+  // A message that names no young object may name another object, by an ID or as the request does.
   static const RE2 kId("(^|[^\\w-])[a-z]+-[0-9a-f]+($|[^\\w-])");
   if (RE2::PartialMatch(error.message, kId)) return false;
   const auto is_blamed = [&](std::string_view member, const std::string& text) {
@@ -136,8 +136,8 @@ Task<ApiResult> YoungObjects::call(Client& client, std::string service, std::str
     if (result) co_return result;
     maybe_done = result.error().maybe_done = maybe_done || result.error().maybe_done;
     if (!is_late(params, result.error())) co_return result;
-    const bool goes_on = co_await backoff.pause();
-    if (!goes_on) co_return result;
+    const bool keep_waiting = co_await backoff.pause();
+    if (!keep_waiting) co_return result;
   }
 }
 

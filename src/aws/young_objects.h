@@ -1,5 +1,5 @@
-// AWS is eventually consistent: for a while after a create, any call may say that the new object does not exist. This
-// is the one place that knows which objects a run has just created, and that repeats such calls.
+// AWS is eventually consistent: for a while after a create, any call may report that the new object does not exist.
+// This code tracks the objects that a run created recently, and retries such calls.
 #pragma once
 
 #include <functional>
@@ -14,49 +14,49 @@
 
 namespace terrace::aws {
 
-// How long AWS may take until every service knows a new object.
+// The longest time that a new object may take to become visible to every service.
 constexpr Duration kPropagation = std::chrono::minutes(2);
 
 struct YoungObject {
   std::string type;                // "aws_iam_role"
-  std::string id;                  // as the state has it
+  std::string id;                  // as in the state
   std::string noun;                // "role": a word that errors about it contain
-  std::vector<std::string> ids;    // that AWS gave it, and ARNs: no other object has them
-  std::vector<std::string> names;  // that the user chose: objects of other types may have them, too
+  std::vector<std::string> ids;    // IDs that AWS assigned, and ARNs: these are unique
+  std::vector<std::string> names;  // chosen by the user: objects of other types may share them
 };
 
-// Does AWS say that an object does not exist? Not so where an object only lacks a part, such as a bucket its tags.
-bool says_not_found(const ApiError& error);
+// Returns true if the error means that the object does not exist; false if it only lacks a part, such as its tags.
+bool is_not_found(const ApiError& error);
 
 class YoungObjects {
  public:
-  // `is_interrupted` says whether Ctrl-C was pressed; it may be empty, and outlives this.
+  // `is_interrupted` returns whether Ctrl-C was pressed. It may be empty, and must outlive this object.
   YoungObjects(Loop& loop, const std::function<bool()>& is_interrupted)
       : loop_(loop), is_interrupted_(is_interrupted) {}
 
-  // An object that is being created, and gets its id on the way. It is young as long as `source` lives.
+  // Describes an object that is being created and has no ID at first. The object is tracked while `source` lives.
   using Source = std::function<YoungObject()>;
   void watch(const std::shared_ptr<Source>& source);
-  // It is young for kPropagation from now on.
+  // Tracks the object for kPropagation from now.
   void add(YoungObject object);
-  // It is about to be deleted.
+  // Stops tracking an object that is about to be deleted.
   void forget(std::string_view type, std::string_view id);
 
-  // Is `key` the id of a young object, or the name of one of `type` (if empty: of any type)?
+  // Returns true if `key` is the ID of a tracked object, or the name of one of `type` (of any type, if that is empty).
   bool contains(std::string_view type, const std::string& key) const;
-  // Does one of the texts in `value` hold the id or the name of a young object?
+  // Returns true if a string in `value` contains the ID or the name of a tracked object.
   bool is_named_in(const nlohmann::json& value) const;
 
-  // Sends the request again, for at most kPropagation, while AWS does not know a young object or the service-linked
-  // role that it creates at a service's first use.
+  // Sends a request. Retries for up to kPropagation while AWS does not know a tracked object, or the service-linked
+  // role that it creates on a service's first use.
   Task<ApiResult> call(Client& client, std::string service, std::string operation, nlohmann::json params,
                        std::string region, bool every_page);
 
-  // The pauses between the tries of one request.
+  // The delays between the attempts of one request.
   class Backoff {
    public:
     explicit Backoff(YoungObjects& young);
-    // False when kPropagation is over, or after Ctrl-C.
+    // Sleeps. Returns false once kPropagation has passed, or after Ctrl-C.
     Task<bool> pause();
 
    private:
@@ -75,7 +75,7 @@ class YoungObjects {
   std::vector<std::pair<Duration, YoungObject>> created_;  // with the monotonic time, oldest first
 };
 
-// Sleeps, unless Ctrl-C is pressed before or meanwhile: false then. `is_interrupted` may be empty.
+// Sleeps. Returns false early if Ctrl-C is pressed before or during the sleep. `is_interrupted` may be empty.
 Task<bool> sleep_unless_interrupted(Loop& loop, Duration length, const std::function<bool()>& is_interrupted);
 
 }  // namespace terrace::aws

@@ -36,13 +36,13 @@ std::string bucket_url(const std::string& address) {
 
 Result<BucketSource, std::string> parse_bucket_source(const std::string& url) {
   static const RE2 kUrl(R"((https?://)([^/?@]+)/([^?]*)(?:\?(.*))?)");
-  const std::string wanted =
+  const std::string expected =
       "An S3 source must name a bucket and a key, as in s3::https://s3.eu-west-1.amazonaws.com/BUCKET/vpc.zip.";
   std::string scheme;
   std::string host;
   std::string path;
   std::string query;
-  if (!RE2::FullMatch(url, kUrl, &scheme, &host, &path, &query)) return Failure{wanted};
+  if (!RE2::FullMatch(url, kUrl, &scheme, &host, &path, &query)) return Failure{expected};
   BucketSource source;
   if (const std::optional<AwsHost> known = aws_host(ascii_lower(host))) {
     source.bucket = known->bucket;
@@ -55,7 +55,7 @@ Result<BucketSource, std::string> parse_bucket_source(const std::string& url) {
     source.bucket = source.key.substr(0, source.key.find('/'));
     source.key.erase(0, source.bucket.size() + 1);
   }
-  if (source.bucket.empty() || source.key.empty()) return Failure{wanted};
+  if (source.bucket.empty() || source.key.empty()) return Failure{expected};
   for (const std::string& parameter : split(query, '&')) {
     const std::string name = parameter.substr(0, parameter.find('='));
     const std::string value = percent_decode(parameter.substr(std::min(name.size() + 1, parameter.size())));

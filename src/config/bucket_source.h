@@ -11,16 +11,17 @@ namespace terrace::config {
 struct BucketSource {
   std::string endpoint;  // of a service other than AWS; empty for AWS
   std::string region;
-  std::string profile;  // empty for the usual credentials
+  std::string profile;  // empty for the default credentials
   std::string bucket;
-  std::string key;      // of an archive, or what the keys of the module's files begin with
-  std::string version;  // of the archive; empty for the newest
+  std::string key;      // the archive's key, or the prefix of the module's files
+  std::string version;  // the archive's version; empty for the latest
 };
 
-// "BUCKET.s3.amazonaws.com/KEY" and the like, without a scheme, as Terraform records it; empty for any other address.
+// Normalizes "BUCKET.s3.amazonaws.com/KEY" and similar addresses without a scheme to the URL that Terraform records.
+// Returns an empty string for other addresses.
 std::string bucket_url(const std::string& address);
 
-// Of a URL without "s3::". The error says what is wrong, as a sentence.
+// Parses a URL without the "s3::" prefix. The error is a full sentence.
 Result<BucketSource, std::string> parse_bucket_source(const std::string& url);
 
 }  // namespace terrace::config

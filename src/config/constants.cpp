@@ -19,7 +19,7 @@ class Constants::Names final : public lang::Scope {
     const auto variable = constants_.variables_.find(name);
     if (traversal.root == "var" && variable != constants_.variables_.end()) return variable->second;
     const auto local = constants_.module_.locals.find(name);
-    constexpr int kDeepest = 100;  // more is a circle, which the graph of the configuration reports
+    constexpr int kDeepest = 100;  // deeper means a cycle, which the configuration's graph reports
     if (traversal.root == "local" && local != constants_.module_.locals.end() && depth_ < kDeepest) {
       Names inner(constants_, depth_ + 1);
       return lang::evaluate(*local->second.expression, inner, diagnostics);

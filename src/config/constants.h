@@ -1,5 +1,5 @@
-// What is known of a module before anything is evaluated: its `const` variables, and the locals that are made of them.
-// The loader finds the modules by it whose `source` names some. Internal to the loader.
+// The values of a module that are known before evaluation: its `const` variables and the locals derived from them. The
+// loader needs them to resolve a `source` that refers to them. Internal to the loader.
 #pragma once
 
 #include <functional>
@@ -14,13 +14,13 @@ namespace terrace::config {
 
 class Constants {
  public:
-  // Gives the value that is passed for a variable; nothing leaves it at its default.
+  // Returns the value passed for a variable, or nullopt to use its default.
   using Passed = std::function<std::optional<lang::Value>(const Module&, const Variable&)>;
   Constants(const Module& module, const Passed& passed);
 
-  // Nothing for an expression that names anything else.
+  // Returns nullopt if the expression refers to anything that is not constant.
   std::optional<lang::Value> evaluate(const hcl::Expression& expression) const;
-  // Tells modules of one directory apart: empty where there are no such variables.
+  // Returns a key that distinguishes modules loaded from one directory; empty if there are no const variables.
   std::string text() const;
 
  private:

@@ -1,4 +1,4 @@
-// What count and for_each make of a resource or a module call.
+// Expands count and for_each of a resource or a module call.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -44,7 +44,7 @@ std::optional<std::size_t> Expansion::find(const InstanceKey& key) const {
     const std::string& name = std::get<std::string>(key);
     auto found =
         std::lower_bound(each.begin(), each.end(), name,
-                         [](const Value::Member& member, const std::string& wanted) { return member.first < wanted; });
+                         [](const Value::Member& member, const std::string& sought) { return member.first < sought; });
     if (found != each.end() && found->first == name) return static_cast<std::size_t>(found - each.begin());
   }
   return std::nullopt;
@@ -63,19 +63,19 @@ Expansion unknown_expansion() {
 }
 
 Expansion expand_count(const hcl::Expression& expression, Value value, Diagnostics& diagnostics) {
-  auto refuse = [&](std::string detail, Code code = Code::kNone) {
+  auto reject = [&](std::string detail, Code code = Code::kNone) {
     diagnostics.error(code, "Invalid count argument", std::move(detail), expression.range);
     return unknown_expansion();
   };
   if (value.has(Marks::kEphemeral)) {
-    return refuse(
+    return reject(
         "The given \"count\" is derived from an ephemeral value, which can't be kept between a plan and its apply. Use "
         "only non-ephemeral values to specify the number of resource instances.");
   }
   value = value.without_marks();
-  if (value.is_null()) return refuse("The given \"count\" argument value is null. An integer is required.");
+  if (value.is_null()) return reject("The given \"count\" argument value is null. An integer is required.");
   if (!value.is_known()) {
-    return refuse(
+    return reject(
         "The \"count\" value depends on resource attributes that cannot be determined until apply, so terrace cannot "
         "predict how many instances will be created. To work around this, use the -target argument to first apply only "
         "the resources that the count depends on.",
@@ -88,14 +88,14 @@ Expansion expand_count(const hcl::Expression& expression, Value value, Diagnosti
     return unknown_expansion();
   }
   if (!number->as_number().is_integer())
-    return refuse(
+    return reject(
         "The given \"count\" argument value is unsuitable: value must be a whole number, between "
         "-9223372036854775808 and 9223372036854775807.");
   std::optional<int64_t> count = number->as_number().to_int64();
   if (!count || *count < 0)
-    return refuse("The given \"count\" argument value is unsuitable: must be greater than or equal to zero.");
-  if (*count > kMostInstances)
-    return refuse(fmt::format("The given \"count\" argument value is too large. The limit is {}.", kMostInstances));
+    return reject("The given \"count\" argument value is unsuitable: must be greater than or equal to zero.");
+  if (*count > kMaxInstances)
+    return reject(fmt::format("The given \"count\" argument value is too large. The limit is {}.", kMaxInstances));
   Expansion expansion;
   expansion.kind = Expansion::Kind::kCount;
   expansion.count = *count;
@@ -103,39 +103,39 @@ Expansion expand_count(const hcl::Expression& expression, Value value, Diagnosti
 }
 
 Expansion expand_for_each(const hcl::Expression& expression, Value value, Diagnostics& diagnostics) {
-  auto refuse = [&](std::string detail, Code code = Code::kNone) {
+  auto reject = [&](std::string detail, Code code = Code::kNone) {
     diagnostics.error(code, "Invalid for_each argument", std::move(detail), expression.range);
     return unknown_expansion();
   };
   const Type& type = value.type();
   if (value.has(Marks::kSensitive)) {
-    return refuse(
+    return reject(
         "Sensitive values, or values derived from sensitive values, cannot be used as for_each arguments. If used, the "
         "sensitive value could be exposed as a resource instance key.");
   }
   if (any(value.marks_deep() & Marks::kEphemeral) &&
       (type.kind() == lang::TypeKind::kSet || value.has(Marks::kEphemeral))) {
-    return refuse(
+    return reject(
         "The given \"for_each\" value is derived from an ephemeral value, which can't be kept between a plan and its "
         "apply. Use only non-ephemeral values to specify a resource's instance keys.");
   }
   value = value.without_marks();
   if (value.is_null()) {
-    return refuse(
+    return reject(
         "The given \"for_each\" argument value is unsuitable: the given \"for_each\" argument value is null. A map, or "
         "set of strings is allowed.");
   }
   bool map = type.is_object() || type.kind() == lang::TypeKind::kMap;
   bool set = type.kind() == lang::TypeKind::kSet;
   if (!map && !set && !type.is_dynamic()) {
-    return refuse(
+    return reject(
         fmt::format("The given \"for_each\" argument value is unsuitable: the \"for_each\" argument must be a map, or "
                     "set of strings, and you have provided a value of type {}.",
                     type.friendly_name()));
   }
   bool unknown_keys = !value.is_known() || (set && !value.is_wholly_known());
   if (unknown_keys) {
-    return refuse(
+    return reject(
         fmt::format(
             "The \"for_each\" {} includes {} derived from resource attributes that cannot be determined until apply, "
             "and "

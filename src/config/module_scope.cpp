@@ -1,4 +1,4 @@
-// What the names in an expression stand for.
+// Resolves the names in an expression.
 #include <algorithm>
 #include <set>
 
@@ -14,7 +14,7 @@ using lang::Marks;
 using lang::Type;
 using lang::Value;
 
-// Resolves names for the expressions of one module, with what each, count and self mean at their place.
+// Resolves names for the expressions of one module, including each, count and self.
 class ModuleScope final : public lang::Scope {
  public:
   ModuleScope(Evaluation& evaluation, ModuleInstance& module, const InstanceContext& context)
@@ -124,8 +124,8 @@ class ModuleScope final : public lang::Scope {
     return Value::dynamic();
   }
 
-  // Of module.NAME.OUTPUT and module.NAME[KEY].OUTPUT only that output is evaluated, so that outputs of one module may
-  // need, by way of others, one another.
+  // Evaluates only the named output of module.NAME.OUTPUT or module.NAME[KEY].OUTPUT, so that outputs of one module may
+  // depend on each other through other modules.
   Value module_value(const hcl::Traversal& traversal, std::size_t& used, Diagnostics& diagnostics) {
     const std::string& name = traversal.steps[0].text;
     used = 1;
@@ -268,10 +268,10 @@ class ModuleScope final : public lang::Scope {
     return Value::dynamic();
   }
 
-  // Does the resource's type have what follows its address, whatever its value is?
+  // Checks that the resource's type has the attribute that follows its address, regardless of its value.
   static bool has_attribute(const Resource& resource, const Type& type, const hcl::Traversal& traversal, std::size_t at,
                             Diagnostics& diagnostics) {
-    if (resource.count != nullptr || resource.for_each != nullptr) ++at;  // behind the key
+    if (resource.count != nullptr || resource.for_each != nullptr) ++at;  // after the key
     if (at >= traversal.steps.size() || traversal.steps[at].kind != hcl::TraversalStep::Kind::kAttribute) return true;
     if (const Type::Attribute* attribute = type.find_attribute(traversal.steps[at].text)) {
       Diagnostics wrong;
@@ -294,7 +294,7 @@ class ModuleScope final : public lang::Scope {
     return false;
   }
 
-  // A resource with count or for_each is followed by a key, another one is not.
+  // Checks that a key follows the address exactly if the resource has count or for_each.
   static bool key_fits(const Resource& resource, const hcl::Traversal& traversal, std::size_t at,
                        Diagnostics& diagnostics) {
     if (at >= traversal.steps.size()) return true;

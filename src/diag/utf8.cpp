@@ -4,8 +4,8 @@ namespace terrace {
 
 namespace {
 
-// The length of the character at `at`, which is not ASCII; 0 for bytes that are none (RFC 3629: nothing longer than
-// needed, no surrogates).
+// Returns the length of the non-ASCII character at `at`, or 0 if it is invalid. RFC 3629 forbids overlong forms and
+// surrogates.
 std::size_t character_length(std::string_view text, std::size_t at) {
   const auto byte = [&](std::size_t i) { return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0; };
   const auto follows = [&](std::size_t i, int from = 0x80, int to = 0xbf) { return byte(i) >= from && byte(i) <= to; };

@@ -1,4 +1,4 @@
-// Whether bytes are the UTF-8 that every file and value of the language is.
+// UTF-8 validation. Every file and value of the language is UTF-8.
 #pragma once
 
 #include <string>
@@ -6,10 +6,10 @@
 
 namespace terrace {
 
-// Where the first character stands that is none; npos where all are valid.
+// Returns the offset of the first invalid character, or npos.
 std::size_t find_bad_utf8(std::string_view text);
 
-// The text with U+FFFD in the place of each byte that is in no valid character.
+// Replaces each byte that is not part of a valid character with U+FFFD.
 std::string as_utf8(std::string_view text);
 
 }  // namespace terrace

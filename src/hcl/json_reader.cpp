@@ -189,7 +189,7 @@ class JsonReader {
     return code;
   }
 
-  // `at` is at the u; afterwards at the escape's last character.
+  // Reads a \u escape. `at` moves from the u to the escape's last character.
   static bool read_unicode(std::string_view text, std::size_t& at, std::string& out) {
     int high = hex4(text, at + 1);
     if (high < 0) return false;
@@ -242,7 +242,7 @@ class JsonReader {
       if (at("+-")) ++length;
       good = digits();
     }
-    // Whatever else looks like a part of the number makes it none.
+    // A further character that could belong to a number makes it invalid.
     good = good && !at("+-.eE0123456789");
     while (at("+-.eE0123456789")) ++length;
     out = text_.substr(at_, length);

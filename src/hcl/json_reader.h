@@ -1,4 +1,4 @@
-// Reads JSON (RFC 8259) into a tree with places, for bodies and for jsondecode.
+// Parses JSON (RFC 8259) into a tree with source ranges, for bodies and for jsondecode.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +28,7 @@ struct JsonValue {
 };
 using JsonPtr = std::unique_ptr<JsonValue>;
 
-// Null with errors. Values may be nested 1,000 levels deep; of an escaped half of a character nothing is left but
-// U+FFFD.
+// Returns null on errors. Values may be nested 1,000 levels deep. An unpaired surrogate escape becomes U+FFFD.
 JsonPtr read_json(const SourceFile& source, Diagnostics& diagnostics);
 
 }  // namespace terrace::hcl

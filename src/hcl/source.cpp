@@ -7,17 +7,17 @@
 namespace terrace::hcl {
 
 bool is_readable(const SourceFile& source, Diagnostics& diagnostics) {
-  if (source.text.size() > kLargestSource) {
+  if (source.text.size() > kMaxSourceBytes) {
     diagnostics.error("File too large", fmt::format("{} has {} bytes; up to {} MiB are read.", source.path,
-                                                    source.text.size(), kLargestSource >> 20));
+                                                    source.text.size(), kMaxSourceBytes >> 20));
     return false;
   }
   const std::size_t bad = find_bad_utf8(source.text);
   if (bad == std::string::npos) return true;
-  const SourceRange place{&source, static_cast<uint32_t>(bad), static_cast<uint32_t>(bad + 1)};
+  const SourceRange range{&source, static_cast<uint32_t>(bad), static_cast<uint32_t>(bad + 1)};
   diagnostics.error("Invalid character encoding",
                     "All input files must be UTF-8 encoded. Ensure that UTF-8 encoding is selected in your editor.",
-                    place);
+                    range);
   return false;
 }
 

@@ -1,16 +1,16 @@
-// What every file, template and expression has to be before it is scanned.
+// Checks on every file, template and expression before it is scanned.
 #pragma once
 
 #include "diag/diagnostic.h"
 
 namespace terrace::hcl {
 
-constexpr std::size_t kLargestSource = std::size_t{16} << 20;
+constexpr std::size_t kMaxSourceBytes = std::size_t{16} << 20;
 
-// False, with an error, for a text that is not UTF-8 or longer than kLargestSource.
+// Adds an error and returns false if the text is not UTF-8 or is longer than kMaxSourceBytes.
 bool is_readable(const SourceFile& source, Diagnostics& diagnostics);
 
-// Not where carriage returns alone end the lines: the first comment would hide the rest of the file.
+// Rejects lines that end with a carriage return alone: the first comment would hide the rest of the file.
 bool has_usable_line_ends(const SourceFile& source, Diagnostics& diagnostics);
 
 }  // namespace terrace::hcl

@@ -82,8 +82,8 @@ class Code {
   }
   static Code fixed_distances() { return Code(std::vector<uint8_t>(30, 5)); }
 
-  // The shortest code for symbols that occur so often, none longer than `longest`, by package-merge. At equal weight a
-  // package goes before a symbol.
+  // Builds the optimal code for these frequencies by package-merge, with at most `longest` bits. At equal weight a
+  // package precedes a symbol.
   static Code best(const Counts& counts, std::size_t longest) {
     std::vector<std::size_t> symbols;
     for (std::size_t i = 0; i < counts.size(); ++i) {
@@ -140,7 +140,7 @@ class Code {
   std::vector<uint32_t> codes_;  // the first bit lowest
 };
 
-// The lengths of a block's codes, with repetitions.
+// The run-length encoded lengths of a block's codes.
 class Header {
  public:
   Header(const Code& literals, std::size_t literal_count, const Code& distances, std::size_t distance_count)
@@ -211,7 +211,7 @@ class Header {
 // --- matches
 
 constexpr std::size_t kWindow = 32768;
-constexpr std::size_t kShortest = 4;  // match that is looked for
+constexpr std::size_t kShortest = 4;  // the shortest match to search for
 constexpr std::size_t kLongest = 258;
 constexpr std::size_t kLookahead = kShortest + kLongest;
 constexpr std::size_t kNotLazy = 16;  // after a match of this length the next position is not tried
@@ -240,7 +240,7 @@ class Compressor {
       std::size_t distance = 0;
     };
     Match previous;
-    bool waits = false;  // the byte before `at` is in no token yet
+    bool waits = false;  // the byte before `at` is not in a token yet
     for (std::size_t at = 0; at < input_.size();) {
       move_window(at);
       std::size_t candidate = remember(at);
@@ -271,14 +271,14 @@ class Compressor {
  private:
   void literal(std::size_t at) { tokens_.push_back({static_cast<uint8_t>(input_[at]), 0}); }
 
-  // The reference sees the input through a window of 64 KiB that moves by half of it.
+  // Go's encoder reads through a 64 KiB window that advances by half its size.
   void move_window(std::size_t at) {
     if (end_ == input_.size() || end_ - at >= kLookahead) return;
     start_ += kWindow;
     end_ = std::min(input_.size(), start_ + 2 * kWindow);
   }
 
-  // Enters the four bytes at `at`; gives the last position with the same hash, plus one.
+  // Indexes the four bytes at `at`. Returns the last position with the same hash, plus one.
   std::size_t remember(std::size_t at) {
     if (at + kShortest > end_) return 0;
     uint32_t word = 0;
@@ -293,16 +293,16 @@ class Compressor {
   void search(std::size_t at, std::size_t candidate, std::size_t& length, std::size_t& distance) const {
     std::size_t most = std::min(kLongest, end_ - at);
     for (int tries = tries_; tries > 0 && candidate > start_ && candidate + kWindow > at; --tries) {
-      std::size_t place = candidate - 1;
+      std::size_t position = candidate - 1;
       std::size_t same = 0;
-      while (same < most && input_[place + same] == input_[at + same]) ++same;
-      if (same > length && (same > kShortest || at - place <= kNearForShortest)) {
+      while (same < most && input_[position + same] == input_[at + same]) ++same;
+      if (same > length && (same > kShortest || at - position <= kNearForShortest)) {
         length = same;
-        distance = at - place;
+        distance = at - position;
         if (same >= std::min(good_enough_, most)) return;
       }
-      if (place + kWindow == at) return;  // what came before it has been overwritten
-      candidate = before_[place % kWindow];
+      if (position + kWindow == at) return;  // its predecessor has been overwritten
+      candidate = before_[position % kWindow];
     }
   }
 
@@ -363,11 +363,11 @@ class Compressor {
 
   std::string_view input_;
   std::size_t good_enough_;          // a match of this length ends the search for a better one
-  int tries_;                        // of earlier places
+  int tries_;                        // how many earlier positions to try
   std::size_t start_ = 0, end_;      // the window
   std::size_t block_ = 0;            // where the tokens begin
   std::vector<std::size_t> heads_;   // by hash: the last position, plus one
-  std::vector<std::size_t> before_;  // by position in half a window: the one before it with the same hash, plus one
+  std::vector<std::size_t> before_;  // by position in half a window: the previous one with the same hash, plus one
   std::vector<Token> tokens_;
   Bits bits_;
 };

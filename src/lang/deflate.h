@@ -1,5 +1,5 @@
-// Raw DEFLATE data (RFC 1951) in the bytes of Go's compress/flate: who keeps a compressed text or its hash in a state
-// sees it changed by any other encoder.
+// Produces raw DEFLATE data (RFC 1951), byte for byte as Go's compress/flate does. States store compressed text and its
+// hashes, so any other encoder would cause changes in a plan.
 #pragma once
 
 #include <cstdint>
@@ -8,12 +8,12 @@
 
 namespace terrace::lang {
 
-// How hard matches are looked for. Go's gzip takes kNormal, its zip archives kFaster.
+// The effort spent on finding matches. Go's gzip uses kNormal, its zip archives kFaster.
 enum class DeflateEffort : uint8_t { kFaster, kNormal };
 
-// All of it, to the last block.
+// Compresses the input, ending with a final block.
 std::string deflate(std::string_view input, DeflateEffort effort);
-// Blocks, none of which is the last, up to the boundary of a byte that a flush makes.
+// Compresses the input without a final block, and flushes to a byte boundary.
 std::string deflate_flushed(std::string_view input);
 
 }  // namespace terrace::lang

@@ -1,5 +1,5 @@
-// What an object's attributes hold, with an answer for those that are null or unknown. Providers and provisioners read
-// their arguments with it.
+// Reads an object's attributes, with defaults for null and unknown values. Providers and provisioners read their
+// arguments this way.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,9 @@
 
 namespace terrace::lang {
 
-// The text of a string attribute; empty where it is null, unknown or missing.
+// Returns a string attribute, or an empty string if it is null, unknown or missing.
 std::string text_of(const Value& object, const char* attribute);
-// A whole number attribute, `otherwise` for null, unknown and what is no whole number.
+// Returns an integer attribute, or `otherwise` if it is null, unknown or not an integer.
 int64_t number_of(const Value& object, const char* attribute, int64_t otherwise = 0);
 bool truth_of(const Value& object, const char* attribute);
 

@@ -1,4 +1,4 @@
-// The three kinds of resources. Configurations, schemas and states all tell them apart.
+// The three kinds of resources, shared by configurations, schemas and states.
 #pragma once
 
 #include <cstdint>
@@ -6,24 +6,24 @@
 
 namespace terrace::lang {
 
-// In the order of a state file. Plan files store the number. Neither holds an ephemeral resource.
+// Ordered as in a state file. Plan files store the number. Neither file holds ephemeral resources.
 enum class ResourceMode : uint8_t { kData, kManaged, kEphemeral };
 
 constexpr const char* mode_name(ResourceMode mode) {
   return mode == ResourceMode::kData ? "data" : mode == ResourceMode::kManaged ? "managed" : "ephemeral";
 }
 
-// For a sentence that continues with "resource".
+// Returns the start of a sentence that continues with "resource".
 constexpr const char* with_article(ResourceMode mode) {
   return mode == ResourceMode::kData ? "A data" : mode == ResourceMode::kManaged ? "A managed" : "An ephemeral";
 }
 
-// What an address begins with.
+// Returns the prefix of an address.
 constexpr const char* mode_prefix(ResourceMode mode) {
   return mode == ResourceMode::kData ? "data." : mode == ResourceMode::kManaged ? "" : "ephemeral.";
 }
 
-// Of a block's type, or of the first word of an address.
+// Returns the mode for a block type, or for the first word of an address.
 constexpr ResourceMode mode_of(std::string_view word) {
   return word == "data" ? ResourceMode::kData : word == "ephemeral" ? ResourceMode::kEphemeral : ResourceMode::kManaged;
 }

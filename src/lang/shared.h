@@ -1,5 +1,5 @@
-// Shared: a counted pointer to the immutable content of values and types. It has half the size of a std::shared_ptr,
-// and its count is not atomic: values belong to the one thread of the loop.
+// Shared: a reference-counted pointer to the immutable content of values and types. It is half the size of a
+// std::shared_ptr, and its count is not atomic, because values belong to the loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -48,7 +48,7 @@ class Shared {
   }
   explicit operator bool() const { return content_ != nullptr; }
   bool operator==(const Shared& other) const = default;
-  // The owner knows what it has made.
+  // The caller must know the content's type.
   template <typename T>
   const T& as() const {
     return *static_cast<const T*>(content_);

@@ -1,4 +1,4 @@
-// Writes values in the form that libyaml's emitter gives them: block style, 80 columns, two spaces a level.
+// Writes values as libyaml's emitter does: block style, 80 columns, two spaces per level.
 #include <fmt/format.h>
 #include <unicode/utf8.h>
 
@@ -8,7 +8,7 @@ namespace terrace::lang {
 
 namespace {
 
-constexpr int kWidth = 80;  // a quoted text goes on in the next line after the first space beyond
+constexpr int kWidth = 80;  // a quoted string wraps at the first space after this column
 constexpr int kStep = 2;
 constexpr int kOutside = -1;  // the indentation around the document
 constexpr std::size_t kLongestSimpleKey = 128;
@@ -17,7 +17,7 @@ struct Character {
   int32_t code;
   std::string_view bytes;
   bool is_break() const { return code == '\n' || code == '\r' || code == 0x85 || code == 0x2028 || code == 0x2029; }
-  // As the reference sees it: nothing outside of the basic plane.
+  // As in libyaml, characters outside the basic plane are not printable.
   bool is_printable() const {
     return code == '\n' || (code >= 0x20 && code <= 0x7e) ||
            (code >= 0xa0 && code < 0xfffe && code != 0xfeff && !(code >= 0xd800 && code < 0xe000));
@@ -73,7 +73,7 @@ std::string escape(int32_t code) {
   }
 }
 
-// Lines of text stand as a block where every character can be read and no line ends in a space.
+// Returns true if the text can be a block scalar: every character is printable and no line ends in a space.
 bool fits_block(const std::vector<Character>& text) {
   bool lines = false;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -89,7 +89,7 @@ class Writer {
   std::string document(const Value& value) {
     node(value, kOutside, false);
     if (column_ > 0) line(0);
-    // What nothing else ends is closed, so that no more is taken for its going on.
+    // An open-ended document gets an end marker, so that following text is not read as part of it.
     bool open =
         !value.has_content() || value.type().kind() == TypeKind::kNumber || value.type().kind() == TypeKind::kBool;
     return std::move(out_) + (open ? "...\n" : "");
@@ -101,7 +101,7 @@ class Writer {
     column_ += columns;
   }
 
-  // A mark such as "- ". After one that counts as indentation a collection may begin in the same line.
+  // Writes an indicator such as "- ". After one that counts as indentation, a collection may start on the same line.
   void mark(std::string_view text, bool after_space, bool indents) {
     if (after_space && !spaced_) put(" ", 1);
     put(text, static_cast<int>(text.size()));
@@ -109,7 +109,7 @@ class Writer {
     indented_ = indented_ && indents;
   }
 
-  // Goes to column `indent`, in a new line where this one is further or holds more than indentation.
+  // Moves to column `indent`. Starts a new line if this one is past it or holds more than indentation.
   void line(int indent) {
     if (!indented_ || column_ > indent || (column_ == indent && !spaced_)) {
       out_ += '\n';
@@ -139,7 +139,7 @@ class Writer {
 
   void sequence(const Value& value, int indent, bool in_mapping) {
     if (value.length() == 0) return mark("[]", true, false);
-    // Below a key items stand where the key does.
+    // The items under a key have the key's indentation.
     int inner = indent == kOutside ? 0 : in_mapping && !indented_ ? indent : indent + kStep;
     for (const Value& element : value.elements()) {
       line(inner);
@@ -176,7 +176,7 @@ class Writer {
       bool space = each.code == ' ';
       if (space && !simple_key && !after_space && column_ > kWidth && i > 0 && i + 1 < all.size()) {
         line(inner);
-        // Spaces at the start of a line don't count but for this mark.
+        // Leading spaces of a line are dropped unless they are escaped.
         if (all[i + 1].code == ' ') put("\\", 1);
       } else if (!each.is_printable() || each.is_break() || each.code == '"' || each.code == '\\') {
         std::string escaped = escape(each.code);
@@ -216,8 +216,8 @@ class Writer {
 
   std::string out_;
   int column_ = 0;
-  bool spaced_ = true;    // nothing, a space or a line break stands before
-  bool indented_ = true;  // the line holds nothing but indentation and marks of collections
+  bool spaced_ = true;    // the previous character, if any, is a space or a line break
+  bool indented_ = true;  // the line holds only indentation and collection indicators
 };
 
 }  // namespace

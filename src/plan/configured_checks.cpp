@@ -12,7 +12,7 @@ using lang::Value;
 
 namespace {
 
-// The rules that an object of the configuration must keep.
+// Returns the rules that an object of the configuration must satisfy.
 std::vector<config::CheckRule> rules_of(const config::Object& object) {
   if (object.kind == config::ObjectKind::kVariable)
     return static_cast<const config::Variable*>(object.subject)->validations;
@@ -40,7 +40,7 @@ state::CheckStatus status_of(config::RuleStatus status) {
   return state::CheckStatus::kUnknown;
 }
 
-// An instance that the call no longer has. Its variables are what the call would give it, without each.value.
+// Builds an instance that the call no longer has. It gets the call's variables, without each.value.
 std::unique_ptr<config::ModuleInstance> former_instance(config::ModuleInstance& parent, const config::ModuleCall& call,
                                                         const state::InstanceKey& key) {
   auto made = std::make_unique<config::ModuleInstance>();
@@ -71,10 +71,10 @@ Diagnostics Configured::check_modules() {
         object.kind != Kind::kCheck)
       continue;
     if (!rules_of(object).empty()) evaluation_->expanded(object.text);
-    Diagnostics said;
+    Diagnostics reported;
     bool unknown = false;
-    std::vector<config::ModuleInstance*> modules = instances_of(object.module_path, said, &unknown);
-    diagnostics.append(unknown ? without_unknown_counts(std::move(said)) : std::move(said));
+    std::vector<config::ModuleInstance*> modules = instances_of(object.module_path, reported, &unknown);
+    diagnostics.append(unknown ? without_unknown_counts(std::move(reported)) : std::move(reported));
     if (unknown) continue;
     for (config::ModuleInstance* module : modules) {
       if (object.kind == Kind::kCheck)
@@ -96,13 +96,14 @@ Diagnostics Configured::run_check(const config::Check& check, const std::string&
   // Without its data source there is nothing to check.
   if (unread_checks_.contains(in_module(module.address, "check." + check.name))) return diagnostics;
   for (const config::CheckRule& rule : check.asserts) {
-    Diagnostics said;
+    Diagnostics reported;
     evaluation_->check_rules({rule}, Code::kCheckAssertion,
-                             {config_address, in_module(module.address, "check." + check.name)}, module, {}, said);
-    for (Diagnostic& one : said.items()) {
+                             {config_address, in_module(module.address, "check." + check.name)}, module, {}, reported);
+    for (Diagnostic& one : reported.items()) {
       if (one.code == Code::kCheckAssertion) one.severity = Severity::kWarning;
     }
-    if (functions_.pure && said.empty() && !evaluation_->evaluate(*rule.condition, module, {}, said).is_known()) {
+    if (functions_.pure && reported.empty() &&
+        !evaluation_->evaluate(*rule.condition, module, {}, reported).is_known()) {
       Diagnostic later;
       later.code = Code::kCheckAssertion;
       later.severity = Severity::kWarning;
@@ -111,9 +112,9 @@ Diagnostics Configured::run_check(const config::Check& check, const std::string&
           "The condition could not be evaluated at this time, a result will be known when this plan is applied.";
       later.subject = rule.condition->range;
       lang::explain(later, *rule.condition, *evaluation_->scope(module, {}));
-      said.add(std::move(later));
+      reported.add(std::move(later));
     }
-    diagnostics.append(std::move(said));
+    diagnostics.append(std::move(reported));
   }
   return diagnostics;
 }

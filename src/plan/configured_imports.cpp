@@ -1,4 +1,4 @@
-// `import` blocks: which instances they are for, and the id or identity of each.
+// Evaluates `import` blocks: their target instances, and the ID or identity of each.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,7 +11,7 @@ using lang::Value;
 
 namespace {
 
-// Why `id` names no object; nullptr where it does.
+// Returns why `id` is unusable, or nullptr.
 const char* unusable_id(const Value& id) {
   if (!id.is_known())
     return "The import block \"id\" argument depends on resource attributes that cannot be determined until apply, so "
@@ -103,7 +103,7 @@ const Configured::ImportTargets& Configured::import_targets(const config::Import
 Checked<Value> Configured::import_id(uint32_t resource, const DesiredInstance& instance) {
   Checked<Value> result;
   config::ModuleInstance* own = modules_[instance.module];
-  // The block in the outermost module counts.
+  // The block in the outermost module wins.
   for (config::ModuleInstance* module = own; module != nullptr; module = module->parent) {
     for (const config::Import& import : module->module->imports) {
       if (in_module(module->static_address, import.resource) != resources_[resource].config_address) continue;

@@ -1,4 +1,4 @@
-// What can be wrong in a block whatever its values are.
+// Finds the errors in a block that do not depend on its values.
 #include "plan/configured.h"
 #include "schema/decode.h"
 
@@ -20,7 +20,7 @@ Diagnostics Configured::check_text(uint32_t resource) {
   for (uint32_t path = source.path; path != 0; path = graph_.paths()[path].parent) {
     if (!graph_.paths()[path].call->source.starts_with('.')) return found;
   }
-  // One in the place of all instances of its module, with nothing known of its variables.
+  // One instance with unknown variables represents all instances of the module.
   const config::ModulePath& path = graph_.paths()[source.path];
   config::ModuleInstance any;
   any.module = path.module;
@@ -35,7 +35,7 @@ Diagnostics Configured::check_text(uint32_t resource) {
   Checked<Value> decoded =
       schema::decode_body(*source.resource->body, source.type->block, *scope, config::resource_meta_arguments(),
                           {"lifecycle", "connection", "provisioner"});
-  (void)evaluation_->take_errors();  // those of other objects are said where they stand
+  (void)evaluation_->take_errors();  // errors of other objects are reported with those objects
   for (Diagnostic& each : decoded.diagnostics.items()) {
     if (is_mistake_in_text(each)) found.add(std::move(each));
   }

@@ -1,4 +1,4 @@
-// The values of blocks by their schemas: resources, provisioners, providers and outputs.
+// Evaluates blocks by their schemas: resources, provisioners, providers and outputs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,13 +12,13 @@ using lang::Value;
 
 namespace {
 
-// What belongs to the language rather than to the type.
+// The blocks that belong to the language, not to the type.
 const std::vector<std::string> kMetaBlocks = {"lifecycle", "connection", "provisioner"};
 const std::vector<std::string> kProviderMeta = {"alias", "version"};
 
 constexpr int kLevels = 1000;
 
-// A state with an infinite number, or with more levels, could not be read again.
+// Rejects infinite numbers and deeper nesting, which would make the state unreadable.
 bool is_storable(const Value& value, int levels) {
   if (!value.has_content()) return true;
   if (value.type().is_primitive()) return value.type() != lang::Type::number() || !value.as_number().is_infinite();
@@ -32,7 +32,7 @@ bool is_deeper_than(const Value& value, int levels) {
          std::ranges::any_of(value.elements(), [=](const Value& each) { return is_deeper_than(each, levels - 1); });
 }
 
-void refuse_unstorable(const Value& value, const std::string& what, const SourceRange& range,
+void reject_unstorable(const Value& value, const std::string& what, const SourceRange& range,
                        Diagnostics& diagnostics) {
   if (is_deeper_than(value, kLevels)) {
     diagnostics.error("Value nested too deeply",
@@ -46,8 +46,8 @@ void refuse_unstorable(const Value& value, const std::string& what, const Source
                     range);
 }
 
-// What is kept in plan and state may hold nothing ephemeral.
-Diagnostics refuse_ephemeral(const Value& value, const config::Resource& resource, const schema::Block& block) {
+// Rejects ephemeral values in anything that is stored in the plan or the state.
+Diagnostics reject_ephemeral(const Value& value, const config::Resource& resource, const schema::Block& block) {
   Diagnostics diagnostics;
   if (!any(value.marks_deep() & lang::Marks::kEphemeral)) return diagnostics;
   std::vector<lang::PathMarks> marks;
@@ -65,18 +65,18 @@ Diagnostics refuse_ephemeral(const Value& value, const config::Resource& resourc
   return diagnostics;
 }
 
-// What the `connection` blocks say: the provisioner's own counts before the resource's.
+// Merges the `connection` blocks. The provisioner's block overrides the resource's.
 void add_connection(const hcl::Body& resource, const hcl::Body& provisioner, lang::Scope& scope,
                     Checked<Value>* value) {
   const schema::Block& schema = schema::connection();
   Value connection = schema::empty_value(schema);
   for (const hcl::Body* body : {&resource, &provisioner}) {
     for (const hcl::Block& block : body->partial_content({{}, {{"connection", {}}}}).value.blocks) {
-      Checked<Value> said = schema::decode_body(*block.body, schema, scope, {}, {});
-      value->diagnostics.append(std::move(said.diagnostics));
+      Checked<Value> block_value = schema::decode_body(*block.body, schema, scope, {}, {});
+      value->diagnostics.append(std::move(block_value.diagnostics));
       if (value->diagnostics.has_errors()) return;
       for (const schema::Attribute& each : schema.attributes) {
-        const Value& own = said.value.attribute(each.name);
+        const Value& own = block_value.value.attribute(each.name);
         if (!own.is_null()) connection = connection.with_attribute(each.name, own);
       }
     }
@@ -112,9 +112,9 @@ Checked<Value> Configured::evaluate(uint32_t resource, const DesiredInstance& in
   result.diagnostics.append(evaluation_->take_errors());
   result.value = std::move(decoded.value);
   if (source.resource->mode != state::Mode::kEphemeral)
-    result.diagnostics.append(refuse_ephemeral(result.value, *source.resource, source.type->block));
+    result.diagnostics.append(reject_ephemeral(result.value, *source.resource, source.type->block));
   if (!is_storable(result.value, kLevels))
-    refuse_unstorable(result.value, source.resource->address(), resources_[resource].range, result.diagnostics);
+    reject_unstorable(result.value, source.resource->address(), resources_[resource].range, result.diagnostics);
   return result;
 }
 
@@ -123,7 +123,7 @@ Checked<Value> Configured::evaluate_provisioner(uint32_t resource, size_t provis
   static const std::vector<std::string> kOfAll = {"when", "on_failure"};
   const Source& source = sources_[resource];
   const config::Provisioner& written = (*source.resource->provisioners)[provisioner];
-  // Before an object goes nothing of its module is asked for, so that one in its place will do.
+  // A destroy-time provisioner uses nothing of its module, so a placeholder instance is enough.
   config::ModuleInstance alone;
   alone.module = graph_.paths()[source.path].module;
   config::InstanceContext context;
@@ -163,7 +163,7 @@ Checked<Value> Configured::evaluate_output(uint32_t output) {
   const DesiredOutput& desired = outputs_[output];
   result.value = evaluation_->output(evaluation_->root(), desired.name, result.diagnostics);
   if (!is_storable(result.value, kLevels))
-    refuse_unstorable(result.value, "output." + desired.name, desired.range, result.diagnostics);
+    reject_unstorable(result.value, "output." + desired.name, desired.range, result.diagnostics);
   return result;
 }
 

@@ -1,4 +1,4 @@
-// What planning is given from outside, and whom it tells of its progress.
+// The dependencies of planning, and the observer of its progress.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@ namespace terrace::plan {
 
 enum class LeaseStep : uint8_t { kOpen, kRenew, kClose };
 
-// Told of the objects that are read, in order.
+// Receives progress events, in order.
 class PlanObserver {
  public:
   virtual ~PlanObserver() = default;
@@ -21,18 +21,18 @@ class PlanObserver {
   virtual void import_started(const std::string& /*address*/, const std::string& /*id*/) {}
   virtual void read_started(const std::string& /*address*/) {}  // of a data source
   virtual void read_completed(const std::string& /*address*/, const std::string& /*id*/, Duration /*elapsed*/) {}
-  // Of an ephemeral resource; also during an apply.
+  // Reports on an ephemeral resource, also during an apply.
   virtual void lease_started(const std::string& /*address*/, LeaseStep /*step*/) {}
   virtual void lease_completed(const std::string& /*address*/, LeaseStep /*step*/, Duration /*elapsed*/) {}
 };
 
-// What a run needs from outside; all of it outlives the run.
+// The dependencies of a run. All of them outlive it.
 struct Environment {
   Loop& loop;
   schema::ProviderRegistry& providers;
   PlanObserver* observer = nullptr;  // may be null
-  // Gives what stands in for the provider with this address in the state, or null for the real one. Tests have some.
-  std::function<std::unique_ptr<schema::Provider>(const std::string& address)> stand_in = {};
+  // Returns a mock for the provider with this state address, or null to use the real one. `terrace test` sets it.
+  std::function<std::unique_ptr<schema::Provider>(const std::string& address)> mock_for = {};
 };
 
 }  // namespace terrace::plan

@@ -11,11 +11,11 @@ using lang::Value;
 
 struct Ephemerals::Opened {
   std::string address;
-  schema::Provider* provider = nullptr;  // null once it is being closed
+  schema::Provider* provider = nullptr;  // null once closing has started
   schema::Lease lease;
   Value value;
   std::shared_ptr<Event> renewing;
-  Diagnostics diagnostics;  // of renewals
+  Diagnostics diagnostics;  // from renewals
 };
 
 namespace {
@@ -41,7 +41,7 @@ Ephemerals::~Ephemerals() {
   for (const std::shared_ptr<Opened>& one : opened_) one->provider = nullptr;
 }
 
-// May outlive the run: it holds nothing of it but `opened`.
+// Renews a lease. The task may outlive the run, so it holds only `opened`.
 Task<void> Ephemerals::keep_renewing(Loop& loop, PlanObserver* observer, std::shared_ptr<Opened> opened) {
   while (opened->lease.renew_at_s && !opened->diagnostics.has_errors()) {
     const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(loop.clock().wall()).count();
@@ -163,7 +163,7 @@ Task<Diagnostics> Ephemerals::open(uint32_t unit, ValueTable& values) {
 }
 
 Task<Diagnostics> Ephemerals::open_needed(std::vector<uint32_t> needs, ValueTable& values) {
-  std::set<uint32_t> found;  // the index of a resource is greater than those of its needs
+  std::set<uint32_t> found;  // a resource's index is greater than those of its dependencies
   while (!needs.empty()) {
     const uint32_t unit = needs.back();
     needs.pop_back();
@@ -195,11 +195,11 @@ Task<Diagnostics> Ephemerals::close() {
     const Duration start = clock.monotonic();
     if (observer) observer->lease_started(one->address, LeaseStep::kClose);
     Task<Diagnostics> closing = provider->close_ephemeral(one->lease);
-    Diagnostics said = co_await closing;
-    if (observer && !said.has_errors())
+    Diagnostics reported = co_await closing;
+    if (observer && !reported.has_errors())
       observer->lease_completed(one->address, LeaseStep::kClose, clock.monotonic() - start);
-    said.append(one->diagnostics);
-    diagnostics.append(placed(std::move(said), one->address, {}));
+    reported.append(one->diagnostics);
+    diagnostics.append(placed(std::move(reported), one->address, {}));
   }
   attempts_.clear();
   co_return diagnostics;

@@ -1,4 +1,4 @@
-// The ephemeral resources of one plan or one apply: opened when they are needed, renewed in time, closed at its end.
+// The ephemeral resources of one plan or one apply: opened on demand, renewed before they expire, closed at the end.
 // Their values reach neither the plan nor the state.
 #pragma once
 
@@ -18,14 +18,14 @@ class Ephemerals {
   Ephemerals(const Ephemerals&) = delete;
   Ephemerals& operator=(const Ephemerals&) = delete;
 
-  // Whether the configuration has any.
+  // Returns true if the configuration has ephemeral resources.
   bool exist() const { return exist_; }
-  // Opens the instances of a resource and puts them into `values`. One whose arguments are not known stays unknown, and
-  // is tried again by the next call.
+  // Opens the instances of a resource and stores them in `values`. An instance with unknown arguments stays unknown,
+  // and the next call retries it.
   Task<Diagnostics> open(uint32_t unit, ValueTable& values);
-  // The same for the ephemeral resources among `needs`, after those that they need.
+  // Opens the ephemeral resources among `needs`, each after its own dependencies.
   Task<Diagnostics> open_needed(std::vector<uint32_t> needs, ValueTable& values);
-  // Closes them, the last one first. Also tells of renewals that failed. Afterwards they can be opened again.
+  // Closes all in reverse order, and reports failed renewals. They can be opened again afterwards.
   Task<Diagnostics> close();
 
  private:

@@ -25,7 +25,7 @@ bool begins_with(const Path& path, const Path& start) {
          });
 }
 
-// `value` with what `from` has at `path` in its place.
+// Returns `value` with the part at `path` copied from `from`.
 Value copy_at(const Value& value, const Value& from, const Path& path, size_t depth) {
   if (depth == path.size()) return from;
   if (!value.has_content() || !from.has_content()) return value;

@@ -1,4 +1,4 @@
-// What a resource's ignore_changes leaves as it is. The planner and apply read configurations through it.
+// Implements a resource's ignore_changes, for the planner and for apply.
 #pragma once
 
 #include <vector>
@@ -9,8 +9,7 @@
 
 namespace terrace::plan {
 
-// Gives `config` the values of `prior` at the places that the resource ignores, and `marks` the marks that they have
-// there: what was secret stays so.
+// Copies the ignored values from `prior` into `config`, and their marks into `marks`, so that secrets stay sensitive.
 void ignore_changes(const DesiredResource& desired, const schema::Block& block, const lang::Value& prior,
                     const std::vector<lang::PathMarks>& prior_marks, lang::Value& config,
                     std::vector<lang::PathMarks>& marks);

@@ -1,6 +1,6 @@
-// Makes a plan from what a configuration asks for and a state: reads what exists, asks the providers what would change,
-// and writes the execution graph. A PlanRun lives until its plan has been applied or dropped: apply resolves the values
-// that were unknown with the run's own evaluation and providers.
+// Makes a plan from a configuration and a state: refreshes the objects, has the providers plan the changes, and builds
+// the execution graph. A PlanRun lives until its plan is applied or dropped, because apply resolves unknown values with
+// the run's evaluator and providers.
 #pragma once
 
 #include <functional>
@@ -28,15 +28,15 @@ namespace terrace::plan {
 struct PlanOptions {
   Mode mode = Mode::kNormal;
   bool refresh = true;
-  bool minimal_refresh = false;       // an object is read only where the plan without that would change it
-  std::vector<std::string> excludes;  // as targets; left out with all that depends on them
+  bool minimal_refresh = false;       // refresh only the objects that would otherwise change
+  std::vector<std::string> excludes;  // addresses to leave out, with their dependents
   std::vector<std::string> targets;   // addresses of resources, instances or modules
-  bool warns_of_targets = true;       // false where a command chose them, not a person
+  bool warns_of_targets = true;       // false if a command chose the targets, not the user
   std::vector<std::string> replaces;  // addresses of instances
   std::map<std::string, Variable> variables;
 };
 
-// What is wrong with a data source inside a `check` block: warnings, and noted as a failure of the check.
+// Turns the errors of a data source in a `check` block into warnings, and records that the check failed.
 Diagnostics check_failed(Desired& desired, uint32_t unit, const DesiredInstance& instance, Diagnostics errors);
 
 class PlanRun {
@@ -44,11 +44,11 @@ class PlanRun {
   PlanRun(Environment environment, Desired& desired, state::StateSession& session);
   ~PlanRun();
 
-  // Settles what a killed run left, then plans. With errors the plan holds what was found up to them and is marked so.
+  // Recovers from a killed run, then plans. After an error, the plan is partial and marked as errored.
   Task<Diagnostics> make(PlanOptions options);
-  // Takes a plan from a file instead; "Saved plan is stale" unless the state is the one it was made for.
+  // Uses a saved plan instead. Fails with "Saved plan is stale" if the state has changed since.
   Diagnostics restore(Plan plan);
-  // Fills in PlannedResource::dependencies, for a plan that is applied or saved: along chains they are most of it.
+  // Fills in PlannedResource::dependencies. Only plans that are applied or saved need them, and they can be large.
   void add_dependencies();
 
   Plan& plan() { return plan_; }

@@ -1,4 +1,4 @@
-// -target and -exclude: which resources and instances a plan is about.
+// -target and -exclude: selects the resources and instances of a plan.
 #include <algorithm>
 
 #include "plan/planner.h"
@@ -28,7 +28,7 @@ bool is_in_scope(const Scopes& scopes, uint32_t unit, std::string_view address) 
   return found != scopes.end() && (found->second.contains("") || matches_one_of(found->second, address));
 }
 
-// The part of a module instance's address that also leads to the unit.
+// Returns the prefix of a module instance's address that also contains the unit.
 std::string shared_scope(const std::string& module, const Unit& unit) {
   std::vector<state::ModuleStep> shared;
   std::string path;
@@ -43,8 +43,8 @@ std::string shared_scope(const std::string& module, const Unit& unit) {
 // A unit in a module instance.
 using ScopedUnit = std::pair<uint32_t, std::string>;
 
-// What the links that `next` gives lead to from `waiting`. A link stays inside the instances of the modules that hold
-// both of its ends.
+// Returns the units reachable from `waiting` over the links that `next` returns. A link stays inside the instances of
+// the modules that contain both of its ends.
 Scopes follow_links(const Units& units, std::vector<ScopedUnit> waiting, const auto& next) {
   Scopes reached;
   while (!waiting.empty()) {
@@ -67,7 +67,7 @@ bool Planner::wanted(uint32_t unit, const std::string& instance_address) const {
          is_in_scope(with_targets_, unit, instance_address);
 }
 
-// A target takes with it what it needs, or, where it is destroyed, what depends on it.
+// A target includes its dependencies or, if it is destroyed, its dependents.
 void Planner::choose_targets() {
   active_.assign(units_.size(), options_.targets.empty());
   if (options_.targets.empty()) return;
@@ -99,7 +99,7 @@ void Planner::choose_targets() {
   choose_needs(std::move(kept));
 }
 
-// As in Terraform, a resource that is needed comes with all its instances, unless a target names some of them.
+// As in Terraform, a dependency is included with all its instances, unless a target names some of them.
 void Planner::choose_needs(std::vector<uint32_t> targeted) {
   while (!targeted.empty()) {
     const uint32_t unit = targeted.back();
@@ -117,7 +117,7 @@ bool Planner::is_excluded(const std::string& address) const {
   return matches_one_of(options_.excludes, address);
 }
 
-// What depends on an excluded object is left out with it. What such an object needs is not destroyed.
+// Excludes the dependents of an excluded object too. The dependencies of such an object are not destroyed.
 void Planner::choose_excludes() {
   std::vector<ScopedUnit> excluded;
   for (const std::string& exclude : options_.excludes) {

@@ -97,7 +97,7 @@ Task<schema::Provider*> ProviderTable::get(std::string address, Diagnostics& dia
   const DesiredProvider* desired =
       slot.desired < 0 ? nullptr : &desired_.providers()[static_cast<size_t>(slot.desired)];
   SourceRange range = desired ? desired->range : SourceRange{};
-  if (!slot.provider && environment_.stand_in) slot.provider = environment_.stand_in(address);
+  if (!slot.provider && environment_.mock_for) slot.provider = environment_.mock_for(address);
   // A default configuration may be left out of the files; another one holds settings that nothing else knows.
   if (!slot.provider && !desired && address != fmt::format("provider[\"{}\"]", provider_source(address))) {
     diagnostics.error(

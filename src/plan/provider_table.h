@@ -11,20 +11,20 @@
 
 namespace terrace::plan {
 
-// The providers of a run by their address in the state, made and configured when first needed.
+// The providers of a run by state address, created and configured on first use.
 class ProviderTable {
  public:
   ProviderTable(Environment environment, Desired& desired);
-  // Configures by what the provider's block says now; one whose block is not wholly known is configured again when
-  // asked for again, until it is. nullptr with an error in `diagnostics`.
+  // Returns the provider, configured with the current values of its block. While the block has unknown values, each
+  // call configures it again. On failure, returns nullptr and adds to `diagnostics`.
   Task<schema::Provider*> get(std::string address, Diagnostics& diagnostics);
-  // Between plan and apply: those whose blocks have ephemeral values are made again when they are next asked for.
+  // Drops the providers whose blocks have ephemeral values, between plan and apply. get() creates them again.
   void drop_ephemeral();
-  // Has all of them do schema::Provider::remove_marks().
+  // Calls schema::Provider::remove_marks() on every provider.
   Task<Diagnostics> remove_marks();
-  // True when nothing in the block depends on a resource.
+  // Returns true if nothing in the provider's block depends on a resource.
   bool independent(const std::string& address) const;
-  // False while something in the block is unknown: then objects can be planned, and not yet read.
+  // Returns false while the provider's block has unknown values. Its objects can then be planned, but not read.
   bool configured(const std::string& address) const {
     auto slot = slots_.find(address);
     return slot != slots_.end() && slot->second.configured;
@@ -38,20 +38,20 @@ class ProviderTable {
     bool configured = false;
     bool failed = false;
     bool is_ephemeral = false;
-    std::unique_ptr<Event> configuring;  // set when the one who configures it is done
+    std::unique_ptr<Event> configuring;  // set when the task that configures it is done
   };
   Environment environment_;
   Desired& desired_;
   std::map<std::string, Slot> slots_;
-  std::vector<std::unique_ptr<Event>> finished_;  // kept for those who still wake up from them
+  std::vector<std::unique_ptr<Event>> finished_;  // kept alive for tasks that have yet to resume
 };
 
-// `registry.terraform.io/hashicorp/aws` of `provider["registry.terraform.io/hashicorp/aws"].west`.
+// Returns `registry.terraform.io/hashicorp/aws` for `provider["registry.terraform.io/hashicorp/aws"].west`.
 std::string provider_source(const std::string& address);
-// "module.a.aws_vpc.main" of an address with instance keys.
+// Returns the address without instance keys: "module.a.aws_vpc.main".
 std::string config_address(const state::ResourceAddress& address);
 
-// The schema of a resource of the state; null where no provider here has it.
+// Returns the schema of a resource in the state, or null if no available provider has it.
 const schema::TypeSchema* schema_of(schema::ProviderRegistry& registry, const std::string& provider,
                                     const state::ResourceAddress& address);
 

@@ -23,7 +23,7 @@ std::vector<schema::TypeUse> listed(const Found& found) {
   return uses;
 }
 
-// Calls of provider::NAME::FUNCTION that terrace can't answer itself.
+// Finds the calls of provider::NAME::FUNCTION that terrace does not implement itself.
 Found external_functions(const config::ObjectGraph& graph) {
   Found found;
   for (const config::ModulePath& path : graph.paths()) {

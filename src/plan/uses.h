@@ -1,4 +1,4 @@
-// What a configuration asks of providers.
+// Lists the provider types that a configuration or a state uses.
 #pragma once
 
 #include <vector>
@@ -11,14 +11,14 @@
 
 namespace terrace::plan {
 
-// Every type that it names, each once.
+// Returns every type that the configuration names, once each.
 std::vector<schema::TypeUse> uses_of(const config::ObjectGraph& graph);
 
-// Every type that the state has objects of, which the configuration may not name any more.
+// Returns every type that has objects in the state. The configuration may no longer name it.
 std::vector<schema::TypeUse> uses_of(const state::State& state);
 
-// What the configuration names without those of which there are no instances, whatever the variables are: a module may
-// have blocks for providers that its callers do without.
+// Returns the configuration's types, except those that have no instances for any values of the variables. A module may
+// have blocks for providers that its callers do not use.
 std::vector<schema::TypeUse> needed_uses(const config::Configuration& configuration, const config::ObjectGraph& graph,
                                          lang::FunctionContext functions, schema::ProviderRegistry& registry);
 

@@ -17,7 +17,7 @@ void ValueTable::set(uint32_t resource, const schema::TypeSchema& type, const st
   if (const std::string* name = std::get_if<std::string>(&key)) {
     entry.named.insert_or_assign(entry.named.end(), *name, std::move(value));
   } else if (const int64_t* index = std::get_if<int64_t>(&key)) {
-    if (*index < 0 || *index >= config::kMostInstances) return;
+    if (*index < 0 || *index >= config::kMaxInstances) return;
     const auto at = static_cast<size_t>(*index);
     if (at >= entry.counted.size()) entry.counted.resize(at + 1, Value::dynamic());
     entry.counted[at] = std::move(value);

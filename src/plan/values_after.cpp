@@ -1,4 +1,4 @@
-// What expressions see when a plan is made or applied: for the assertions of tests and for the console.
+// The values that expressions see after a plan or an apply, for test assertions and for the console.
 #include "plan/plan_run.h"
 #include "state/stored_value.h"
 #include "state/value_json.h"

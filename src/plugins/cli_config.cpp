@@ -29,7 +29,7 @@ std::string text_of(const Value& value) {
                                                                                       : std::string();
 }
 
-// A path as people write it there: with ~ for the home directory.
+// Expands ~ to the home directory.
 std::string expand(const std::string& path, const Environment& environment) {
   return path.starts_with("~/") ? join_path(environment("HOME"), path.substr(2)) : path;
 }
@@ -84,16 +84,16 @@ class ConfigReader {
       for (const std::string& each : texts_of(argument(said, "exclude"))) method.exclude.push_back(full_source(each));
       if (block.type == "filesystem_mirror") {
         method.kind = InstallMethod::Kind::kFilesystemMirror;
-        method.place = expand(text_of(argument(said, "path")), environment_);
+        method.location = expand(text_of(argument(said, "path")), environment_);
       } else if (block.type == "network_mirror") {
         method.kind = InstallMethod::Kind::kNetworkMirror;
-        method.place = text_of(argument(said, "url"));
-        if (!method.place.starts_with("https://"))
+        method.location = text_of(argument(said, "url"));
+        if (!method.location.starts_with("https://"))
           out_.diagnostics.error("Invalid network mirror",
                                  "The url of a network_mirror block must begin with https://.", block.definition_range);
-        if (!method.place.ends_with('/')) method.place += '/';
+        if (!method.location.ends_with('/')) method.location += '/';
       }
-      if (method.kind != InstallMethod::Kind::kDirect && method.place.empty())
+      if (method.kind != InstallMethod::Kind::kDirect && method.location.empty())
         out_.diagnostics.error("Invalid " + block.type + " block", "The mirror's location is missing.",
                                block.definition_range);
       methods.push_back(std::move(method));
@@ -104,7 +104,7 @@ class ConfigReader {
   Checked<CliConfig>& out_;
 };
 
-// The file is written in the first version of HCL, which has quoted names of arguments: an object has them today.
+// Rewrites dev_overrides as an object. The file is HCL 1, whose quoted argument names HCL 2 allows only in objects.
 std::string with_object_of_overrides(std::string text) {
   const std::string name = "dev_overrides";
   for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
@@ -129,7 +129,7 @@ std::string full_source(const std::string& source) {
   return slashes == 1 ? "registry.terraform.io/" + source : source;
 }
 
-Diagnostics with_places_in_words(Diagnostics diagnostics) {
+Diagnostics with_inlined_locations(Diagnostics diagnostics) {
   for (Diagnostic& each : diagnostics.items()) {
     if (each.subject.valid()) each.detail += fmt::format("\nThis is at {}.", file_and_line(each.subject));
     each.subject = each.context = {};
@@ -155,18 +155,18 @@ Checked<CliConfig> read_cli_config(FileSystem& files, const Environment& environ
     config.diagnostics.append(std::move(file.diagnostics));
     if (file.value.body != nullptr && !config.diagnostics.has_errors())
       ConfigReader(environment, config).file(*file.value.body);
-    config.diagnostics = with_places_in_words(std::move(config.diagnostics));
+    config.diagnostics = with_inlined_locations(std::move(config.diagnostics));
   } else if (!named.empty() && !text.error().not_found()) {
     config.diagnostics.error("Unable to open CLI configuration file", text.error().message + ".");
   }
   if (const std::string cache = environment("TF_PLUGIN_CACHE_DIR"); !cache.empty())
     config.value.cache_directory = cache;
-  std::string wanted = environment("TERRACE_EXTERNAL_PROVIDERS");
-  config.value.allows_external = wanted != "none";
-  while (!wanted.empty() && config.value.allows_external) {
-    const std::size_t comma = std::min(wanted.find(','), wanted.size());
-    if (comma != 0) config.value.external.push_back(full_source(wanted.substr(0, comma)));
-    wanted.erase(0, comma + 1);
+  std::string selected = environment("TERRACE_EXTERNAL_PROVIDERS");
+  config.value.allows_external = selected != "none";
+  while (!selected.empty() && config.value.allows_external) {
+    const std::size_t comma = std::min(selected.find(','), selected.size());
+    if (comma != 0) config.value.external.push_back(full_source(selected.substr(0, comma)));
+    selected.erase(0, comma + 1);
   }
   return config;
 }

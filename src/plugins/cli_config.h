@@ -1,5 +1,5 @@
-// Terraform's CLI configuration file (https://developer.hashicorp.com/terraform/cli/config/config-file), as far as it
-// says where providers come from.
+// The provider installation settings of Terraform's CLI configuration file
+// (https://developer.hashicorp.com/terraform/cli/config/config-file).
 #pragma once
 
 #include <functional>
@@ -17,8 +17,8 @@ namespace terrace::plugins {
 struct InstallMethod {
   enum class Kind { kDirect, kFilesystemMirror, kNetworkMirror };
   Kind kind = Kind::kDirect;
-  std::string place;                          // the folder or address of a mirror
-  std::vector<std::string> include, exclude;  // "registry.terraform.io/hashicorp/*"; an empty `include` is all
+  std::string location;                       // the folder or URL of a mirror
+  std::vector<std::string> include, exclude;  // "registry.terraform.io/hashicorp/*"; an empty `include` matches all
 
   bool serves(const std::string& source) const;
 };
@@ -27,19 +27,19 @@ struct CliConfig {
   std::string cache_directory;                   // plugin_cache_dir
   std::map<std::string, std::string> overrides;  // dev_overrides: the folder of a provider's program
   std::optional<std::vector<InstallMethod>> methods;
-  std::vector<std::string> external;  // built-in providers that the user wants from outside
+  std::vector<std::string> external;  // built-in providers that the user replaces with plugins
   bool allows_external = true;        // false: TERRACE_EXTERNAL_PROVIDERS=none
 };
 
 using Environment = std::function<std::string(const std::string&)>;
 
-// "registry.terraform.io/hashicorp/aws" of "aws", "hashicorp/aws" or the whole.
+// Expands "aws" or "hashicorp/aws" to "registry.terraform.io/hashicorp/aws".
 std::string full_source(const std::string& source);
 
-// The same diagnostics with their places as words: they outlive the file that they are about.
-Diagnostics with_places_in_words(Diagnostics diagnostics);
+// Moves the source locations of the diagnostics into their text, so that they can outlive the file.
+Diagnostics with_inlined_locations(Diagnostics diagnostics);
 
-// TF_CLI_CONFIG_FILE or ~/.terraformrc, and what the environment says besides.
+// Reads TF_CLI_CONFIG_FILE or ~/.terraformrc, and the related environment variables.
 Checked<CliConfig> read_cli_config(FileSystem& files, const Environment& environment);
 
 }  // namespace terrace::plugins

@@ -1,4 +1,4 @@
-// A built-in provider and an external one of the same source, as one.
+// Combines a built-in provider and an external one of the same source.
 #include <fmt/format.h>
 #include "lang/convert.h"
 #include "plugins/program.h"
@@ -10,8 +10,8 @@ namespace {
 
 using lang::Value;
 
-// The provider block was read by the built-in schema, and that of the external provider has other arguments. A setting
-// that it can't be given is an error: without a role or an endpoint it would work in another account.
+// Converts the provider block from the built-in schema to the external provider's. A setting that cannot be passed on
+// is an error: without a role or an endpoint, the provider would work in another account.
 Value in_terms_of(const schema::Block& block, const Value& written, Diagnostics& diagnostics) {
   Value config = schema::empty_value(block);
   if (!written.has_content()) return config;
@@ -24,8 +24,8 @@ Value in_terms_of(const schema::Block& block, const Value& written, Diagnostics&
       for (const Value& object : value.elements()) objects.push_back(in_terms_of(nested->block, object, diagnostics));
       value = Value::tuple(std::move(objects));
     }
-    if (const Value* place = config.find_attribute(member.name)) {
-      if (Result<Value, lang::ConvertError> converted = lang::convert(value, place->type())) {
+    if (const Value* target = config.find_attribute(member.name)) {
+      if (Result<Value, lang::ConvertError> converted = lang::convert(value, target->type())) {
         config = config.with_attribute(member.name, *std::move(converted));
         continue;
       }
@@ -151,16 +151,16 @@ class CombinedProvider final : public schema::Provider {
     co_return co_await calling;
   }
 
-  // Configures the external one before its first call.
+  // Configures the external provider before its first call.
   Task<bool> prepare(schema::Provider& provider, Diagnostics& diagnostics) {
     if (&provider != external_.get() || is_configured_) co_return true;
     const Value config = in_terms_of(external_->schema().provider, configuration_, diagnostics);
     if (diagnostics.has_errors()) co_return false;
     is_configured_ = true;
     Task<Diagnostics> configuring = external_->configure(config);
-    Diagnostics said = co_await configuring;
-    is_configured_ = !said.has_errors();
-    diagnostics.append(std::move(said));
+    Diagnostics reported = co_await configuring;
+    is_configured_ = !reported.has_errors();
+    diagnostics.append(std::move(reported));
     co_return is_configured_;
   }
 

@@ -16,7 +16,7 @@ std::string frame_of(std::string_view message) {
   return frame.append(message);
 }
 
-// Takes the first whole frame out of `received`.
+// Removes the first complete frame from `received`.
 bool take_frame(std::string& received, std::string& message) {
   if (received.size() < kFrameHeader) return false;
   size_t length = 0;
@@ -44,7 +44,7 @@ std::string without_percents(std::string_view text) {
   return plain;
 }
 
-// Trailers come here, too.
+// Receives headers and trailers.
 size_t take_header(char* data, size_t size, size_t count, void* user) {
   Call& call = *static_cast<Call*>(user);
   std::string_view line(data, size * count);
@@ -84,7 +84,7 @@ Connection::Connection(Poller& poller, ConnectionSettings settings)
 }
 
 Connection::~Connection() {
-  // Calls keep it until they are gone themselves.
+  // Calls keep the multi handle alive until they are destroyed.
   curl_multi_setopt(multi_.get(), CURLMOPT_SOCKETFUNCTION, nullptr);
   curl_multi_setopt(multi_.get(), CURLMOPT_TIMERFUNCTION, nullptr);
   poller_.set_timer(Duration{-1}, {});
@@ -101,7 +101,7 @@ void Connection::begin(Call& call) {
   curl_easy_setopt(easy, CURLOPT_URL, ((is_plain ? "http://localhost/" : "https://localhost/") + call.path).c_str());
   curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, settings_.socket.c_str());
   curl_easy_setopt(easy, CURLOPT_PROXY, "");
-  // The socket's file may be gone by the time when another connection would be made.
+  // Keep the connection: the socket file may be deleted by the time another one is needed.
   curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, 365L * 24 * 3600);
   curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L);
   if (is_plain) {
@@ -142,8 +142,8 @@ int Connection::on_timer(CURLM*, long milliseconds, void* user) {
   return 0;
 }
 
-// All calls share one socket, and libcurl 7.88 forgets some of them where it is told only that the socket is ready. So
-// it looks after each of them every time.
+// Drives every call. All calls share one socket, and libcurl 7.88 misses some of them if it is only told that the
+// socket is ready.
 void Connection::act() {
   int running = 0;
 #pragma GCC diagnostic push
@@ -163,15 +163,15 @@ void Connection::finish(Call& call, CURLcode code) {
   curl_multi_remove_handle(multi_.get(), call.transfer.easy);
   curl_easy_cleanup(call.transfer.easy);
   call.transfer.easy = nullptr;
-  const bool has_answer = call.status == 0 && (call.on_message || take_frame(call.transfer.received, call.answer));
-  if (call.status == 0 && !has_answer) {
+  const bool has_response = call.status == 0 && (call.on_message || take_frame(call.transfer.received, call.response));
+  if (call.status == 0 && !has_response) {
     call.status = -1;
     call.message = "the answer has no message";
   } else if (call.status < 0) {
     call.message = call.transfer.error[0] != '\0' ? call.transfer.error.data() : curl_easy_strerror(code);
   }
   call.done = true;
-  // It may be the end of the call.
+  // The callback may destroy the call.
   const std::function<void()> on_done = call.on_done;
   if (on_done) on_done();
 }

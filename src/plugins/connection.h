@@ -1,4 +1,4 @@
-// gRPC to one program, over libcurl's HTTP/2 on a unix socket with TLS. One connection carries all calls.
+// A gRPC client for one plugin, over libcurl's HTTP/2 on a Unix socket with TLS. One connection carries all calls.
 #pragma once
 
 #include <curl/curl.h>
@@ -16,39 +16,39 @@ namespace terrace::plugins {
 struct ConnectionSettings {
   std::string socket;              // the path
   std::string server_certificate;  // PEM; without one the calls are not encrypted
-  std::string certificate;         // ours
+  std::string certificate;         // the client's
   std::string key;
 };
 
-// One call. Who begins it keeps it until it is done.
+// One call. The caller keeps it alive until it is done.
 struct Call {
   std::string path;  // "tfplugin5.Provider/GetSchema"
   std::string request;
   std::function<void()> on_done;
-  std::function<void(std::string_view)> on_message;  // takes each message of an answer that has many
+  std::function<void(std::string_view)> on_message;  // receives each message of a streamed response
 
   bool done = false;
-  std::string answer;
-  int status = -1;      // gRPC's: 0 with an answer; -1 where none came
-  std::string message;  // why it is not 0
+  std::string response;
+  int status = -1;      // the gRPC status: 0 for success; -1 if no response arrived
+  std::string message;  // the error, if the status is not 0
 
   ~Call();
   struct Transfer {
     std::shared_ptr<CURLM> multi;
     CURL* easy = nullptr;
     curl_slist* headers = nullptr;
-    std::string frame;     // the request as it is sent
-    std::string received;  // frames that were not taken yet
+    std::string frame;     // the framed request
+    std::string received;  // frames that are not decoded yet
     std::array<char, CURL_ERROR_SIZE> error{};
   } transfer;
 };
 
-inline constexpr int kUnimplemented = 12;  // Call::status where the program has no such method
+inline constexpr int kUnimplemented = 12;  // Call::status for a method that the plugin lacks
 
 class Connection {
  public:
   Connection(Poller& poller, ConnectionSettings settings);
-  // Calls that are still under way will have no answer.
+  // Abandons the calls in progress.
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;

@@ -17,7 +17,7 @@ using schema::Block;
 using schema::NestedBlock;
 using schema::Nesting;
 
-std::string place(const Path& path) {
+std::string location(const Path& path) {
   return path.empty() ? "the object" : lang::path_text(path).substr(1);
 }
 
@@ -26,16 +26,16 @@ Path within(Path path, PathStep step) {
   return path;
 }
 
-// Finds where a plan leaves the configuration.
+// Finds the paths at which a plan contradicts the configuration.
 class PlanCheck {
  public:
   explicit PlanCheck(std::vector<std::string>& wrong) : wrong_(wrong) {}
 
   void block(const Block& block, const Value& prior, const Value& config, const Value& planned, const Path& path) {
     if (!config.has_content() || !planned.has_content()) {
-      // Nothing can be said of what is not known yet.
+      // Unknown values cannot be checked.
       if (config.is_known() && config.is_null() != planned.is_null())
-        wrong_.push_back(place(path) + (config.is_null() ? ": planned without being configured" : ": left out"));
+        wrong_.push_back(location(path) + (config.is_null() ? ": planned without being configured" : ": left out"));
       return;
     }
     auto of = [](const Value& object, const std::string& name) {
@@ -54,17 +54,17 @@ class PlanCheck {
   void attribute(const Attribute& attribute, const Value& prior, const Value& config, const Value& planned,
                  const Path& path) {
     if (attribute.write_only) {
-      if (!planned.is_null()) wrong_.push_back(place(path) + ": a write-only argument has a planned value");
+      if (!planned.is_null()) wrong_.push_back(location(path) + ": a write-only argument has a planned value");
       return;
     }
     if (attribute.computed && config.is_null()) return;
     if (!config.is_wholly_known() || planned.identical(config)) return;
-    // The provider may say that what is there means the same.
+    // The provider may keep the prior value as equivalent.
     if (!prior.is_null() && planned.identical(prior)) return;
     if (attribute.nested && config.has_content() && planned.has_content())
       nest(*attribute.nested, prior, config, planned, path);
     else
-      wrong_.push_back(place(path) + ": the planned value is not the configured one");
+      wrong_.push_back(location(path) + ": the planned value is not the configured one");
   }
 
   void nest(const NestedBlock& nested, const Value& prior, const Value& config, const Value& planned,
@@ -74,15 +74,15 @@ class PlanCheck {
       return;
     }
     if (!config.is_known()) return;
-    const size_t wanted = config.is_null() ? 0 : config.length();
-    if (!planned.is_known() || (planned.is_null() ? 0 : planned.length()) != wanted) {
+    const size_t expected = config.is_null() ? 0 : config.length();
+    if (!planned.is_known() || (planned.is_null() ? 0 : planned.length()) != expected) {
       // Elements of a set may turn out to be equal.
       if (nested.nesting != Nesting::kSet || config.is_wholly_known())
-        wrong_.push_back(place(path) + ": the number of blocks is not the configured one");
+        wrong_.push_back(location(path) + ": the number of blocks is not the configured one");
       return;
     }
     if (nested.nesting == Nesting::kSet) return;
-    for (size_t i = 0; i < wanted; ++i) {
+    for (size_t i = 0; i < expected; ++i) {
       const bool is_map = nested.nesting == Nesting::kMap;
       const Value key = is_map ? Value::string(config.keys()[i]) : Value::number(static_cast<int64_t>(i));
       const Value* before = nullptr;
@@ -104,7 +104,7 @@ void compare(const Value& planned, const Value& made, const Path& path, std::vec
   // A set with unknown elements may come out smaller.
   if (has_both && is_set && !planned.is_wholly_known() && made.length() <= planned.length()) return;
   if (!has_both || is_set || planned.length() != made.length()) {
-    wrong.push_back(place(path) + ": the new value is not the planned one");
+    wrong.push_back(location(path) + ": the new value is not the planned one");
     return;
   }
   for (size_t i = 0; i < planned.length(); ++i) {
@@ -112,7 +112,7 @@ void compare(const Value& planned, const Value& made, const Path& path, std::vec
     if (kind == TypeKind::kObject) step = PathStep::attribute(planned.type().attributes()[i].name);
     if (kind == TypeKind::kMap) step = PathStep::index(Value::string(planned.keys()[i]));
     if (kind == TypeKind::kMap && planned.keys()[i] != made.keys()[i]) {
-      wrong.push_back(place(path) + ": the new keys are not the planned ones");
+      wrong.push_back(location(path) + ": the new keys are not the planned ones");
       return;
     }
     compare(planned.elements()[i], made.elements()[i], within(path, std::move(step)), wrong);

@@ -1,5 +1,5 @@
-// What an external provider must not do: plan another value than the one that is configured, or make another one than
-// it planned. Providers on Terraform's older SDK are excused; they say so in their answers.
+// Checks that an external provider plans the configured values and applies the planned ones. Providers on Terraform's
+// legacy SDK are exempt, and declare that in their responses.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace terrace::plugins {
 
-// `provider` is named in the messages. Values are never shown.
+// The errors name `provider` and never show values.
 Diagnostics check_planned(const std::string& provider, const schema::Block& block, const lang::Value& prior,
                           const lang::Value& config, const lang::Value& planned);
 Diagnostics check_applied(const std::string& provider, const lang::Value& planned, const lang::Value& made);

@@ -16,10 +16,10 @@ std::vector<ProviderNeed> needs_of(const std::vector<schema::TypeUse>& uses, sch
   };
   for (const schema::TypeUse& use : uses) {
     const schema::ProviderSchema* schema = built_in.schema(use.source);
-    const bool is_wanted =
+    const bool is_selected =
         config.overrides.contains(use.source) ||
         std::find(config.external.begin(), config.external.end(), use.source) != config.external.end();
-    if (schema == nullptr || is_wanted) {
+    if (schema == nullptr || is_selected) {
       need(use);
     } else if (!use.type.empty()) {
       if (schema->find(use.mode, use.type) == nullptr) need(use).types.insert(use.type);
@@ -48,13 +48,14 @@ void add_constraints(const config::ObjectGraph& graph, std::vector<ProviderNeed>
 
 Diagnostics ExternalProviders::add(const std::vector<schema::TypeUse>& uses, providers::Registry& registry) {
   const std::vector<ProviderNeed> needs = needs_of(uses, registry, config_.value);
-  // What is wrong in that file matters only to those who need a provider from outside.
+  // Errors in the CLI configuration only matter if an external provider is needed.
   if (needs.empty()) return {};
   Diagnostics diagnostics = config_.diagnostics;
   if (!config_.value.allows_external || diagnostics.has_errors()) return diagnostics;
   Checked<LockFile> locked = read_lock_file(files_, join_path(directory_, kLockFile));
   diagnostics.append(std::move(locked.diagnostics));
-  std::vector<std::pair<PluginProgram, bool>> found;  // whether it serves all types, or only those that are lacking
+  // true if it serves all types, not only those that are not built in
+  std::vector<std::pair<PluginProgram, bool>> found;
   for (const ProviderNeed& need : needs) {
     if (diagnostics.has_errors() || !added_.insert(need.source).second) continue;
     const Result<PluginProgram, std::string> program =

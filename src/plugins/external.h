@@ -1,5 +1,5 @@
-// Which providers and types a run needs from outside, and where it finds them: the registry of built-in providers is
-// given those that `terrace init` installed.
+// Finds the external providers and types that a run needs, and adds those that `terrace init` installed to the registry
+// of built-in providers.
 #pragma once
 
 #include <functional>
@@ -14,7 +14,7 @@
 
 namespace terrace::plugins {
 
-// What is not built in, or what the user wants from outside.
+// Returns the providers that are not built in, or that the user replaces with plugins.
 std::vector<ProviderNeed> needs_of(const std::vector<schema::TypeUse>& uses, schema::ProviderRegistry& built_in,
                                    const CliConfig& config);
 // Fills in the version constraints of all modules.
@@ -22,7 +22,7 @@ void add_constraints(const config::ObjectGraph& graph, std::vector<ProviderNeed>
 
 class ExternalProviders {
  public:
-  // `directory` is the root module's; `host` is asked for when a program is needed. `config` outlives this.
+  // `directory` is the root module's. `host` is called when a plugin is needed. `config` must outlive this object.
   ExternalProviders(FileSystem& files, const Checked<CliConfig>& config, std::string directory,
                     const std::string& data_directory, std::function<PluginHost&()> host)
       : files_(files),
@@ -31,7 +31,7 @@ class ExternalProviders {
         data_directory_(join_path(directory_, data_directory)),
         host_(std::move(host)) {}
 
-  // Puts what `uses` need into the registry. What is not installed stays out: whoever uses it says so at its place.
+  // Registers the providers that `uses` need. Skips any that is not installed; each use then reports the error.
   Diagnostics add(const std::vector<schema::TypeUse>& uses, providers::Registry& registry);
 
  private:

@@ -12,15 +12,15 @@ lang::Parameter language_parameter(const schema::FunctionSchema::Parameter& desc
   return {described.name.c_str(), described.type, described.allow_null, described.allow_unknown};
 }
 
-lang::FunctionResult function_result(const Answer& answer, const lang::Type& type, std::size_t arguments) {
-  if (!answer.ok())
-    return lang::call_error(answer.diagnostics.items().front().summary + ": " +
-                            answer.diagnostics.items().front().detail);
-  if (const std::string_view error = find_field(answer.message, 2); !error.empty()) {
+lang::FunctionResult function_result(const Response& response, const lang::Type& type, std::size_t arguments) {
+  if (!response.ok())
+    return lang::call_error(response.diagnostics.items().front().summary + ": " +
+                            response.diagnostics.items().front().detail);
+  if (const std::string_view error = find_field(response.message, 2); !error.empty()) {
     const uint64_t argument = find_number(error, 2, arguments);
     return lang::call_error(std::string(find_field(error, 1)), argument < arguments ? static_cast<int>(argument) : -1);
   }
-  Result<lang::Value, std::string> value = from_dynamic_value(find_field(answer.message, 1), type);
+  Result<lang::Value, std::string> value = from_dynamic_value(find_field(response.message, 1), type);
   if (!value.ok()) return lang::call_error("the provider sent an invalid result: " + value.error());
   return *std::move(value);
 }
@@ -28,12 +28,12 @@ lang::FunctionResult function_result(const Answer& answer, const lang::Type& typ
 }  // namespace
 
 lang::Function external_function(const std::string& name, const schema::FunctionSchema& described,
-                                 std::function<Answer(const std::string&)> ask) {
+                                 std::function<Response(const std::string&)> send) {
   lang::Function function{name.c_str(), {}, std::nullopt, described.result, nullptr};
   for (const schema::FunctionSchema::Parameter& each : described.parameters)
     function.parameters.push_back(language_parameter(each));
   if (described.variadic) function.variadic = language_parameter(*described.variadic);
-  function.run = [&name, &described, ask = std::move(ask)](const lang::Call& call) -> lang::FunctionResult {
+  function.run = [&name, &described, send = std::move(send)](const lang::Call& call) -> lang::FunctionResult {
     MessageWriter request;
     request.text(1, name);
     for (std::size_t i = 0; i < call.arguments.size(); ++i) {
@@ -42,7 +42,7 @@ lang::Function external_function(const std::string& name, const schema::Function
         return lang::Value::unknown(described.result);
       request.message(2, to_dynamic_value(call.arguments[i], parameter.type));
     }
-    return function_result(ask(request.str()), described.result, call.arguments.size());
+    return function_result(send(request.str()), described.result, call.arguments.size());
   };
   return function;
 }

@@ -1,4 +1,4 @@
-// Functions of external providers as functions of the language.
+// Exposes the functions of external providers to the language.
 #pragma once
 
 #include <functional>
@@ -10,8 +10,8 @@
 
 namespace terrace::plugins {
 
-// `ask` sends a CallFunction. `name` and `described` outlive the function.
+// `send` sends a CallFunction request. `name` and `described` must outlive the function.
 lang::Function external_function(const std::string& name, const schema::FunctionSchema& described,
-                                 std::function<Answer(const std::string&)> ask);
+                                 std::function<Response(const std::string&)> send);
 
 }  // namespace terrace::plugins

@@ -1,5 +1,5 @@
-// Runs external providers: programs of their own that answer calls on a socket. A process of terrace has one
-// PluginHost; providers start their programs through it, and it ends them.
+// Runs external providers: plugins that serve calls on a socket. A terrace process has one PluginHost, which starts and
+// stops all plugins.
 #pragma once
 
 #include <memory>
@@ -15,21 +15,21 @@
 namespace terrace::plugins {
 
 struct HostSettings {
-  std::string terraform_version;  // what providers are told
-  std::string cache;              // the folder that keeps their schemas; empty: they are asked for each time
-  int parallelism = 10;           // calls that one program works on at a time
+  std::string terraform_version;  // reported to providers
+  std::string cache;              // the folder of cached schemas; empty disables the cache
+  int parallelism = 10;           // concurrent calls per plugin
 };
 
 class PluginHost {
  public:
-  // Costs nothing until a provider is made.
+  // Starts nothing until a provider is created.
   PluginHost(Loop& loop, Readiness& readiness, FileSystem& files, Random& random, Log& log, HostSettings settings);
-  // Ends all programs that still run.
+  // Stops all plugins that still run.
   ~PluginHost();
   PluginHost(const PluginHost&) = delete;
   PluginHost& operator=(const PluginHost&) = delete;
 
-  // Asks all programs to come to an end with what they are doing: for the first Ctrl-C.
+  // Asks all plugins to cancel their operations, on the first Ctrl-C.
   void interrupt();
 
   struct Impl;

@@ -13,10 +13,10 @@ namespace terrace::plugins {
 
 namespace {
 
-constexpr uint64_t kLargestArchive = uint64_t{2} << 30;
+constexpr uint64_t kMaxArchiveBytes = uint64_t{2} << 30;
 constexpr modules::UnpackLimits kUnpackLimits = {uint64_t{4} << 30, 10'000};
 
-// The folders that are searched where the CLI configuration names no method.
+// Returns the folders to search if the CLI configuration has no installation method.
 std::vector<std::string> usual_mirrors(const Environment& environment) {
   std::vector<std::string> folders = {"terraform.d/plugins", join_path(environment("HOME"), ".terraform.d/plugins")};
   std::string data = environment("XDG_DATA_HOME");
@@ -32,7 +32,7 @@ std::vector<std::string> usual_mirrors(const Environment& environment) {
   return folders;
 }
 
-// Where a package lies in .terraform/providers and in the cache folder.
+// Returns a package's folder under .terraform/providers or under the cache folder.
 std::string package_folder(const std::string& root, const std::string& source, const std::string& version) {
   return join_path(root, fmt::format("{}/{}/{}", source, version, platform()));
 }
@@ -44,11 +44,11 @@ std::string installed_folder(const std::string& data_directory, const std::strin
 }
 
 ProviderInstaller::ProviderInstaller(const Effects& effects, std::string data_directory,
-                                     std::function<void(const std::string&)> say,
+                                     std::function<void(const std::string&)> print,
                                      std::function<void(const std::string&)> progress)
     : effects_(effects),
       data_directory_(std::move(data_directory)),
-      say_(std::move(say)),
+      print_(std::move(print)),
       progress_(std::move(progress)),
       registry_(effects.network, effects.files, effects.environment) {}
 
@@ -74,39 +74,39 @@ void ProviderInstaller::choose_origins(const InstallOptions& options) {
     std::unique_ptr<Origin> origin;
     switch (method.kind) {
       case Kind::kFilesystemMirror:
-        origin = make_filesystem_mirror(effects_.files, method.place);
+        origin = make_filesystem_mirror(effects_.files, method.location);
         break;
       case Kind::kNetworkMirror:
-        origin = make_network_mirror(effects_.network, method.place);
+        origin = make_network_mirror(effects_.network, method.location);
         break;
       case Kind::kDirect:
         origin = make_registry_origin(origin_effects(), platform());
         break;
     }
-    places_.push_back({std::move(method), std::move(origin)});
+    origins_.push_back({std::move(method), std::move(origin)});
   }
 }
 
 Task<Result<ProviderInstaller::Found, std::string>> ProviderInstaller::choose(ProviderNeed need, std::string locked) {
-  std::vector<config::VersionConstraint> wanted;
+  std::vector<config::VersionConstraint> requested;
   if (!need.constraints.empty()) {
     Result<std::vector<config::VersionConstraint>, std::string> read =
         config::parse_version_constraints(need.constraints);
     if (!read) co_return Failure{need.constraints + ": " + read.error()};
-    wanted = *std::move(read);
+    requested = *std::move(read);
   }
   Found best;
   std::optional<config::VersionConstraint> newest;
   std::string last_error;
   bool is_anywhere = false;
   const bool is_explicit = config_.methods.has_value();
-  for (const Place& place : places_) {
-    if (!place.method.serves(need.source)) continue;
-    // Without a choice of the user's, the registry is asked only for what no folder has.
-    if (!is_explicit && is_anywhere && place.method.kind == InstallMethod::Kind::kDirect) break;
+  for (const MethodOrigin& candidate : origins_) {
+    if (!candidate.method.serves(need.source)) continue;
+    // By default, the registry is only queried for providers that no local mirror has.
+    if (!is_explicit && is_anywhere && candidate.method.kind == InstallMethod::Kind::kDirect) break;
     std::string source = need.source;
     const Result<std::vector<std::string>, std::string> versions =
-        co_await read_safely(place.origin->versions(std::move(source)));
+        co_await read_safely(candidate.origin->versions(std::move(source)));
     if (!versions) {
       last_error = versions.error();
       continue;
@@ -115,10 +115,10 @@ Task<Result<ProviderInstaller::Found, std::string>> ProviderInstaller::choose(Pr
     for (const std::string& text : *versions) {
       const auto version = config::parse_version_constraints(text);
       if (!version || version->size() != 1) continue;
-      if (locked.empty() ? !config::allow(wanted, version->front()) : text != locked) continue;
+      if (locked.empty() ? !config::allow(requested, version->front()) : text != locked) continue;
       if (newest && newest->version >= version->front().version) continue;
       newest = version->front();
-      best = {text, place.origin.get()};
+      best = {text, candidate.origin.get()};
     }
   }
   if (best.origin != nullptr) co_return best;
@@ -142,9 +142,9 @@ Task<Status<std::string>> ProviderInstaller::download(std::string address, std::
     progress_(fmt::format("{}: {} MiB", name, size >> 20));
   };
   const Result<modules::Download, std::string> file =
-      co_await modules::download(effects_.network, effects_.files, address, archive, kLargestArchive, report);
+      co_await modules::download(effects_.network, effects_.files, address, archive, kMaxArchiveBytes, report);
   if (!file) co_return Failure{file.error()};
-  if (file->too_large) co_return Failure{fmt::format("the archive is over {} MiB", kLargestArchive >> 20)};
+  if (file->too_large) co_return Failure{fmt::format("the archive is over {} MiB", kMaxArchiveBytes >> 20)};
   co_return Status<std::string>();
 }
 
@@ -172,7 +172,7 @@ Task<Status<std::string>> ProviderInstaller::unpack(Package package, std::string
     done = modules::unpack_archive(archive, folder, kUnpackLimits);
   if (is_address) (void)effects_.files.remove(archive);
   if (!done.ok()) co_return done;
-  if (!has_zip_hash && !package.hashes.empty()) {  // a network mirror may know only the hash of what is unpacked
+  if (!has_zip_hash && !package.hashes.empty()) {  // a network mirror may know only the unpacked package's hash
     const Result<std::string, std::string> unpacked = package_hash(folder);
     if (!unpacked) co_return Failure{unpacked.error()};
     if (std::find(package.hashes.begin(), package.hashes.end(), *unpacked) == package.hashes.end())
@@ -188,9 +188,9 @@ Task<Status<std::string>> ProviderInstaller::unpack(Package package, std::string
 Task<Result<std::string, std::string>> ProviderInstaller::fetch(std::string source, Found found, std::string folder,
                                                                 LockedProvider* locked) {
   const std::string name = fmt::format("{} v{}", shown_source(source), found.version);
-  std::string wanted = source, version = found.version;
+  std::string requested = source, version = found.version;
   const Result<Package, std::string> package =
-      co_await read_safely(found.origin->package(std::move(wanted), std::move(version)));
+      co_await read_safely(found.origin->package(std::move(requested), std::move(version)));
   if (!package) co_return Failure{package.error()};
   std::error_code error;
   std::filesystem::remove_all(folder, error);
@@ -201,7 +201,7 @@ Task<Result<std::string, std::string>> ProviderInstaller::fetch(std::string sour
     if (error) co_return Failure{folder + ": " + error.message()};
     co_return std::string("unauthenticated");
   }
-  // What is there stays incomplete until the whole package is.
+  // The folder gets its final name only when the package is complete.
   const std::string part = folder + ".part";
   std::filesystem::remove_all(part, error);
   made = effects_.files.make_directories(part);
@@ -232,26 +232,26 @@ Result<LockedProvider, std::string> ProviderInstaller::locked_for(const Provider
 Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, InstallOptions options) {
   const std::string name = shown_source(need.source);
   if (config_.overrides.contains(need.source)) {
-    say_(fmt::format("- Using {} as the CLI configuration says (dev_overrides)", name));
+    print_(fmt::format("- Using {} as the CLI configuration says (dev_overrides)", name));
     co_return Status<std::string>();
   }
   const Result<LockedProvider, std::string> chosen = options.upgrade ? LockedProvider() : locked_for(need);
   if (!chosen) co_return Failure{chosen.error()};
   LockedProvider locked = *chosen;
   const std::string before = locked.version;
-  // What is installed already is not asked for anywhere.
+  // An installed package needs no request.
   std::string folder = installed_folder(data_directory_, need.source, before);
   if (!before.empty() && !program_in(effects_.files, folder, need.source).empty()) {
     const Result<std::string, std::string> hash = package_hash(folder);
     if (hash && locked.has(*hash)) {
-      say_(fmt::format("- Using previously-installed {} v{}", name, before));
+      print_(fmt::format("- Using previously-installed {} v{}", name, before));
       co_return Status<std::string>();
     }
   }
-  say_(before.empty() ? fmt::format("- Finding {}{}...", name,
-                                    need.constraints.empty() ? " latest version"
-                                                             : " versions matching \"" + need.constraints + "\"")
-                      : fmt::format("- Reusing previous version of {} from the lock file", name));
+  print_(before.empty() ? fmt::format("- Finding {}{}...", name,
+                                      need.constraints.empty() ? " latest version"
+                                                               : " versions matching \"" + need.constraints + "\"")
+                        : fmt::format("- Reusing previous version of {} from the lock file", name));
   const Result<Found, std::string> found = co_await choose(need, before);
   if (!found) co_return Failure{found.error()};
   if (found->version != before) {
@@ -264,7 +264,7 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
   const std::string cached = config_.cache_directory.empty()
                                  ? std::string()
                                  : package_folder(config_.cache_directory, need.source, found->version);
-  const std::string place = cached.empty() ? folder : cached;
+  const std::string destination = cached.empty() ? folder : cached;
   std::string signer;
   bool is_there = false;
   if (!cached.empty() && !program_in(effects_.files, cached, need.source).empty()) {
@@ -273,8 +273,8 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
   }
   LockedProvider offered;  // the hash of the archive first, then those of the other platforms
   if (!is_there) {
-    say_(fmt::format("- Installing {} v{}...", name, found->version));
-    const Result<std::string, std::string> fetched = co_await fetch(need.source, *found, place, &offered);
+    print_(fmt::format("- Installing {} v{}...", name, found->version));
+    const Result<std::string, std::string> fetched = co_await fetch(need.source, *found, destination, &offered);
     if (!fetched) co_return Failure{fmt::format("Could not install {} v{}: {}", name, found->version, fetched.error())};
     signer = *fetched;
   }
@@ -287,7 +287,7 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
     if (error) co_return Failure{folder + ": " + error.message()};
   }
   if (is_there) {
-    say_(fmt::format("- Using {} v{} from the shared cache directory", name, found->version));
+    print_(fmt::format("- Using {} v{} from the shared cache directory", name, found->version));
     locked_[need.source] = std::move(locked);
     co_return Status<std::string>();
   }
@@ -303,7 +303,7 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
   for (const std::string& each : offered.hashes) {
     if (!locked.has(each)) locked.hashes.push_back(each);
   }
-  say_(fmt::format("- Installed {} v{} ({})", name, found->version, signer));
+  print_(fmt::format("- Installed {} v{} ({})", name, found->version, signer));
   locked_[need.source] = std::move(locked);
   co_return Status<std::string>();
 }

@@ -1,5 +1,5 @@
-// Installs the providers that are not built in, as `terraform init` does: from mirrors, the cache folder or registries,
-// into DATA_DIRECTORY/providers, with their hashes in the lock file. Other commands take them from there.
+// Installs external providers as `terraform init` does: from mirrors, the cache folder or registries, into
+// DATA_DIRECTORY/providers. Records their hashes in the lock file.
 #pragma once
 
 #include <functional>
@@ -19,18 +19,18 @@
 
 namespace terrace::plugins {
 
-// A provider that a configuration needs from outside.
+// An external provider that a configuration requires.
 struct ProviderNeed {
   std::string source;
   std::string constraints;      // of all modules, as text; empty for any version
-  std::set<std::string> types;  // that the built-in provider lacks; empty where there is none
+  std::set<std::string> types;  // the types that the built-in provider lacks; empty if none is built in
   SourceRange range;
 };
 
 struct InstallOptions {
   bool upgrade = false;
   bool lock_readonly = false;
-  std::string plugin_directory;  // the only mirror, where it is given
+  std::string plugin_directory;  // the only mirror, if set
 };
 
 struct MirrorOptions {
@@ -47,12 +47,12 @@ class ProviderInstaller {
     Processes& processes;
     Environment environment;
   };
-  // `say` is given a line for each step, `progress` how much of an archive has arrived.
-  ProviderInstaller(const Effects& effects, std::string data_directory, std::function<void(const std::string&)> say,
+  // `print` receives a line for each step, and `progress` the progress of a download.
+  ProviderInstaller(const Effects& effects, std::string data_directory, std::function<void(const std::string&)> print,
                     std::function<void(const std::string&)> progress);
 
   Task<Diagnostics> install(std::vector<ProviderNeed> needs, CliConfig config, InstallOptions options);
-  // Copies their archives into a folder instead (mirror_writer.cpp).
+  // Copies the providers' archives into a mirror folder (mirror_writer.cpp).
   Task<Diagnostics> mirror(std::vector<ProviderNeed> needs, MirrorOptions options);
 
  private:
@@ -61,12 +61,12 @@ class ProviderInstaller {
     Origin* origin = nullptr;
   };
   OriginEffects origin_effects();
-  // What the lock file has, if anything; an error where the configuration doesn't allow that version.
+  // Returns the lock file's entry, if any. Fails if the configuration does not allow the locked version.
   Result<LockedProvider, std::string> locked_for(const ProviderNeed& need) const;
   void choose_origins(const InstallOptions& options);
   Task<Status<std::string>> install_one(ProviderNeed need, InstallOptions options);
   Task<Result<Found, std::string>> choose(ProviderNeed need, std::string locked);
-  // Puts the package into `folder`; gives who signed it.
+  // Installs the package into `folder`, and returns its signer.
   Task<Result<std::string, std::string>> fetch(std::string source, Found found, std::string folder,
                                                LockedProvider* locked);
   Task<Status<std::string>> unpack(Package package, std::string name, std::string folder, LockedProvider* locked);
@@ -75,23 +75,23 @@ class ProviderInstaller {
   Task<Status<std::string>> mirror_package(std::string source, std::string version, std::string system,
                                            std::string folder);
 
-  struct Place {
+  struct MethodOrigin {
     InstallMethod method;
     std::unique_ptr<Origin> origin;
   };
   Effects effects_;
   std::string data_directory_;
-  std::function<void(const std::string&)> say_, progress_;
+  std::function<void(const std::string&)> print_, progress_;
   modules::Registry registry_;
   CliConfig config_;
-  std::vector<Place> places_;
+  std::vector<MethodOrigin> origins_;
   LockFile locked_;
 };
 
-// The folder of a version that is installed for the working directory.
+// Returns the folder of a version that is installed for the working directory.
 std::string installed_folder(const std::string& data_directory, const std::string& source, const std::string& version);
 
-// The program that was installed for `source`, checked against the lock file; no path where none is.
+// Returns the installed plugin of `source`, checked against the lock file. Its path is empty if none is installed.
 Result<PluginProgram, std::string> installed_program(FileSystem& files, const std::string& data_directory,
                                                      const CliConfig& config, const LockFile& locked,
                                                      const std::string& source);

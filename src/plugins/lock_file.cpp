@@ -25,16 +25,16 @@ Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path) {
   Checked<hcl::File> file = hcl::parse_file(std::make_shared<SourceFile>(SourceFile{path, *std::move(text)}));
   locked.diagnostics = std::move(file.diagnostics);
   if (locked.diagnostics.has_errors()) {
-    locked.diagnostics = with_places_in_words(std::move(locked.diagnostics));
+    locked.diagnostics = with_inlined_locations(std::move(locked.diagnostics));
     return locked;
   }
   const Checked<hcl::BodyContent> providers = file.value.body->partial_content({{}, {{"provider", {"source"}}}});
   for (const hcl::Block& block : providers.value.blocks) {
-    const Checked<hcl::BodyContent> said =
+    const Checked<hcl::BodyContent> decoded =
         block.body->partial_content({{{"version", true}, {"constraints"}, {"hashes"}}, {}});
-    locked.diagnostics.append(said.diagnostics);
+    locked.diagnostics.append(decoded.diagnostics);
     LockedProvider provider;
-    for (const hcl::Attribute& each : said.value.attributes) {
+    for (const hcl::Attribute& each : decoded.value.attributes) {
       const lang::Value value = lang::constant(*each.expression, locked.diagnostics).value_or(lang::Value());
       if (each.name == "hashes" && value.type().is_tuple()) {
         for (const lang::Value& hash : value.elements()) {
@@ -48,7 +48,7 @@ Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path) {
     }
     locked.value[block.labels[0]] = std::move(provider);
   }
-  locked.diagnostics = with_places_in_words(std::move(locked.diagnostics));
+  locked.diagnostics = with_inlined_locations(std::move(locked.diagnostics));
   return locked;
 }
 

@@ -15,7 +15,7 @@ inline constexpr const char* kLockFile = ".terraform.lock.hcl";
 
 struct LockedProvider {
   std::string version;
-  std::string constraints;          // empty where none are written
+  std::string constraints;          // empty if there are none
   std::vector<std::string> hashes;  // "h1:..." of the unpacked package, "zh:..." of an archive
 
   bool has(const std::string& hash) const;
@@ -23,9 +23,9 @@ struct LockedProvider {
 
 using LockFile = std::map<std::string, LockedProvider>;  // by source
 
-// Empty where there is no such file.
+// Returns an empty lock file if the file does not exist.
 Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path);
-// As Terraform writes it.
+// Formats the lock file as Terraform does.
 std::string to_text(const LockFile& locked);
 
 }  // namespace terrace::plugins

@@ -16,7 +16,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Sets `list`.`name` in a JSON file, and keeps what earlier runs wrote there.
+// Sets `list`.`name` in a JSON file, and keeps the entries of earlier runs.
 Status<std::string> add_entry(FileSystem& files, const std::string& path, const char* list, const std::string& name,
                               Json entry) {
   const Result<std::string, FileError> text = files.read(path);
@@ -45,10 +45,10 @@ Diagnostics check(const MirrorOptions& options) {
 
 }  // namespace
 
-// The archive gets its name only once it is whole and checked.
+// The archive gets its final name only when it is complete and verified.
 Task<Status<std::string>> ProviderInstaller::mirror_package(std::string source, std::string version, std::string system,
                                                             std::string folder) {
-  say_(fmt::format("  - Downloading package for {}...", system));
+  print_(fmt::format("  - Downloading package for {}...", system));
   const std::unique_ptr<Origin> origin = make_registry_origin(origin_effects(), system);
   Result<Package, std::string> package = co_await read_safely(origin->package(source, version));
   if (!package) co_return Failure{package.error()};
@@ -73,7 +73,7 @@ Task<Status<std::string>> ProviderInstaller::mirror_package(std::string source, 
   std::filesystem::remove_all(unpacked, error);
   std::filesystem::remove(part, error);
   if (!done.ok()) co_return done;
-  say_("  - Package authenticated: " + package->signer);
+  print_("  - Package authenticated: " + package->signer);
   Json archive = {{"url", name}, {"hashes", Json::array({*hash})}};
   done = add_entry(effects_.files, join_path(folder, version + ".json"), "archives", system, std::move(archive));
   if (done.ok()) done = add_entry(effects_.files, join_path(folder, "index.json"), "versions", version, Json::object());
@@ -81,12 +81,12 @@ Task<Status<std::string>> ProviderInstaller::mirror_package(std::string source, 
 }
 
 Task<Status<std::string>> ProviderInstaller::mirror_one(ProviderNeed need, MirrorOptions options) {
-  say_(fmt::format("- Mirroring {}...", shown_source(need.source)));
+  print_(fmt::format("- Mirroring {}...", shown_source(need.source)));
   const Result<LockedProvider, std::string> locked = locked_for(need);
   if (!locked) co_return Failure{locked.error()};
   const Result<Found, std::string> found = co_await choose(need, locked->version);
   if (!found) co_return Failure{found.error()};
-  say_(fmt::format("  - Selected v{}{}", found->version, locked->version.empty() ? "" : " to match the lock file"));
+  print_(fmt::format("  - Selected v{}{}", found->version, locked->version.empty() ? "" : " to match the lock file"));
   for (const std::string& system : options.platforms) {
     const Status<std::string> done =
         co_await mirror_package(need.source, found->version, system, join_path(options.folder, need.source));
@@ -105,8 +105,8 @@ Task<Diagnostics> ProviderInstaller::mirror(std::vector<ProviderNeed> needs, Mir
   if (diagnostics.has_errors()) co_return diagnostics;
   locked_ = std::move(locked.value);
   if (options.platforms.empty()) options.platforms.push_back(platform());
-  // From registries alone: the CLI configuration may name the very mirror that is made.
-  places_.emplace_back().origin = make_registry_origin(origin_effects(), options.platforms[0]);
+  // Use only registries: the CLI configuration may name the mirror that is being written.
+  origins_.emplace_back().origin = make_registry_origin(origin_effects(), options.platforms[0]);
   for (const ProviderNeed& need : needs) {
     const Status<std::string> done = co_await mirror_one(need, options);
     if (!done.ok()) diagnostics.error("Failed to copy provider", done.error() + ".", need.range);

@@ -70,9 +70,9 @@ class NetworkMirror final : public Origin {
 
   Task<Result<Package, std::string>> package(std::string source, std::string version) override {
     const std::string path = source + "/" + version + ".json";
-    const Result<Json, std::string> said = co_await read(path);
-    if (!said) co_return Failure{said.error()};
-    const Json archive = said->value("archives", Json::object()).value(platform(), Json::object());
+    const Result<Json, std::string> listing = co_await read(path);
+    if (!listing) co_return Failure{listing.error()};
+    const Json archive = listing->value("archives", Json::object()).value(platform(), Json::object());
     const std::string url = archive.value("url", "");
     if (url.empty()) co_return Failure{fmt::format("{}{} has no archive for {}", address_, path, platform())};
     Package found;
@@ -85,9 +85,9 @@ class NetworkMirror final : public Origin {
   Task<Result<Json, std::string>> read(std::string path) {
     const std::string url = address_ + path;
     Headers none;
-    const Result<HttpResponse, std::string> answer = co_await modules::get(network_, url, none, nullptr);
-    if (!answer) co_return Failure{answer.error()};
-    Json document = checked_json(answer->body);
+    const Result<HttpResponse, std::string> response = co_await modules::get(network_, url, none, nullptr);
+    if (!response) co_return Failure{response.error()};
+    Json document = checked_json(response->body);
     if (!document.is_object()) co_return Failure{url + " did not return JSON"};
     co_return document;
   }

@@ -1,4 +1,4 @@
-// Where packages of providers come from: a folder, a mirror on the network, or the registry that the address names.
+// The sources of provider packages: a filesystem mirror, a network mirror, or the provider's registry.
 #pragma once
 
 #include <memory>
@@ -16,36 +16,36 @@ namespace terrace::plugins {
 
 // One version of a provider for this platform.
 struct Package {
-  std::string folder;               // unpacked already: it is linked, not copied
-  std::string archive;              // a path, or an address to fetch it from
-  std::vector<std::string> hashes;  // one of them must be the archive's; empty where nothing says
-  std::vector<std::string> others;  // of archives for other platforms that the same signature covers
-  std::string signer;               // "signed by HashiCorp"; empty where nobody signed
+  std::string folder;               // an unpacked package, which is linked instead of copied
+  std::string archive;              // a path or a URL
+  std::vector<std::string> hashes;  // one must match the archive; empty if the origin has none
+  std::vector<std::string> others;  // hashes for other platforms that the same signature covers
+  std::string signer;               // "signed by HashiCorp"; empty if unsigned
 };
 
 class Origin {
  public:
   virtual ~Origin() = default;
-  // Every version for this platform; empty where the provider is not there.
+  // Lists the versions for this platform; none if the origin lacks the provider.
   virtual Task<Result<std::vector<std::string>, std::string>> versions(std::string source) = 0;
   virtual Task<Result<Package, std::string>> package(std::string source, std::string version) = 0;
 };
 
-// All of it outlives the origins.
+// All members outlive the origins.
 struct OriginEffects {
   FileSystem& files;
   Network& network;
   Processes& processes;
   modules::Registry& registry;
-  std::string temporary;  // a folder for what a check of signatures needs
+  std::string temporary;  // a folder for the files of the signature check
 };
 
 std::unique_ptr<Origin> make_filesystem_mirror(FileSystem& files, std::string folder);
 std::unique_ptr<Origin> make_network_mirror(Network& network, std::string address);
-// `system` is the platform whose packages it gives.
+// `system` is the platform to fetch packages for.
 std::unique_ptr<Origin> make_registry_origin(const OriginEffects& effects, std::string system);
 
-// Answers of mirrors and registries are read as they come: one of another form is an error, not an exception.
+// Runs `work`, and turns a JSON exception from a malformed response into an error.
 template <typename Answer>
 Task<Answer> read_safely(Task<Answer> work) {
   try {

@@ -16,7 +16,7 @@ namespace terrace::plugins {
 
 namespace {
 
-// Programs have hundreds of megabytes: they are read in parts.
+// Hashes a file in chunks, because plugins have hundreds of megabytes.
 Result<std::string, std::string> file_digest(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);

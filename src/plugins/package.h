@@ -1,4 +1,4 @@
-// The package of a provider: a folder with its program, or the archive that holds it.
+// Provider packages: a folder with the plugin, or an archive of that folder.
 #pragma once
 
 #include <string>
@@ -7,16 +7,16 @@
 
 namespace terrace::plugins {
 
-// "linux_amd64", as registries name it.
+// Returns this platform as registries name it: "linux_amd64".
 std::string platform();
 
-// "hashicorp/aws" of the public registry's source, as messages name it; the whole source of another one's.
+// Returns the source as messages show it: "hashicorp/aws" for the public registry, otherwise unchanged.
 std::string shown_source(const std::string& source);
 
-// The program in an unpacked package; empty where there is none.
+// Returns the plugin's path in an unpacked package, or an empty string.
 std::string program_in(FileSystem& files, const std::string& folder, const std::string& source);
 
-// "h1:..." of an unpacked package and "zh:..." of an archive, as the lock file has them.
+// These return the lock file's hashes: "h1:..." of an unpacked package, and "zh:..." of an archive.
 Result<std::string, std::string> package_hash(const std::string& folder);
 Result<std::string, std::string> archive_hash(const std::string& path);
 

@@ -13,7 +13,7 @@ Poller::Poller()
     : epoll_(::epoll_create1(EPOLL_CLOEXEC)), timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
   watch(timer_, EPOLLIN, [this](uint32_t) {
     uint64_t times = 0;
-    // One that was set again in the same turn has not come yet.
+    // A timer that was reset during this dispatch has not expired yet.
     if (::read(timer_, &times, sizeof times) < 0) return;
     const std::function<void()> on_time = std::move(on_time_);
     on_time_ = nullptr;
@@ -41,7 +41,7 @@ void Poller::forget(int fd) {
 
 void Poller::set_timer(Duration length, std::function<void()> on_time) {
   itimerspec when{};
-  // None at all would take the timer back.
+  // Zero would cancel the timer.
   const auto nanoseconds = std::max<int64_t>(length.count(), 1);
   if (length.count() >= 0) {
     when.it_value.tv_sec = nanoseconds / 1'000'000'000;
@@ -58,7 +58,7 @@ void Poller::dispatch(Duration timeout) {
       ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), static_cast<int>(milliseconds));
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];
-    // An earlier function may have taken it away.
+    // An earlier callback may have removed the descriptor.
     auto watched = watched_.find(event.data.fd);
     if (watched == watched_.end()) continue;
     const std::function<void(uint32_t)> on_ready = watched->second;

@@ -1,5 +1,5 @@
-// Several descriptors behind one: epoll with a function for each. The loop waits for the one, and whoever can't wait on
-// the loop turns the functions itself.
+// Watches several descriptors with epoll, each with a callback. The loop waits on fd(); blocking callers call
+// dispatch() themselves.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,14 @@ class Poller {
   Poller(const Poller&) = delete;
   Poller& operator=(const Poller&) = delete;
 
-  // Can be read as soon as dispatch() has something to do.
+  // Returns a descriptor that is readable when dispatch() has work.
   int fd() const { return epoll_; }
-  // `on_ready` gets the events (EPOLLIN, ...) that came. A descriptor that is there already changes what it waits for.
+  // Calls `on_ready` with the events that occur (EPOLLIN, ...). Watching a descriptor again replaces its events.
   void watch(int fd, uint32_t events, std::function<void(uint32_t)> on_ready);
   void forget(int fd);
-  // Calls `on_time` once, after `length`; a negative one takes that back.
+  // Calls `on_time` once, after `length`. A negative length cancels the timer.
   void set_timer(Duration length, std::function<void()> on_time);
-  // Waits for `timeout` at most (negative: for ever) and calls the functions of all that is ready.
+  // Waits up to `timeout` (negative: forever), and runs the callbacks of all ready descriptors.
   void dispatch(Duration timeout);
 
  private:

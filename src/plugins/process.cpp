@@ -29,7 +29,7 @@ constexpr Duration kEndTime = std::chrono::seconds(2);
 constexpr size_t kKeptLines = 100;
 constexpr size_t kShownLines = 40;
 
-// A key and a certificate for this connection alone.
+// Creates a key and a certificate for this connection alone.
 Status<std::string> make_identity(const Clock& clock, Random& random, std::string& certificate, std::string& key) {
   Result<pki::PrivateKey, std::string> made = pki::make_key(pki::KeyKind::kEcdsaP256);
   if (!made.ok()) return Failure{made.error()};
@@ -48,7 +48,7 @@ Status<std::string> make_identity(const Clock& clock, Random& random, std::strin
   return {};
 }
 
-// The certificate of a handshake: DER in base64, on one line and without padding.
+// Converts the handshake's certificate to PEM. It arrives as DER in base64, on one line and without padding.
 std::string pem_of(std::string text) {
   while (text.size() % 4 != 0) text += '=';
   std::string pem = "-----BEGIN CERTIFICATE-----\n";
@@ -76,7 +76,7 @@ Process::~Process() {
   end();
 }
 
-// ---- beginning ----
+// ---- startup ----
 
 Diagnostics Process::start() {
   const std::string name = shown_source(program_.source);
@@ -146,7 +146,7 @@ Diagnostics Process::read_handshake() {
   if (end == std::string::npos) {
     const std::string why = has_ended_ ? fmt::format("{} exited with {} during start-up.", program_.path, ending())
                                        : program_.path + " did not answer within a minute.";
-    return error_of(summary, why + last_words());
+    return error_of(summary, why + last_output());
   }
   const std::vector<std::string> parts = split(handshake_.substr(0, end), '|');
   if (parts.size() < 5 || parts[0] != "1" || parts[2] != "unix" || parts[4] != "grpc")
@@ -174,7 +174,7 @@ Diagnostics Process::read_handshake() {
   return {};
 }
 
-// ---- what it says ----
+// ---- output ----
 
 void Process::read_output(int fd, bool is_errors) {
   std::array<char, 65536> buffer{};
@@ -211,23 +211,23 @@ void Process::take_line(const std::string& line) {
       services_.log.write(level, fmt::format("provider {}: {}", shown_source(program_.source), line));
     return;
   }
-  said_.push_back(line);
-  if (said_.size() > kKeptLines) said_.pop_front();
+  recent_lines_.push_back(line);
+  if (recent_lines_.size() > kKeptLines) recent_lines_.pop_front();
   if (services_.log.enabled(LogLevel::kDebug))
     services_.log.write(LogLevel::kDebug, fmt::format("provider {}: {}", shown_source(program_.source), line));
 }
 
-// What it printed before it ended: the trace of a panic from its beginning.
-std::string Process::last_words() const {
-  if (said_.empty()) return "";
-  size_t first = said_.size() > 10 ? said_.size() - 10 : 0;
-  for (size_t i = 0; i < said_.size(); ++i) {
-    if (!said_[i].starts_with("panic:") && !said_[i].starts_with("fatal error:")) continue;
+// Returns the plugin's last output, from the start of the trace if it panicked.
+std::string Process::last_output() const {
+  if (recent_lines_.empty()) return "";
+  size_t first = recent_lines_.size() > 10 ? recent_lines_.size() - 10 : 0;
+  for (size_t i = 0; i < recent_lines_.size(); ++i) {
+    if (!recent_lines_[i].starts_with("panic:") && !recent_lines_[i].starts_with("fatal error:")) continue;
     first = i;
     break;
   }
   std::string text = "\n\nIt printed:\n";
-  for (size_t i = first; i < said_.size() && i < first + kShownLines; ++i) text += "\n  " + said_[i];
+  for (size_t i = first; i < recent_lines_.size() && i < first + kShownLines; ++i) text += "\n  " + recent_lines_[i];
   return text;
 }
 
@@ -237,54 +237,54 @@ std::string Process::path_of(std::string_view method) const {
   return fmt::format("tfplugin{}.Provider/{}", protocol_, method);
 }
 
-Answer Process::answer_of(Call& call, std::string_view method) {
-  Answer answer;
+Response Process::response_of(Call& call, std::string_view method) {
+  Response response;
   if (call.status == 0) {
-    // The connection stays. Whoever kills this process now leaves no file.
+    // The connection stays open. Removing the socket now leaves no file behind if terrace is killed.
     if (!folder_.empty() && !certificate_.empty()) remove_socket();
-    answer.has_come = true;
-    answer.message = std::move(call.answer);
+    response.received = true;
+    response.message = std::move(call.response);
   } else {
-    answer.diagnostics = no_answer(call, method);
+    response.diagnostics = call_errors(call, method);
   }
-  return answer;
+  return response;
 }
 
-Diagnostics Process::no_answer(const Call& call, std::string_view method) {
+Diagnostics Process::call_errors(const Call& call, std::string_view method) {
   const std::string name = shown_source(program_.source);
   if (call.status > 0) {
     return error_of(fmt::format("Provider {} failed", name),
                     fmt::format("It could not answer the call {}: {} (gRPC status {}).", method,
                                 call.message.empty() ? "no reason given" : call.message, call.status));
   }
-  // Its end is a moment behind that of the connection.
+  // The process exits shortly after the connection closes.
   const Duration limit = services_.loop.clock().monotonic() + kEndTime;
   while (!has_ended_ && services_.loop.clock().monotonic() < limit) poller_.dispatch(std::chrono::milliseconds(100));
   if (!has_ended_)
     return error_of(fmt::format("Provider {} did not answer", name),
                     fmt::format("The call {} failed: {}.", method, call.message));
-  if (std::exchange(has_told_end_, true))
+  if (std::exchange(has_reported_exit_, true))
     return error_of(fmt::format("Provider {} ended unexpectedly", name),
                     fmt::format("It could not take or finish the call {}. Another error of this run has the provider's "
                                 "last output.",
                                 method));
   const int signal = status_.signal;
   std::string why =
-      "This is a bug in the provider. Report it to the provider's developers with the output below." + last_words();
+      "This is a bug in the provider. Report it to the provider's developers with the output below." + last_output();
   if (signal == SIGKILL) why = "Something outside stopped it, often because the machine has too little memory.";
   if (signal == SIGTERM || signal == SIGINT) why = "Something outside stopped it.";
   return error_of(fmt::format("Provider {} ended unexpectedly", name),
                   fmt::format("{} ended with {} during the call {}. {}", program_.path, ending(), method, why));
 }
 
-Answer Process::ask(std::string_view method, std::string request) {
+Response Process::call_blocking(std::string_view method, std::string request) {
   Call call;
   call.path = path_of(method);
   call.request = std::move(request);
-  if (!connection_) return Answer{false, "", no_answer(call, method)};
+  if (!connection_) return Response{false, "", call_errors(call, method)};
   connection_->begin(call);
   while (!call.done) poller_.dispatch(kForEver);
-  return answer_of(call, method);
+  return response_of(call, method);
 }
 
 Task<void> Process::drive(std::shared_ptr<Process> self) {
@@ -296,7 +296,7 @@ Task<void> Process::drive(std::shared_ptr<Process> self) {
   self->is_driven_ = false;
 }
 
-Task<Answer> Process::call(std::string method, std::string request) {
+Task<Response> Process::call(std::string method, std::string request) {
   const std::shared_ptr<Process> self = shared_from_this();
   Semaphore::Acquire acquiring = free_.acquire();
   co_await acquiring;
@@ -313,7 +313,7 @@ Task<Answer> Process::call(std::string method, std::string request) {
     --waiting_;
   }
   free_.release();
-  co_return answer_of(call, method);
+  co_return response_of(call, method);
 }
 
 void Process::interrupt() {
@@ -323,14 +323,14 @@ void Process::interrupt() {
   connection_->begin(*stop_);
 }
 
-// ---- the end ----
+// ---- shutdown ----
 
 void Process::note_end() {
   if (has_ended_ || !child_ || !child_->poll()) return;
   status_ = child_->wait();
   has_ended_ = true;
   poller_.forget(child_->exit_fd());
-  // What it said last is still in the pipe.
+  // Its last output is still in the pipes.
   for (int i = 0; i < 16; ++i) {
     read_output(errors_->get(), true);
     read_output(output_->get(), false);
@@ -348,7 +348,7 @@ void Process::remove_socket() {
   folder_.clear();
 }
 
-void Process::ask_to_end() {
+void Process::request_shutdown() {
   if (!connection_ || has_ended_ || shutdown_) return;
   shutdown_ = std::make_unique<Call>();
   shutdown_->path = "plugin.GRPCController/Shutdown";
@@ -357,7 +357,7 @@ void Process::ask_to_end() {
 
 void Process::end() {
   if (!child_) return;
-  ask_to_end();
+  request_shutdown();
   const Duration limit = services_.loop.clock().monotonic() + kEndTime;
   while (!has_ended_) {
     const Duration left = limit - services_.loop.clock().monotonic();

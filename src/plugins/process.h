@@ -1,4 +1,4 @@
-// One running program of an external provider: started, asked, and ended.
+// One running provider plugin: starts it, calls it and stops it.
 #pragma once
 
 #include <deque>
@@ -17,15 +17,15 @@
 
 namespace terrace::plugins {
 
-// What came of a call: a message, or errors that say why there is none.
-struct Answer {
-  bool has_come = false;
+// The result of a call: a message, or the errors that explain its absence.
+struct Response {
+  bool received = false;
   std::string message;
   Diagnostics diagnostics;
   bool ok() const { return !diagnostics.has_errors(); }
 };
 
-// Its methods run on the loop's thread. While nothing is asked nobody reads what it prints, so it may stand still.
+// All methods run on the loop's thread. The plugin's output is only read during calls, so it may block between them.
 class Process : public std::enable_shared_from_this<Process> {
  public:
   Process(Services& services, PluginProgram program);
@@ -33,21 +33,21 @@ class Process : public std::enable_shared_from_this<Process> {
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
-  // Starts the program; connect() waits until it takes calls. Between the two others can be started.
+  // Starts the plugin; connect() waits until it accepts calls. Other plugins can be started in between.
   Diagnostics start();
   Diagnostics connect();
   int protocol() const { return protocol_; }
   const PluginProgram& program() const { return program_; }
 
-  // Calls a method of the provider's service and blocks until the answer is there.
-  Answer ask(std::string_view method, std::string request);
-  // The same on the loop, side by side with others.
-  Task<Answer> call(std::string method, std::string request);
+  // Calls a method of the provider's service and blocks until the response arrives.
+  Response call_blocking(std::string_view method, std::string request);
+  // Calls a method on the loop, concurrently with other calls.
+  Task<Response> call(std::string method, std::string request);
 
-  // Asks it to come to an end with what it does.
+  // Asks the plugin to cancel its operations.
   void interrupt();
-  // Asks it to end, then waits for that. Several end side by side where each is asked first.
-  void ask_to_end();
+  // Asks the plugin to exit; end() waits for that. Asking several plugins first lets them exit concurrently.
+  void request_shutdown();
   void end();
   bool has_ended() const { return has_ended_; }
 
@@ -60,9 +60,9 @@ class Process : public std::enable_shared_from_this<Process> {
   Diagnostics read_handshake();
   void remove_socket();
   std::string ending();
-  std::string last_words() const;
-  Diagnostics no_answer(const Call& call, std::string_view method);
-  Answer answer_of(Call& call, std::string_view method);
+  std::string last_output() const;
+  Diagnostics call_errors(const Call& call, std::string_view method);
+  Response response_of(Call& call, std::string_view method);
   static Task<void> drive(std::shared_ptr<Process> self);
   std::string path_of(std::string_view method) const;
 
@@ -70,26 +70,26 @@ class Process : public std::enable_shared_from_this<Process> {
   PluginProgram program_;
   Poller poller_;
   Semaphore free_;
-  std::string folder_;  // for its socket
+  std::string folder_;  // holds the socket
   std::string socket_;
   std::string certificate_;
   std::string key_;
-  std::string handshake_;  // what it has written to its standard output before the first line was whole
+  std::string handshake_;  // the standard output until its first line is complete
   std::optional<Subprocess> child_;
   std::optional<Descriptor> output_;  // the reading ends of its standard output and error
   std::optional<Descriptor> errors_;
   ExitStatus status_;
   int protocol_ = 0;
-  int waiting_ = 0;  // calls on the loop
+  int waiting_ = 0;  // calls in progress on the loop
   bool is_driven_ = false;
   bool has_ended_ = false;
   bool is_connected_ = false;
-  bool has_told_end_ = false;
+  bool has_reported_exit_ = false;
   std::string output_line_;
   std::string errors_line_;
-  std::deque<std::string> said_;  // its last lines that are no log entries
+  std::deque<std::string> recent_lines_;  // the last lines of output that are not log entries
   std::unique_ptr<Connection> connection_;
-  std::unique_ptr<Call> prints_;  // never ends: what the program prints comes here
+  std::unique_ptr<Call> prints_;  // an endless call that streams the plugin's output
   std::unique_ptr<Call> stop_;
   std::unique_ptr<Call> shutdown_;
 };

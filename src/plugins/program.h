@@ -1,5 +1,4 @@
-// An external provider as the installer finds it, and what makes a provider of it. Where programs come from is the
-// business of src/plugins/install*; how they run, that of host.h.
+// An installed plugin, and the functions that turn it into a provider. installer.h installs plugins; host.h runs them.
 #pragma once
 
 #include <memory>
@@ -14,21 +13,21 @@ class PluginHost;
 
 struct PluginProgram {
   std::string source;   // "registry.terraform.io/hashicorp/aws"
-  std::string version;  // "6.46.0"; empty for one that is being developed
-  std::string path;     // the program's file
+  std::string version;  // "6.46.0"; empty for a dev override
+  std::string path;     // the executable
 };
 
-// Starts the programs whose schemas are not in the cache, side by side, and asks them. The errors say which of them
-// can't be used and why.
+// Starts the plugins whose schemas are not cached, concurrently, and fetches the schemas. Returns an error for each
+// unusable plugin.
 Diagnostics load_schemas(const std::vector<PluginProgram>& programs, PluginHost& host);
 
-// One provider configuration, served by the program. Its schema() is there at once, from the cache or from the program;
-// it is empty where load_schemas() has errors for the program, and every check gives them. `host` outlives the
+// Creates one provider configuration that the plugin serves. Its schema() is available at once. If load_schemas()
+// failed for the plugin, the schema is empty and every validation returns those errors. `host` must outlive the
 // provider.
 std::unique_ptr<schema::Provider> make_plugin_provider(const PluginProgram& program, PluginHost& host);
 
-// Both as one: the types of `built_in`, and those that only `external` has. `external` is configured when one of its
-// types is first used.
+// Combines two providers: the types of `built_in`, plus those that only `external` has. `external` is configured when
+// one of its types is first used.
 std::unique_ptr<schema::Provider> combine(std::unique_ptr<schema::Provider> built_in,
                                           std::unique_ptr<schema::Provider> external);
 

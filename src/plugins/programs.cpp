@@ -11,7 +11,7 @@ namespace terrace::plugins {
 
 namespace {
 
-// What a file of the cache begins with; the number of the protocol follows.
+// The start of a cache file. The protocol's version follows.
 constexpr std::string_view kCacheHeader = "terrace provider schema 2, protocol ";
 
 }  // namespace
@@ -31,12 +31,12 @@ Programs::~Programs() {
   for (const std::weak_ptr<Process>& one : running_) {
     if (std::shared_ptr<Process> process = one.lock()) left.push_back(std::move(process));
   }
-  for (const std::shared_ptr<Process>& process : left) process->ask_to_end();
+  for (const std::shared_ptr<Process>& process : left) process->request_shutdown();
   for (const std::shared_ptr<Process>& process : left) process->end();
 }
 
 std::string Programs::cache_file(const PluginProgram& program) {
-  // One that is being developed may change at any time.
+  // A dev override may change at any time, so it is not cached.
   if (services_.settings.cache.empty() || program.version.empty()) return "";
   const Result<FileInfo, FileError> info = services_.files.info(program.path);
   if (!info.ok()) return "";
@@ -66,28 +66,29 @@ std::shared_ptr<Process> Programs::start(const PluginProgram& program, Diagnosti
   return process;
 }
 
-std::shared_ptr<const Schemas> Programs::ask(const PluginProgram& program, const std::shared_ptr<Process>& process) {
+std::shared_ptr<const Schemas> Programs::fetch_schemas(const PluginProgram& program,
+                                                       const std::shared_ptr<Process>& process) {
   Schemas found;
   found.diagnostics = process->connect();
   if (found.diagnostics.has_errors()) return std::make_shared<const Schemas>(std::move(found));
-  Answer answer = process->ask(process->protocol() == 5 ? "GetSchema" : "GetProviderSchema", "");
-  if (!answer.ok()) {
-    found.diagnostics = answer.diagnostics;
+  Response response = process->call_blocking(process->protocol() == 5 ? "GetSchema" : "GetProviderSchema", "");
+  if (!response.ok()) {
+    found.diagnostics = response.diagnostics;
     return std::make_shared<const Schemas>(std::move(found));
   }
   // Older providers don't have this call.
-  answer.message +=
-      MessageWriter().text(kIdentitiesField, process->ask("GetResourceIdentitySchemas", "").message).str();
-  Checked<schema::ProviderSchema> read = read_schemas(answer.message, process->protocol());
+  response.message +=
+      MessageWriter().text(kIdentitiesField, process->call_blocking("GetResourceIdentitySchemas", "").message).str();
+  Checked<schema::ProviderSchema> read = read_schemas(response.message, process->protocol());
   found.types = std::move(read.value);
   found.diagnostics = std::move(read.diagnostics);
   const std::string path = cache_file(program);
   if (!found.diagnostics.has_errors()) {
     idle_[program.path].push_back(process);
-    // The cache saves time only: without it the next run asks again.
+    // The cache is only an optimization: without it the next run fetches the schemas again.
     if (!path.empty() && services_.files.make_directories(services_.settings.cache, 0700).ok())
       (void)services_.files.write_atomic(
-          path, fmt::format("{}{}\n{}", kCacheHeader, process->protocol(), answer.message), 0600);
+          path, fmt::format("{}{}\n{}", kCacheHeader, process->protocol(), response.message), 0600);
   }
   return std::make_shared<const Schemas>(std::move(found));
 }
@@ -103,7 +104,7 @@ void Programs::load(const std::vector<PluginProgram>& programs) {
     known = std::make_shared<const Schemas>(Schemas{{}, std::move(diagnostics)});
     if (process) started.emplace_back(program, std::move(process));
   }
-  for (const auto& [program, process] : started) schemas_[program.path] = ask(program, process);
+  for (const auto& [program, process] : started) schemas_[program.path] = fetch_schemas(program, process);
 }
 
 std::shared_ptr<const Schemas> Programs::schemas(const PluginProgram& program) {
@@ -123,7 +124,7 @@ std::shared_ptr<Process> Programs::take(const PluginProgram& program, Diagnostic
   return diagnostics.has_errors() ? nullptr : process;
 }
 
-void Programs::give_back(std::shared_ptr<Process> process, bool is_configured) {
+void Programs::release(std::shared_ptr<Process> process, bool is_configured) {
   if (!process || process->has_ended()) return;
   if (is_configured)
     process->end();

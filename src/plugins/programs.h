@@ -1,4 +1,4 @@
-// The programs of a host: their schemas, from the cache where it has them, and those that run.
+// The plugins of a host: their cached schemas and their running processes.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace terrace::plugins {
 
 struct Schemas {
   schema::ProviderSchema types;
-  Diagnostics diagnostics;  // errors where the program could not tell
+  Diagnostics diagnostics;  // errors if the plugin did not return its schemas
 };
 
 class Programs {
@@ -26,20 +26,20 @@ class Programs {
   Programs& operator=(const Programs&) = delete;
 
   const Services& services() const { return services_; }
-  // Finds out what is not known yet, side by side.
+  // Loads the missing schemas, concurrently.
   void load(const std::vector<PluginProgram>& programs);
   std::shared_ptr<const Schemas> schemas(const PluginProgram& program);
-  // A program that takes calls and has no configuration yet. Null with errors.
+  // Returns a connected, unconfigured process, or null with errors.
   std::shared_ptr<Process> take(const PluginProgram& program, Diagnostics& diagnostics);
-  // One that was not configured serves the next who asks; any other ends.
-  void give_back(std::shared_ptr<Process> process, bool is_configured);
+  // Keeps an unconfigured process for the next take(), and stops a configured one.
+  void release(std::shared_ptr<Process> process, bool is_configured);
   void interrupt();
 
  private:
   std::string cache_file(const PluginProgram& program);
   std::shared_ptr<const Schemas> cached(const PluginProgram& program);
   std::shared_ptr<Process> start(const PluginProgram& program, Diagnostics& diagnostics);
-  std::shared_ptr<const Schemas> ask(const PluginProgram& program, const std::shared_ptr<Process>& process);
+  std::shared_ptr<const Schemas> fetch_schemas(const PluginProgram& program, const std::shared_ptr<Process>& process);
 
   Services services_;
   std::map<std::string, std::shared_ptr<const Schemas>> schemas_;      // by the program's path

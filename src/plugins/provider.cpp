@@ -1,12 +1,12 @@
-// PluginProvider: the calls of schema::Provider as those of the plugin protocol.
+// PluginProvider: translates the calls of schema::Provider to the plugin protocol.
 #include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
 
 #include <map>
-#include "plugins/answers.h"
 #include "plugins/consistency.h"
+#include "plugins/diagnostics.h"
 #include "plugins/functions.h"
 #include "plugins/package.h"
 #include "plugins/program.h"
@@ -23,14 +23,14 @@ namespace {
 using lang::Type;
 using lang::Value;
 
-// Arguments that people know an object by.
+// Returns true for arguments by which users identify an object.
 bool is_name(std::string_view argument) {
   constexpr std::array<std::string_view, 6> kNames = {"name", "title", "bucket", "domain", "identifier", "cidr_block"};
   return std::find(kNames.begin(), kNames.end(), argument) != kNames.end() || argument.ends_with("_name") ||
          argument.ends_with("_identifier");
 }
 
-// What a person who looks for a planned object may know it by. Nothing that the schema calls sensitive.
+// Describes a planned object so that a user can find it. Omits sensitive attributes.
 std::string known_by(const schema::Block& block, const Value& planned) {
   std::string text;
   if (!planned.has_content()) return text;
@@ -43,10 +43,10 @@ std::string known_by(const schema::Block& block, const Value& planned) {
   return text.empty() ? text : "\n\nIt was to have:\n" + text;
 }
 
-// Of an answer to an opening or a renewal.
-schema::Lease read_lease(const std::string& type, std::string_view answer, int private_field) {
-  schema::Lease lease{type, std::string(find_field(answer, private_field)), std::nullopt};
-  if (const auto at = static_cast<int64_t>(find_number(find_field(answer, 2), 1)); at > 0) lease.renew_at_s = at;
+// Decodes the response to an open or a renew call.
+schema::Lease read_lease(const std::string& type, std::string_view reply, int private_field) {
+  schema::Lease lease{type, std::string(find_field(reply, private_field)), std::nullopt};
+  if (const auto at = static_cast<int64_t>(find_number(find_field(reply, 2), 1)); at > 0) lease.renew_at_s = at;
   return lease;
 }
 
@@ -55,7 +55,7 @@ class PluginProvider final : public schema::Provider {
   PluginProvider(PluginProgram program, Programs& programs)
       : program_(std::move(program)), programs_(programs), schemas_(programs.schemas(program_)) {}
 
-  ~PluginProvider() override { programs_.give_back(std::move(process_), is_configured_); }
+  ~PluginProvider() override { programs_.release(std::move(process_), is_configured_); }
   PluginProvider(const PluginProvider&) = delete;
   PluginProvider& operator=(const PluginProvider&) = delete;
 
@@ -67,7 +67,7 @@ class PluginProvider final : public schema::Provider {
   }
 
   Diagnostics validate_resource(std::string_view type, const Value& config) override {
-    // The last part says that write-only arguments are known here.
+    // The last field declares support for write-only arguments.
     const std::string request = MessageWriter()
                                     .text(1, type)
                                     .message(2, value_of(config, type_of(schema().resources, type)))
@@ -83,7 +83,7 @@ class PluginProvider final : public schema::Provider {
   }
 
   Task<Diagnostics> configure(Value config) override {
-    // The same again changes nothing.
+    // Repeating the same configuration has no effect.
     if (is_configured_ && config.identical(configuration_)) co_return Diagnostics();
     const std::string request = MessageWriter()
                                     .text(1, programs_.services().settings.terraform_version)
@@ -91,13 +91,13 @@ class PluginProvider final : public schema::Provider {
                                     .str();
     const auto done = std::make_shared<Event>(programs_.services().loop);
     configuring_ = done;
-    Task<Answer> calling = call_now("Configure", "ConfigureProvider", request, 1);
-    Answer answer = co_await calling;
+    Task<Response> calling = call_now("Configure", "ConfigureProvider", request, 1);
+    Response reply = co_await calling;
     configuring_ = nullptr;
     done->set();
     is_configured_ = process_ != nullptr;
-    configuration_ = answer.ok() ? std::move(config) : Value();
-    co_return std::move(answer.diagnostics);
+    configuration_ = reply.ok() ? std::move(config) : Value();
+    co_return std::move(reply.diagnostics);
   }
 
   bool upgrades_every_state(std::string_view) const override { return true; }
@@ -107,9 +107,9 @@ class PluginProvider final : public schema::Provider {
                                     .number(2, static_cast<uint64_t>(version))
                                     .message(3, MessageWriter().text(1, raw_json).str())
                                     .str();
-    Answer answer = ask("UpgradeResourceState", "UpgradeResourceState", request, 2);
-    Checked<Value> result{Value(), std::move(answer.diagnostics)};
-    result.value = read_value(answer.message, 1, type_of(schema().resources, type), result.diagnostics);
+    Response reply = call_blocking("UpgradeResourceState", "UpgradeResourceState", request, 2);
+    Checked<Value> result{Value(), std::move(reply.diagnostics)};
+    result.value = read_value(reply.message, 1, type_of(schema().resources, type), result.diagnostics);
     return result;
   }
 
@@ -121,13 +121,13 @@ class PluginProvider final : public schema::Provider {
                                     .text(3, request.private_data)
                                     .text(6, identity_message(request.type, request.identity))
                                     .str();
-    Task<Answer> calling = call("ReadResource", "ReadResource", message, 2);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("ReadResource", "ReadResource", message, 2);
+    Response reply = co_await calling;
     schema::ReadResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    response.new_state = read_value(answer.message, 1, type, response.diagnostics);
-    response.private_data = find_field(answer.message, 3);
-    response.identity = read_identity(request.type, find_field(answer.message, 5));
+    response.diagnostics = std::move(reply.diagnostics);
+    response.new_state = read_value(reply.message, 1, type, response.diagnostics);
+    response.private_data = find_field(reply.message, 3);
+    response.identity = read_identity(request.type, find_field(reply.message, 5));
     co_return response;
   }
 
@@ -141,13 +141,13 @@ class PluginProvider final : public schema::Provider {
                                     .message(4, value_of(request.config, type))
                                     .text(5, request.private_data)
                                     .str();
-    Task<Answer> calling = call("PlanResourceChange", "PlanResourceChange", message, 4);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("PlanResourceChange", "PlanResourceChange", message, 4);
+    Response reply = co_await calling;
     schema::PlanResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    response.planned = read_value(answer.message, 1, type, response.diagnostics);
+    response.diagnostics = std::move(reply.diagnostics);
+    response.planned = read_value(reply.message, 1, type, response.diagnostics);
     bool is_legacy = false;
-    MessageReader fields(answer.message);
+    MessageReader fields(reply.message);
     while (fields.next()) {
       if (fields.field() == 2) response.requires_replace.push_back(read_path(fields.bytes()));
       if (fields.field() == 3) response.private_data = fields.text();
@@ -167,21 +167,21 @@ class PluginProvider final : public schema::Provider {
                                     .message(4, value_of(request.config, type))
                                     .text(5, request.private_data)
                                     .str();
-    Task<Answer> calling = call("ApplyResourceChange", "ApplyResourceChange", message, 3);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("ApplyResourceChange", "ApplyResourceChange", message, 3);
+    Response reply = co_await calling;
     schema::ApplyResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    if (!answer.has_come) {
-      // It never said what became of the object.
+    response.diagnostics = std::move(reply.diagnostics);
+    if (!reply.received) {
+      // The provider did not report the object's new state.
       response.new_state = request.prior;
       response.private_data = request.private_data;
       response.unsettled = request.prior.is_null() && has_begun_;
       co_return response;
     }
-    response.new_state = read_value(answer.message, 1, type, response.diagnostics);
-    response.private_data = find_field(answer.message, 2);
-    response.identity = read_identity(request.type, find_field(answer.message, 5));
-    const bool is_legacy = find_number(answer.message, 4) != 0;
+    response.new_state = read_value(reply.message, 1, type, response.diagnostics);
+    response.private_data = find_field(reply.message, 2);
+    response.identity = read_identity(request.type, find_field(reply.message, 5));
+    const bool is_legacy = find_number(reply.message, 4) != 0;
     if (!is_legacy && !response.diagnostics.has_errors())
       response.diagnostics.append(check_applied(name(), request.planned, response.new_state));
     co_return response;
@@ -211,13 +211,13 @@ class PluginProvider final : public schema::Provider {
                                     .text(5, request.type)
                                     .text(6, request.private_data)
                                     .str();
-    Task<Answer> calling = call("MoveResourceState", "MoveResourceState", message, 2);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("MoveResourceState", "MoveResourceState", message, 2);
+    Response reply = co_await calling;
     schema::ReadResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    response.new_state = read_value(answer.message, 1, type_of(schema().resources, request.type), response.diagnostics);
-    response.private_data = find_field(answer.message, 3);
-    response.identity = read_identity(request.type, find_field(answer.message, 4));
+    response.diagnostics = std::move(reply.diagnostics);
+    response.new_state = read_value(reply.message, 1, type_of(schema().resources, request.type), response.diagnostics);
+    response.private_data = find_field(reply.message, 3);
+    response.identity = read_identity(request.type, find_field(reply.message, 4));
     co_return response;
   }
 
@@ -230,58 +230,58 @@ class PluginProvider final : public schema::Provider {
   Task<schema::OpenResponse> open_ephemeral(schema::DataRequest request) override {
     const Type& type = type_of(schema().ephemerals, request.type);
     const std::string message = MessageWriter().text(1, request.type).message(2, value_of(request.config, type)).str();
-    Task<Answer> calling = call("OpenEphemeralResource", "OpenEphemeralResource", message, 1);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("OpenEphemeralResource", "OpenEphemeralResource", message, 1);
+    Response reply = co_await calling;
     schema::OpenResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    response.value = read_value(answer.message, 3, type, response.diagnostics);
-    response.lease = read_lease(request.type, answer.message, 4);
+    response.diagnostics = std::move(reply.diagnostics);
+    response.value = read_value(reply.message, 3, type, response.diagnostics);
+    response.lease = read_lease(request.type, reply.message, 4);
     co_return response;
   }
 
   Task<Checked<schema::Lease>> renew_ephemeral(schema::Lease lease) override {
     const std::string message = MessageWriter().text(1, lease.type).text(2, lease.private_data).str();
-    Task<Answer> calling = call("RenewEphemeralResource", "RenewEphemeralResource", message, 1);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("RenewEphemeralResource", "RenewEphemeralResource", message, 1);
+    Response reply = co_await calling;
     Checked<schema::Lease> result;
-    result.diagnostics = std::move(answer.diagnostics);
-    result.value = read_lease(lease.type, answer.message, 3);
+    result.diagnostics = std::move(reply.diagnostics);
+    result.value = read_lease(lease.type, reply.message, 3);
     if (result.value.private_data.empty()) result.value.private_data = lease.private_data;
     co_return result;
   }
 
   Task<Diagnostics> close_ephemeral(schema::Lease lease) override {
     const std::string message = MessageWriter().text(1, lease.type).text(2, lease.private_data).str();
-    Task<Answer> calling = call("CloseEphemeralResource", "CloseEphemeralResource", message, 1);
-    Answer answer = co_await calling;
-    co_return std::move(answer.diagnostics);
+    Task<Response> calling = call("CloseEphemeralResource", "CloseEphemeralResource", message, 1);
+    Response reply = co_await calling;
+    co_return std::move(reply.diagnostics);
   }
 
   const lang::Function* function(std::string_view name) override {
     const auto described = schema().functions.find(name);
     if (described == schema().functions.end()) return nullptr;
-    const auto [place, is_new] = functions_.try_emplace(described->first);
+    const auto [entry, is_new] = functions_.try_emplace(described->first);
     if (is_new)
-      place->second = external_function(described->first, described->second, [this](const std::string& request) {
-        return ask("CallFunction", "CallFunction", request, 0);
+      entry->second = external_function(described->first, described->second, [this](const std::string& request) {
+        return call_blocking("CallFunction", "CallFunction", request, 0);
       });
-    return &place->second;
+    return &entry->second;
   }
 
   Task<schema::DataResponse> read_data(schema::DataRequest request) override {
     const Type& type = type_of(schema().data_sources, request.type);
     const std::string message = MessageWriter().text(1, request.type).message(2, value_of(request.config, type)).str();
-    Task<Answer> calling = call("ReadDataSource", "ReadDataSource", message, 2);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("ReadDataSource", "ReadDataSource", message, 2);
+    Response reply = co_await calling;
     schema::DataResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    response.state = read_value(answer.message, 1, type, response.diagnostics);
+    response.diagnostics = std::move(reply.diagnostics);
+    response.state = read_value(reply.message, 1, type, response.diagnostics);
     co_return response;
   }
 
   bool needs_intent(std::string_view) const override { return true; }
 
-  // Only a person can find it.
+  // The protocol cannot recover an interrupted create, so the user must find the object.
   Task<schema::ReadResponse> recover_create(schema::RecoverRequest request) override {
     schema::ReadResponse response;
     const schema::TypeSchema& type = schema().resources.at(request.type);
@@ -314,8 +314,8 @@ class PluginProvider final : public schema::Provider {
     return found == nullptr ? kNone : found->implied_type;
   }
 
-  Value read_value(std::string_view answer, int field, const Type& type, Diagnostics& diagnostics) const {
-    Result<Value, std::string> value = from_dynamic_value(find_field(answer, field), type);
+  Value read_value(std::string_view reply, int field, const Type& type, Diagnostics& diagnostics) const {
+    Result<Value, std::string> value = from_dynamic_value(find_field(reply, field), type);
     if (value.ok()) return *std::move(value);
     diagnostics.error("Invalid response from a provider",
                       fmt::format("Provider {} sent a value that does not fit its own schema: {}. This is a bug in the "
@@ -325,11 +325,11 @@ class PluginProvider final : public schema::Provider {
   }
 
   Task<schema::ImportResponse> import_objects(std::string request) {
-    Task<Answer> calling = call("ImportResourceState", "ImportResourceState", request, 2);
-    Answer answer = co_await calling;
+    Task<Response> calling = call("ImportResourceState", "ImportResourceState", request, 2);
+    Response reply = co_await calling;
     schema::ImportResponse response;
-    response.diagnostics = std::move(answer.diagnostics);
-    MessageReader fields(answer.message);
+    response.diagnostics = std::move(reply.diagnostics);
+    MessageReader fields(reply.message);
     while (fields.next()) {
       if (fields.field() != 1) continue;
       schema::ImportedObject object;
@@ -342,7 +342,7 @@ class PluginProvider final : public schema::Provider {
     co_return response;
   }
 
-  // Both give nothing where the type has no identity, or this one does not fit it: the provider then goes by the id.
+  // Both return empty if the type has no identity or this one does not match it. The provider then uses the ID.
   std::string identity_message(const std::string& type, const std::string& json) const {
     const schema::Block& block = schema().resources.at(type).identity;
     if (json.empty() || block.attributes.empty()) return "";
@@ -357,7 +357,7 @@ class PluginProvider final : public schema::Provider {
     return value.ok() && value->has_content() ? state::encode_value(*value, value->type()) : "";
   }
 
-  // The program, started at the first call. Once it has failed it is not started again.
+  // Starts the plugin on the first call. A plugin that has failed is not restarted.
   bool is_ready(Diagnostics& diagnostics) {
     if (!process_ && !failure_.has_errors()) {
       failure_ = schemas_->diagnostics;
@@ -369,50 +369,51 @@ class PluginProvider final : public schema::Provider {
 
   const char* method(const char* in_5, const char* in_6) const { return process_->protocol() == 5 ? in_5 : in_6; }
 
-  // The provider's own diagnostics are those in the field `said` of its answer.
-  Answer ask(const char* in_5, const char* in_6, const std::string& request, int said) {
-    Answer answer;
-    if (!is_ready(answer.diagnostics)) return answer;
-    answer = process_->ask(method(in_5, in_6), request);
-    answer.diagnostics.append(read_diagnostics(answer.message, said));
-    return answer;
+  // The provider's own diagnostics are in `diagnostics_field` of its response.
+  Response call_blocking(const char* in_5, const char* in_6, const std::string& request, int diagnostics_field) {
+    Response reply;
+    if (!is_ready(reply.diagnostics)) return reply;
+    reply = process_->call_blocking(method(in_5, in_6), request);
+    reply.diagnostics.append(read_diagnostics(reply.message, diagnostics_field));
+    return reply;
   }
 
-  Task<Answer> call(const char* in_5, const char* in_6, std::string request, int said) {
+  Task<Response> call(const char* in_5, const char* in_6, std::string request, int diagnostics_field) {
     if (const std::shared_ptr<Event> configured = configuring_) {
       Event& event = *configured;
       co_await event;
     }
-    Task<Answer> calling = call_now(in_5, in_6, std::move(request), said);
+    Task<Response> calling = call_now(in_5, in_6, std::move(request), diagnostics_field);
     co_return co_await calling;
   }
 
-  Task<Answer> call_now(const char* in_5, const char* in_6, std::string request, int said) {
-    Answer answer;
-    if (!is_ready(answer.diagnostics)) co_return answer;
+  Task<Response> call_now(const char* in_5, const char* in_6, std::string request, int diagnostics_field) {
+    Response reply;
+    if (!is_ready(reply.diagnostics)) co_return reply;
     has_begun_ = true;
-    Task<Answer> calling = process_->call(method(in_5, in_6), std::move(request));
-    answer = co_await calling;
-    answer.diagnostics.append(read_diagnostics(answer.message, said));
-    co_return answer;
+    Task<Response> calling = process_->call(method(in_5, in_6), std::move(request));
+    reply = co_await calling;
+    reply.diagnostics.append(read_diagnostics(reply.message, diagnostics_field));
+    co_return reply;
   }
 
-  Diagnostics validate(const char* in_5, const char* in_6, const std::string& request, int said, const Value& config) {
-    Answer answer = ask(in_5, in_6, request, said);
-    hide_secrets(answer.diagnostics, config);
-    return std::move(answer.diagnostics);
+  Diagnostics validate(const char* in_5, const char* in_6, const std::string& request, int diagnostics_field,
+                       const Value& config) {
+    Response reply = call_blocking(in_5, in_6, request, diagnostics_field);
+    hide_secrets(reply.diagnostics, config);
+    return std::move(reply.diagnostics);
   }
 
   PluginProgram program_;
   Programs& programs_;
   std::shared_ptr<const Schemas> schemas_;
   std::shared_ptr<Process> process_;
-  std::map<std::string, lang::Function> functions_;  // those that were asked for
+  std::map<std::string, lang::Function> functions_;  // created on demand
   Diagnostics failure_;
   Value configuration_;
   std::shared_ptr<Event> configuring_;  // other calls wait for it
   bool is_configured_ = false;
-  bool has_begun_ = false;  // a call was made that may have changed something
+  bool has_begun_ = false;  // a call may have changed something
 };
 
 }  // namespace

@@ -21,14 +21,14 @@ using Json = nlohmann::json;
 constexpr const char* kHashiCorpKey = "34365D9472D7468F";
 
 bool is_spoken(const Json& protocols) {
-  // Old registries leave them out.
+  // Old registries omit the protocols.
   if (!protocols.is_array() || protocols.empty()) return true;
   return std::any_of(protocols.begin(), protocols.end(), [](const Json& each) {
     return each.is_string() && (each.get<std::string>().starts_with("5.") || each.get<std::string>().starts_with("6."));
   });
 }
 
-// The bytes of a key in ASCII armor; empty for a text that is none.
+// Decodes an ASCII-armored key. Returns an empty string if the text is not one.
 std::string without_armor(const std::string& armor) {
   const std::size_t begin = armor.find("\n\n"), windows = armor.find("\r\n\r\n");
   const std::size_t from =
@@ -45,10 +45,10 @@ class RegistryOrigin final : public Origin {
   RegistryOrigin(const OriginEffects& effects, std::string system) : effects_(effects), system_(std::move(system)) {}
 
   Task<Result<std::vector<std::string>, std::string>> versions(std::string source) override {
-    const Result<Json, std::string> said = co_await read(source, "/versions");
-    if (!said) co_return Failure{said.error()};
+    const Result<Json, std::string> listing = co_await read(source, "/versions");
+    if (!listing) co_return Failure{listing.error()};
     std::vector<std::string> found;
-    for (const Json& each : said->value("versions", Json::array())) {
+    for (const Json& each : listing->value("versions", Json::array())) {
       const Json platforms = each.value("platforms", Json::array());
       const bool is_here =
           platforms.empty() || std::any_of(platforms.begin(), platforms.end(), [this](const Json& one) {
@@ -62,13 +62,13 @@ class RegistryOrigin final : public Origin {
   Task<Result<Package, std::string>> package(std::string source, std::string version) override {
     std::string path = "/" + version + "/download/" + system_;
     path.replace(path.rfind('_'), 1, "/");
-    const Result<Json, std::string> said = co_await read(source, path);
-    if (!said) co_return Failure{said.error()};
+    const Result<Json, std::string> listing = co_await read(source, path);
+    if (!listing) co_return Failure{listing.error()};
     Package found;
-    found.archive = resolve_url(url_, said->value("download_url", ""));
-    const std::string name = said->value("filename", ""), sum = said->value("shasum", "");
-    const std::string list_url = resolve_url(url_, said->value("shasums_url", ""));
-    const std::string signature_url = resolve_url(url_, said->value("shasums_signature_url", ""));
+    found.archive = resolve_url(url_, listing->value("download_url", ""));
+    const std::string name = listing->value("filename", ""), sum = listing->value("shasum", "");
+    const std::string list_url = resolve_url(url_, listing->value("shasums_url", ""));
+    const std::string signature_url = resolve_url(url_, listing->value("shasums_signature_url", ""));
     Headers none;
     const Result<HttpResponse, std::string> list = co_await modules::get(effects_.network, list_url, none, nullptr);
     if (!list) co_return Failure{list.error()};
@@ -77,7 +77,7 @@ class RegistryOrigin final : public Origin {
     if (!signature) co_return Failure{signature.error()};
     if (sum.size() != 64 || list->body.find(sum + "  " + name + "\n") == std::string::npos)
       co_return Failure{fmt::format("{} does not have the checksum that the registry gives for {}", list_url, name)};
-    const Json keys = said->value("signing_keys", Json::object()).value("gpg_public_keys", Json::array());
+    const Json keys = listing->value("signing_keys", Json::object()).value("gpg_public_keys", Json::array());
     const Result<std::string, std::string> signer = co_await check_signature(list->body, signature->body, keys);
     if (!signer) co_return Failure{signer.error()};
     found.signer = *signer;
@@ -98,15 +98,15 @@ class RegistryOrigin final : public Origin {
     if (!base) co_return Failure{base.error()};
     const std::string url = *base + source.substr(host.size() + 1) + path;
     Headers headers = effects_.registry.authorization(host);
-    const Result<HttpResponse, std::string> answer =
+    const Result<HttpResponse, std::string> response =
         co_await modules::get(effects_.network, url, std::move(headers), &url_);
-    if (!answer) co_return Failure{answer.error()};
-    Json document = checked_json(answer->body);
+    if (!response) co_return Failure{response.error()};
+    Json document = checked_json(response->body);
     if (!document.is_object()) co_return Failure{url + " did not return JSON"};
     co_return document;
   }
 
-  // Who signed `list`, by one of the keys; an error where none of them did.
+  // Verifies the signature of `list` and returns the signer. Fails if none of the keys signed it.
   Task<Result<std::string, std::string>> check_signature(std::string list, std::string signature, Json keys) {
     const std::string list_path = join_path(effects_.temporary, "SHA256SUMS");
     const std::string signature_path = list_path + ".sig", ring = join_path(effects_.temporary, "key.gpg");
@@ -135,7 +135,7 @@ class RegistryOrigin final : public Origin {
 
   OriginEffects effects_;
   std::string system_;
-  std::string url_;  // of the last answer, which relative addresses in it start from
+  std::string url_;  // the last response's URL, the base of relative URLs in it
 };
 
 }  // namespace

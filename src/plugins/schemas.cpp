@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "plugins/answers.h"
+#include "plugins/diagnostics.h"
 #include "plugins/wire.h"
 #include "state/value_json.h"
 
@@ -18,7 +18,7 @@ using schema::Block;
 using schema::NestedBlock;
 using schema::Nesting;
 
-// The protocol's numbers. A group is a single block that is always there.
+// Converts the protocol's nesting mode. A group is a single block that is always present.
 Nesting nesting_of(uint64_t number) {
   switch (number) {
     case 2:
@@ -67,7 +67,7 @@ class SchemaReader {
     return schema::TypeSchema(version, std::move(content));
   }
 
-  // Entries of a map from names to schemas.
+  // Decodes one entry of a map from names to schemas.
   void add_type(std::string_view entry, schema::TypeSchemas& types) {
     std::string name;
     schema::TypeSchema schema;
@@ -90,9 +90,9 @@ class SchemaReader {
     }
   }
 
-  // An answer to GetResourceIdentitySchemas.
-  void add_identities(std::string_view answer, schema::ProviderSchema& into) {
-    MessageReader entries(answer);
+  // Decodes a response to GetResourceIdentitySchemas.
+  void add_identities(std::string_view response, schema::ProviderSchema& into) {
+    MessageReader entries(response);
     while (entries.next()) {
       const std::string name(find_field(entries.bytes(), 1));
       if (entries.field() != 1 || !into.resources.contains(name)) continue;
@@ -169,7 +169,7 @@ class SchemaReader {
     return made;
   }
 
-  // hashicorp/aws has 114,000 attributes and 626 types of them.
+  // Caches parsed types: hashicorp/aws has 114,000 attributes, but only 626 distinct types.
   Type type(std::string_view json) {
     auto known = types_.find(json);
     if (known != types_.end()) return known->second;
@@ -198,10 +198,10 @@ class SchemaReader {
 
 }  // namespace
 
-Checked<schema::ProviderSchema> read_schemas(std::string_view answer, int protocol) {
+Checked<schema::ProviderSchema> read_schemas(std::string_view response, int protocol) {
   Checked<schema::ProviderSchema> result;
   SchemaReader reader(protocol);
-  MessageReader fields(answer);
+  MessageReader fields(response);
   while (fields.next()) {
     if (fields.field() == 1) result.value.provider = reader.type_schema(fields.bytes()).block;
     if (fields.field() == 2) reader.add_type(fields.bytes(), result.value.resources);

@@ -1,4 +1,4 @@
-// What an external provider says of its types, in the terms of src/schema.
+// Converts the schemas of an external provider to those of src/schema.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@
 
 namespace terrace::plugins {
 
-// Not of the protocol: the answer to GetResourceIdentitySchemas may follow the schemas under this number.
+// A private field number. The response to GetResourceIdentitySchemas may be appended to the schemas under it.
 inline constexpr int kIdentitiesField = 1000;
 
-// An answer to GetSchema of protocol 5 or to GetProviderSchema of protocol 6.
-Checked<schema::ProviderSchema> read_schemas(std::string_view answer, int protocol);
+// Decodes a response to GetSchema (protocol 5) or GetProviderSchema (protocol 6).
+Checked<schema::ProviderSchema> read_schemas(std::string_view response, int protocol);
 
 }  // namespace terrace::plugins

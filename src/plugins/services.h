@@ -1,4 +1,4 @@
-// What every part of the host needs of the outside world.
+// The effects and settings that all parts of the plugin host share.
 #pragma once
 
 #include "plugins/host.h"

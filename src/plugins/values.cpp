@@ -15,7 +15,7 @@ using lang::TypeKind;
 using lang::Value;
 using nlohmann::json;
 
-constexpr uint64_t kRefinedUnknown = 12;  // the extension that also tells what is known of an unknown value
+constexpr uint64_t kRefinedUnknown = 12;  // the msgpack extension for an unknown value with refinements
 
 json number_json(const Number& number) {
   if (std::optional<int64_t> integer = number.to_int64()) return *integer;
@@ -69,9 +69,9 @@ json value_json(const Value& value, const Type& type) {
   return nullptr;
 }
 
-// What is wrong, with the place in front once it is known.
+// A decoding error. The path is prepended once it is known.
 struct Unreadable {
-  std::string place;
+  std::string location;
   std::string what;
 };
 
@@ -103,11 +103,11 @@ class Reader {
   }
 
  private:
-  [[noreturn]] static void fail(const std::string& wanted) { throw Unreadable{"", wanted + " is required"}; }
+  [[noreturn]] static void fail(const std::string& expected) { throw Unreadable{"", expected + " is required"}; }
 
   static Value unknown(const json::binary_t& extension, const Type& type) {
     lang::Refinement refinement;
-    // A map that begins with 1: false says that the value is not null.
+    // A map that starts with 1: false marks the value as not null.
     refinement.not_null =
         extension.subtype() == kRefinedUnknown && extension.size() > 2 && extension[1] == 0x01 && extension[2] == 0xC2;
     return Value::unknown(type, std::move(refinement));
@@ -131,11 +131,11 @@ class Reader {
     return *parsed;
   }
 
-  Value at(const std::string& place, const json& from, const Type& type) {
+  Value at(const std::string& location, const json& from, const Type& type) {
     try {
       return read(from, type);
     } catch (Unreadable& wrong) {
-      wrong.place = place + wrong.place;
+      wrong.location = location + wrong.location;
       throw;
     }
   }
@@ -183,7 +183,8 @@ Result<Value, std::string> from_msgpack(std::string_view bytes, const Type& type
   try {
     return Reader().read(parsed, type);
   } catch (const Unreadable& wrong) {
-    return Failure{wrong.place.empty() ? wrong.what : wrong.place.substr(wrong.place[0] == '.') + ": " + wrong.what};
+    return Failure{wrong.location.empty() ? wrong.what
+                                          : wrong.location.substr(wrong.location[0] == '.') + ": " + wrong.what};
   }
 }
 

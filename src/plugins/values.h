@@ -1,4 +1,4 @@
-// Values as external providers read and write them: msgpack by the schema's type.
+// Encodes values for external providers, as msgpack guided by the schema's type.
 #pragma once
 
 #include <string>
@@ -10,11 +10,11 @@
 
 namespace terrace::plugins {
 
-// Marks are left out.
+// Encodes a value without its marks.
 std::string to_msgpack(const lang::Value& value, const lang::Type& type);
 Result<lang::Value, std::string> from_msgpack(std::string_view bytes, const lang::Type& type);
 
-// The protocol's message for a value, which holds msgpack or JSON. An empty message is a null.
+// Encodes the protocol's DynamicValue, which holds msgpack or JSON. An empty message means null.
 std::string to_dynamic_value(const lang::Value& value, const lang::Type& type);
 Result<lang::Value, std::string> from_dynamic_value(std::string_view message, const lang::Type& type);
 

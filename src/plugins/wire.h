@@ -1,4 +1,4 @@
-// Protocol buffers as far as the plugin protocol uses them: numbers as varints, and bytes.
+// The subset of protocol buffers that the plugin protocol uses: varints and bytes.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@ namespace terrace::plugins {
 // Writes a message, field by field.
 class MessageWriter {
  public:
-  MessageWriter& number(int field, uint64_t value);           // left out where it is 0
-  MessageWriter& text(int field, std::string_view value);     // left out where it is empty
-  MessageWriter& message(int field, std::string_view value);  // there even if it is empty
+  MessageWriter& number(int field, uint64_t value);           // omitted if 0
+  MessageWriter& text(int field, std::string_view value);     // omitted if empty
+  MessageWriter& message(int field, std::string_view value);  // written even if empty
   const std::string& str() const { return out_; }
 
  private:
@@ -20,7 +20,7 @@ class MessageWriter {
   std::string out_;
 };
 
-// Reads one: `while (fields.next())` goes from field to field. Fields of unknown types are passed over.
+// Reads a message: `while (fields.next())` visits each field. Skips fields of unknown wire types.
 class MessageReader {
  public:
   explicit MessageReader(std::string_view message) : rest_(message) {}
@@ -42,7 +42,7 @@ class MessageReader {
   bool failed_ = false;
 };
 
-// The last value of a field; empty where there is none.
+// Returns the last value of a field, or an empty string.
 std::string_view find_field(std::string_view message, int field);
 uint64_t find_number(std::string_view message, int field, uint64_t otherwise = 0);
 

@@ -47,9 +47,9 @@ constexpr uint32_t kMadeByUnix = 3U << 8;
 constexpr uint32_t kSizesFollow = 0x8, kNameIsUtf8 = 0x800;
 constexpr uint32_t kDeflated = 8;
 constexpr uint32_t kRegularFile = 0100000, kReadOnlyOfDos = 1;
-constexpr uint32_t kNoDate = 0, kDateOfFiles = 0x8a21;  // what a time of zero wraps around to
+constexpr uint32_t kNoDate = 0, kDateOfFiles = 0x8a21;  // a zero time wraps around to this date
 
-// The fields that stand before an entry and again in the list at the end.
+// Adds the fields that the local header and the central directory share.
 Bytes& add_common(Bytes& to, const ArchiveMember& member) {
   return to.two(kVersion)
       .two(kSizesFollow | (is_ascii(member.name) ? 0 : kNameIsUtf8))
@@ -80,7 +80,7 @@ std::string tar_header(std::string_view name, std::string_view prefix, uint32_t 
   put(record, 116, octal(0, 7));  // group
   put(record, 124, octal(size, 11));
   put(record, 136, octal(0, 11));  // time
-  put(record, 148, "        ");    // the sum of all, taken with spaces in its place
+  put(record, 148, "        ");    // the checksum, which is computed with spaces in this field
   record[156] = type;
   put(record, 257,
       std::string_view("ustar\0"
@@ -101,7 +101,7 @@ void pad(std::string& text) {
   text.resize((text.size() + kRecord - 1) / kRecord * kRecord, '\0');
 }
 
-// Where a long name is cut at a slash, so that both parts fit; nothing where it can't be.
+// Returns the slash at which to split a long name so that both parts fit, or nullopt.
 std::optional<std::size_t> cut_of(std::string_view name) {
   const std::size_t slash = name.substr(0, kLongestPrefix + 1).rfind('/');
   if (slash == std::string_view::npos || slash == 0 || slash > kLongestPrefix) return std::nullopt;
@@ -109,7 +109,7 @@ std::optional<std::size_t> cut_of(std::string_view name) {
   return rest == 0 || rest > kLongestName ? std::nullopt : std::optional(slash);
 }
 
-// "27 path=a/long/name\n": the number is the length of the whole line.
+// Returns a pax record such as "27 path=a/long/name\n". The number is the length of the whole line.
 std::string extended_record(const std::string& name) {
   const std::string rest = " path=" + name + "\n";
   std::size_t length = rest.size() + std::to_string(rest.size()).size();

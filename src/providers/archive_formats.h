@@ -1,5 +1,5 @@
-// Zip and tar.gz files in the bytes that hashicorp/archive gives them: configurations keep their hashes, and upload
-// again what has another one.
+// Writes zip and tar.gz files byte for byte as hashicorp/archive does. Configurations store their hashes, and upload a
+// file again when its hash changes.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace terrace::providers {
 struct ArchiveMember {
   std::string name;  // with slashes
   std::string content;
-  std::optional<uint32_t> mode = {};  // permission bits of a file; nothing for a text of the configuration
+  std::optional<uint32_t> mode = {};  // a file's permission bits; nullopt for inline content
 };
 
 std::string zip_of(const std::vector<ArchiveMember>& members);

@@ -20,11 +20,11 @@ using lang::Type;
 using lang::Value;
 
 constexpr const char* kFailed = "Archive creation error";
-constexpr uint64_t kLargestArchive = uint64_t{2} << 30;
-constexpr std::size_t kMostFiles = 65'535;
+constexpr uint64_t kMaxArchiveBytes = uint64_t{2} << 30;
+constexpr std::size_t kMaxFiles = 65'535;
 constexpr int kDeepest = 100;
 
-// Collects what goes into one archive. The first problem ends it.
+// Collects the members of one archive, and stops at the first error.
 class Packer {
  public:
   Packer(FileSystem& files, const std::string& working_directory, const Value& config)
@@ -51,7 +51,7 @@ class Packer {
  private:
   std::string path_of(const std::string& path) const { return join_path(working_directory_, path); }
 
-  // By name; of two with the same name the last one counts.
+  // Packs inline content sorted by name. Of two entries with the same name, the last wins.
   void pack_texts() {
     std::map<std::string, std::string> texts;
     for (const Value& source : config_.attribute("source").elements())
@@ -64,7 +64,7 @@ class Packer {
     const Result<FileInfo, FileError> info = files_.info(root);
     if (!info) return fail(info.error().message);
     if (!info->is_directory) return fail(name + " is a file; pack it with source_file");
-    // One that lies in the directory goes in as an empty file, whatever an earlier run made of it.
+    // An output file inside the source directory is packed as an empty file, whatever an earlier run wrote to it.
     std::error_code error;
     output_ = std::filesystem::weakly_canonical(path_of(text_of(config_, "output_path")), error);
     const std::filesystem::path inside = output_.lexically_relative(std::filesystem::weakly_canonical(root, error));
@@ -85,7 +85,7 @@ class Packer {
         pack_file(join_path(root, name), name);
         continue;
       }
-      // hashicorp/archive leaves out all that comes after such a link, too, and hashes are compared with its own.
+      // hashicorp/archive also omits everything after such a link, and our hashes must match its hashes.
       if (truth_of(config_, "exclude_symlink_directories") && std::filesystem::is_symlink(join_path(root, name)))
         return;
       walk(root, name, depth + 1);
@@ -105,8 +105,8 @@ class Packer {
     if (!info) return fail(info.error().message);
     if (info->is_directory) return fail(path + " is a directory; pack it with source_dir");
     bytes_ += info->size;
-    if (bytes_ > kLargestArchive) return fail(fmt::format("the files have more than {} MiB", kLargestArchive >> 20));
-    if (members_.size() == kMostFiles) return fail(fmt::format("there are more than {} files", kMostFiles));
+    if (bytes_ > kMaxArchiveBytes) return fail(fmt::format("the files have more than {} MiB", kMaxArchiveBytes >> 20));
+    if (members_.size() == kMaxFiles) return fail(fmt::format("there are more than {} files", kMaxFiles));
     std::error_code error;
     std::string content;
     if (output_.empty() || std::filesystem::weakly_canonical(path, error) != output_) {

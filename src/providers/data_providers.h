@@ -1,5 +1,5 @@
-// The small providers of which configurations use data sources alone: hashicorp/archive, external, http and template.
-// src/cli puts them into the registry.
+// The small providers that are used only for data sources: hashicorp/archive, external, http and template. src/cli
+// registers them.
 #pragma once
 
 #include <memory>
@@ -15,14 +15,14 @@
 
 namespace terrace::providers {
 
-// All of it outlives the providers.
+// All members outlive the providers.
 struct DataEffects {
   FileSystem& files;
   Loop& loop;
   Network& network;
   Processes& processes;
   Random& random;
-  std::string working_directory;  // of relative paths
+  std::string working_directory;  // the base of relative paths
 };
 
 std::unique_ptr<schema::Provider> make_archive_provider(const DataEffects& effects);
@@ -30,7 +30,7 @@ std::unique_ptr<schema::Provider> make_external_provider(const DataEffects& effe
 std::unique_ptr<schema::Provider> make_http_provider(const DataEffects& effects);
 std::unique_ptr<schema::Provider> make_template_provider(const DataEffects& effects);
 
-// Puts all four into the registry.
+// Registers all four providers.
 void add_data_providers(Registry& registry, const DataEffects& effects);
 
 }  // namespace terrace::providers

@@ -1,4 +1,4 @@
-// hashicorp/external: a program of the configuration's that answers in JSON.
+// hashicorp/external: runs a program that responds in JSON.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ using Json = nlohmann::json;
 using lang::Type;
 using lang::Value;
 
-// The program and its arguments; empty words are left out.
+// Returns the program and its arguments, without empty words.
 std::vector<std::string> words_of(const Value& program) {
   std::vector<std::string> words;
   for (const Value& word : program.elements()) {
@@ -33,14 +33,14 @@ std::string query_of(const Value& query) {
   return object.dump();
 }
 
-// The program's answer; null is an empty text, as everywhere in this protocol.
-Result<Value, std::string> answer_of(const std::string& output) {
-  const Json answer = checked_json(output);
-  if (answer.is_discarded()) return Failure{std::string("the output is not JSON")};
-  if (!answer.is_object())
-    return Failure{fmt::format("the output is JSON of type {}, not an object", answer.type_name())};
+// Parses the program's output. Null becomes an empty string, as everywhere in this protocol.
+Result<Value, std::string> parse_output(const std::string& output) {
+  const Json response = checked_json(output);
+  if (response.is_discarded()) return Failure{std::string("the output is not JSON")};
+  if (!response.is_object())
+    return Failure{fmt::format("the output is JSON of type {}, not an object", response.type_name())};
   std::vector<Value::Member> members;
-  for (const auto& [name, value] : answer.items()) {
+  for (const auto& [name, value] : response.items()) {
     if (!value.is_string() && !value.is_null())
       return Failure{fmt::format("the value of \"{}\" is of type {}, not a string", name, value.type_name())};
     members.emplace_back(name, Value::string(value.is_null() ? "" : value.get<std::string>()));
@@ -70,14 +70,14 @@ Task<Checked<Value>> run_program(DataEffects effects, Value config) {
                                   program, errors.empty() ? "" : "Error Message: ", errors.empty() ? "" : errors + "\n",
                                   done.error()));
   }
-  Result<Value, std::string> answer = answer_of(output);
-  if (!answer)
+  Result<Value, std::string> response = parse_output(output);
+  if (!response)
     co_return refusal("Unexpected External Program Results",
                       fmt::format("The data source received unexpected results after executing the program.\n\nProgram "
                                   "output must be a JSON encoded map of string keys and string values.\n\nProgram: "
                                   "{}\nResult Error: {}",
-                                  program, answer.error()));
-  co_return Checked<Value>{with(std::move(config), {{"id", Value::string("-")}, {"result", *std::move(answer)}}), {}};
+                                  program, response.error()));
+  co_return Checked<Value>{with(std::move(config), {{"id", Value::string("-")}, {"result", *std::move(response)}}), {}};
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// hashicorp/http: reads what a URL answers.
+// hashicorp/http: fetches a URL.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -21,9 +21,9 @@ namespace {
 using lang::Type;
 using lang::Value;
 
-constexpr int kMostRedirects = 10;
+constexpr int kMaxRedirects = 10;
 
-// A text of the configuration where a path is wanted. It is on no disk.
+// Makes text from the configuration available under a path, without writing it to disk.
 class TextAsFile {
  public:
   explicit TextAsFile(const std::string& text) {
@@ -44,7 +44,7 @@ class TextAsFile {
   std::string path_;
 };
 
-// "Content-Type" of "content-type": configurations look answers up by these names.
+// Returns the canonical header name, "Content-Type" for "content-type". Configurations index the headers by it.
 std::string usual_name(std::string name) {
   bool starts = true;
   for (char& c : name) {
@@ -86,20 +86,20 @@ bool is_web_address(const std::string& url) {
   return url.starts_with("http://") || url.starts_with("https://");
 }
 
-// The request to the address that the answer names, or false where it names none.
-bool redirect(HttpRequest& request, const HttpResponse& answer) {
-  const std::string* location = find_header(answer.headers, "location");
-  if (answer.status < 301 || answer.status > 308 || location == nullptr) return false;
+// Points the request at the response's redirect target. Returns false if there is none.
+bool redirect(HttpRequest& request, const HttpResponse& response) {
+  const std::string* location = find_header(response.headers, "location");
+  if (response.status < 301 || response.status > 308 || location == nullptr) return false;
   const std::string next = resolve_url(request.url, *location);
   if (!is_web_address(next)) return false;
-  // What opens one host is no business of another's.
+  // Credentials for one host must not be sent to another.
   if (origin_of(next) != origin_of(request.url)) {
     std::erase_if(request.headers, [](const auto& header) {
       const std::string name = usual_name(header.first);
       return name == "Authorization" || name == "Cookie" || name == "Www-Authenticate";
     });
   }
-  if (answer.status < 307 && request.method != "HEAD") {
+  if (response.status < 307 && request.method != "HEAD") {
     request.method = "GET";
     request.body.clear();
   }
@@ -109,13 +109,13 @@ bool redirect(HttpRequest& request, const HttpResponse& answer) {
 
 Task<HttpResult> send(Network& network, HttpRequest request) {
   for (int redirects = 0;; ++redirects) {
-    HttpResult answer = co_await network.send(request);
-    if (!answer.ok() || redirects == kMostRedirects || !redirect(request, *answer)) co_return answer;
+    HttpResult response = co_await network.send(request);
+    if (!response.ok() || redirects == kMaxRedirects || !redirect(request, *response)) co_return response;
   }
 }
 
-bool is_worth_another_try(const HttpResult& answer) {
-  return !answer.ok() || answer->status == 429 || (answer->status >= 500 && answer->status != 501);
+bool is_worth_another_try(const HttpResult& response) {
+  return !response.ok() || response->status == 429 || (response->status >= 500 && response->status != 501);
 }
 
 Task<HttpResult> send_with_retries(DataEffects effects, HttpRequest request, Value retry) {
@@ -124,8 +124,8 @@ Task<HttpResult> send_with_retries(DataEffects effects, HttpRequest request, Val
   const Duration longest =
       std::chrono::milliseconds(retry.has_content() ? number_of(retry, "max_delay_ms", 30'000) : 0);
   for (int64_t attempt = 0;; ++attempt) {
-    HttpResult answer = co_await send(effects.network, request);
-    if (attempt >= attempts || !is_worth_another_try(answer)) co_return answer;
+    HttpResult response = co_await send(effects.network, request);
+    if (attempt >= attempts || !is_worth_another_try(response)) co_return response;
     Loop::Sleep sleep = effects.loop.sleep(std::min(pause, longest));
     co_await sleep;
     pause *= 2;
@@ -139,22 +139,22 @@ Task<Checked<Value>> read_url(DataEffects effects, Value config) {
   request.tls = {ca.path(), certificate.path(), key.path()};
   const std::string what = request.method + " " + request.url;
   Value retry = config.attribute("retry");
-  const HttpResult answer = co_await send_with_retries(effects, std::move(request), std::move(retry));
-  if (!answer.ok()) co_return refusal("Error making request", fmt::format("{}: {}.", what, answer.error().message));
-  if (is_worth_another_try(answer))
-    co_return refusal("Error making request", fmt::format("{}: the server answered {}.", what, answer->status));
+  const HttpResult response = co_await send_with_retries(effects, std::move(request), std::move(retry));
+  if (!response.ok()) co_return refusal("Error making request", fmt::format("{}: {}.", what, response.error().message));
+  if (is_worth_another_try(response))
+    co_return refusal("Error making request", fmt::format("{}: the server answered {}.", what, response->status));
   Checked<Value> result;
-  const std::string text = as_utf8(answer->body);
-  if (text != answer->body)
+  const std::string text = as_utf8(response->body);
+  if (text != response->body)
     result.diagnostics.warning("Response body is not recognized as UTF-8",
                                "Invalid bytes are replaced in response_body. Use response_body_base64 instead.");
   const Value id = Value::string(text_of(config, "url"));
   result.value = with(std::move(config), {{"id", id},
                                           {"body", Value::string(text)},
                                           {"response_body", Value::string(text)},
-                                          {"response_body_base64", Value::string(base64_encode(answer->body))},
-                                          {"response_headers", header_map(answer->headers)},
-                                          {"status_code", Value::number(int64_t{answer->status})}});
+                                          {"response_body_base64", Value::string(base64_encode(response->body))},
+                                          {"response_headers", header_map(response->headers)},
+                                          {"status_code", Value::number(int64_t{response->status})}});
   co_return result;
 }
 

@@ -11,27 +11,27 @@ namespace {
 
 using lang::Value;
 
-// `place` is "name" or "block.name". The error says why the value does not fit there.
-Result<Value, std::string> put_at(const Block& block, const Value& object, const std::string& place, Value value) {
-  const std::size_t dot = place.find('.');
+// `path` is "name" or "block.name". The error says why the value does not fit there.
+Result<Value, std::string> put_at(const Block& block, const Value& object, const std::string& path, Value value) {
+  const std::size_t dot = path.find('.');
   if (dot != std::string::npos) {
-    const NestedBlock& nested = *block.find_block(place.substr(0, dot));
+    const NestedBlock& nested = *block.find_block(path.substr(0, dot));
     const Value& all = object.attribute(nested.name);
     if (!all.is_known()) return object;
     Result<Value, std::string> inner =
-        put_at(nested.block, all.length() > 0 ? all.elements()[0] : empty_value(nested.block), place.substr(dot + 1),
+        put_at(nested.block, all.length() > 0 ? all.elements()[0] : empty_value(nested.block), path.substr(dot + 1),
                std::move(value));
     if (!inner) return inner;
     return object.with_attribute(nested.name, Value::list(all.type().element(), {*inner}).with_marks(all.marks()));
   }
-  const lang::Type& type = block.find_attribute(place)->type;
+  const lang::Type& type = block.find_attribute(path)->type;
   Result<Value, lang::ConvertError> converted =
       lang::convert(type.is_collection() && value.is_known() ? Value::tuple({value}) : value, type);
   if (!converted) return Failure<std::string>{converted.error().message};
-  const Value& present = object.attribute(place);
+  const Value& present = object.attribute(path);
   if (present.has_content() && converted->is_known() && !present.identical(*converted))
-    return Failure<std::string>{fmt::format("\"{}\" is set to another value", place)};
-  return object.with_attribute(place, *std::move(converted));
+    return Failure<std::string>{fmt::format("\"{}\" is set to another value", path)};
+  return object.with_attribute(path, *std::move(converted));
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ Value with_former_argument(const Block& block, Value object, const FormerArgumen
     if (Result<Value, lang::ConvertError> truth = lang::convert(value, lang::Type::boolean()))
       value = *std::move(truth);
   }
-  // One without advice made no difference to any object.
+  // An argument without advice never affected any object.
   if (former.advice.empty() || (value.is_known() && is_empty(value))) return object;
   if (former.successor.empty()) {
     if (value.is_known()) diagnostics.error("Unsupported argument", former.advice, written.name_range);

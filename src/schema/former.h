@@ -1,4 +1,4 @@
-// Arguments of older versions of a provider, in today's terms. Internal to src/schema.
+// Translates arguments of older provider versions to their successors. Internal to src/schema.
 #pragma once
 
 #include "hcl/ast.h"
@@ -6,7 +6,7 @@
 
 namespace terrace::schema {
 
-// `object` with `value`, which was written for the former argument, given to its successor.
+// Returns `object` with `value`, which was written for the former argument, assigned to the successor.
 lang::Value with_former_argument(const Block& block, lang::Value object, const FormerArgument& former,
                                  const hcl::Attribute& written, lang::Value value, Diagnostics& diagnostics);
 

@@ -10,7 +10,7 @@ namespace terrace::schema {
 Checked<lang::Value> complete_identity(const std::string& type, const Block& identity, const lang::Value& written) {
   Checked<lang::Value> result{empty_value(identity), {}};
   if (identity.attributes.empty()) return {result.value, lacking_identity(type)};
-  const auto refused = [&](const std::string& name, const std::string& why) {
+  const auto rejected = [&](const std::string& name, const std::string& why) {
     std::vector<std::string> names;
     for (const Attribute& each : identity.attributes) names.push_back(each.name + (each.required ? "" : " (optional)"));
     result.diagnostics.error(
@@ -21,13 +21,13 @@ Checked<lang::Value> complete_identity(const std::string& type, const Block& ide
   for (std::size_t i = 0; i < written.length(); ++i) {
     const std::string& name = written.type().is_object() ? written.type().attributes()[i].name : written.keys()[i];
     const Attribute* attribute = identity.find_attribute(name);
-    if (attribute == nullptr) return refused(name, "is not expected");
+    if (attribute == nullptr) return rejected(name, "is not expected");
     Result<lang::Value, lang::ConvertError> converted = lang::convert(written.elements()[i], attribute->type);
-    if (!converted) return refused(name, "is invalid: " + converted.error().message);
+    if (!converted) return rejected(name, "is invalid: " + converted.error().message);
     result.value = result.value.with_attribute(name, *std::move(converted));
   }
   for (const Attribute& each : identity.attributes) {
-    if (each.required && result.value.attribute(each.name).is_null()) return refused(each.name, "is missing");
+    if (each.required && result.value.attribute(each.name).is_null()) return rejected(each.name, "is missing");
   }
   return result;
 }

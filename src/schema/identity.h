@@ -1,4 +1,4 @@
-// The `identity` of an `import` block, held to what the resource type knows its objects by.
+// Validates the `identity` of an `import` block against the resource type's identity schema.
 #pragma once
 
 #include "diag/diagnostic.h"
@@ -6,10 +6,10 @@
 
 namespace terrace::schema {
 
-// `written`, an object or a map, as an object with every attribute of `identity`.
+// Converts `written`, an object or a map, to an object with every attribute of `identity`.
 Checked<lang::Value> complete_identity(const std::string& type, const Block& identity, const lang::Value& written);
 
-// The error for a type that has none.
+// Returns the error for a type that has no identity.
 Diagnostics lacking_identity(const std::string& type);
 
 }  // namespace terrace::schema

@@ -1,16 +1,16 @@
-// What is no change: for the types of TypeSchema::empty_is_null, null is the same as "", 0, false and a collection
-// without elements. Providers plan by it, and plan tells by it what changed outside.
+// Differences that are not changes. For types with TypeSchema::empty_is_null, null equals "", 0, false and an empty
+// collection. Providers use this to plan, and the planner to detect drift.
 #pragma once
 
 #include "lang/value.h"
 
 namespace terrace::schema {
 
-// Null, or one of those; an object where all of its members are.
+// Returns true for null and its equivalents, and for an object whose members are all empty.
 bool is_empty(const lang::Value& value);
 
-// `after` with what `before` has wherever the two differ only in how they write nothing: identical to `before` where
-// nothing changed. The elements of sets are found by this rule, too.
+// Returns `after`, with the value of `before` wherever both are empty. The result is identical to `before` if nothing
+// changed. Set elements are matched by the same rule.
 lang::Value as_before(const lang::Value& before, const lang::Value& after);
 
 }  // namespace terrace::schema

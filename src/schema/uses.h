@@ -1,5 +1,4 @@
-// What a run asks of providers, known before any of them is made: the commands find or start the programs that serve
-// it.
+// A provider type that a run uses. Commands need these before any provider exists, to find or start the plugins.
 #pragma once
 
 #include <string>
@@ -11,9 +10,9 @@ namespace terrace::schema {
 
 struct TypeUse {
   std::string source;  // "registry.terraform.io/hashicorp/aws"
-  std::string type;    // empty where the provider is only configured; "name()" for a function
+  std::string type;    // empty if the provider is only configured; "name()" for a function
   lang::ResourceMode mode = lang::ResourceMode::kManaged;
-  SourceRange range;  // none of an object that is in the state alone
+  SourceRange range;  // invalid for an object that is only in the state
 };
 
 }  // namespace terrace::schema

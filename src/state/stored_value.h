@@ -1,4 +1,4 @@
-// The objects of a state as values of their types.
+// Converts the objects of a state to typed values.
 #pragma once
 
 #include <optional>
@@ -11,9 +11,9 @@
 
 namespace terrace::state {
 
-// Where the object says that it holds secrets.
+// Returns the paths that the object records as sensitive.
 std::vector<lang::PathMarks> stored_marks(const Object& object);
-// A stored object by its schema, with what is sensitive marked; nothing where it does not fit the schema.
+// Decodes a stored object and marks its sensitive values. Returns nullopt if it does not match the schema.
 std::optional<lang::Value> stored_value(const Object& object, const schema::TypeSchema& type);
 
 }  // namespace terrace::state

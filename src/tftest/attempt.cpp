@@ -14,7 +14,7 @@ namespace terrace::tftest {
 
 using lang::Value;
 
-// Names of the test file: its variables and the runs before, and where there is a module all that it has.
+// Resolves the names of the test file: its variables, earlier runs, and the module's objects if there is a module.
 class Attempt::Scope final : public lang::Scope {
  public:
   Scope(const Attempt& attempt, lang::Scope* module) : attempt_(attempt), module_(module) {}
@@ -49,7 +49,7 @@ class Attempt::Scope final : public lang::Scope {
     const auto& outputs = attempt_.runner_.outputs_;
     if (const auto known = outputs.find(name); known != outputs.end()) {
       const Value* value = traversal.steps.size() > 1 ? known->second.find_attribute(traversal.steps[1].text) : nullptr;
-      // Only an assertion may wait and see.
+      // Only an assertion may refer to unknown values.
       if (module_ == nullptr && value != nullptr && !value->is_wholly_known())
         diagnostics.error("Reference to unknown value",
                           fmt::format("The value for run.{0}.{1} is unknown. Run block \"{0}\" is executing a \"plan\" "
@@ -70,9 +70,9 @@ class Attempt::Scope final : public lang::Scope {
   Value output(const std::string& name, const hcl::Traversal& traversal, Diagnostics& diagnostics) const {
     const std::map<std::string, config::Output>& outputs = attempt_.module().outputs;
     if (outputs.contains(name)) {
-      // What is wrong with it the plan has said.
-      Diagnostics said;
-      return attempt_.desired_->evaluation().output(attempt_.desired_->evaluation().root(), name, said);
+      // The plan has already reported any errors.
+      Diagnostics reported;
+      return attempt_.desired_->evaluation().output(attempt_.desired_->evaluation().root(), name, reported);
     }
     std::vector<std::string> names;
     for (const auto& [known, declared] : outputs) names.push_back(known);
@@ -95,7 +95,7 @@ Value Attempt::evaluate(const hcl::Expression* expression) {
 
 // ---- the variables ----
 
-std::vector<config::VariableOption> Attempt::files_beside_the_test() const {
+std::vector<config::VariableOption> Attempt::test_variable_files() const {
   std::vector<config::VariableOption> found;
   const std::string directory = directory_of(runner_.file_.path);
   if (directory == ".") return found;
@@ -114,14 +114,14 @@ Checked<std::map<std::string, Value>> Attempt::collect(const config::Module& dec
   config::VariableSources sources = runner_.options_.variables;
   sources.directory = ".";
   sources.undeclared_allowed = true;
-  const std::vector<config::VariableOption> files = files_beside_the_test();
+  const std::vector<config::VariableOption> files = test_variable_files();
   sources.options.insert(sources.options.begin(), files.begin(), files.end());
   sources.assigned = std::move(assigned);
   return config::collect_variables(runner_.effects_.files, declaring, sources, sources_);
 }
 
 void Attempt::set_variables() {
-  // What is missing here the test may give.
+  // The test may supply variables that are missing here.
   names_ = collect(*root_, {}).value;
   for (const auto& [name, variable] : root_->variables) {
     if (variable.default_value) names_.try_emplace(name, *variable.default_value);
@@ -140,7 +140,7 @@ void Attempt::set_variables() {
     const std::optional<Value> value = own.value.contains(name) ? own.value.at(name) : variable.default_value;
     if (value) assign(name, variable.sensitive ? value->with_marks(lang::Marks::kSensitive) : *value, variable.range);
   }
-  // The file's values may use each other, and the outputs of runs: before such a run has ended they are not there.
+  // The file's values may refer to each other and to the outputs of runs, which exist only after the run has ended.
   std::map<std::string, bool> is_there;
   const std::function<bool(const std::string&)> take = [&](const std::string& name) {
     const auto written = file.variables.find(name);
@@ -168,7 +168,7 @@ void Attempt::set_variables() {
   variables_ = std::move(collected.value);
 }
 
-// ---- what stands in for real things ----
+// ---- mocks and overrides ----
 
 void Attempt::put_in(const config::ProviderReference& name, const TestProvider& provider) {
   std::erase_if(root_->providers, [&name](const config::ProviderConfig& each) {
@@ -176,13 +176,14 @@ void Attempt::put_in(const config::ProviderReference& name, const TestProvider& 
   });
   const bool is_mock = provider.body == nullptr;
   if (!is_mock || !name.alias.empty())
-    root_->providers.push_back({name.name, name.alias, is_mock ? nothing_.body.get() : provider.body, provider.range});
+    root_->providers.push_back(
+        {name.name, name.alias, is_mock ? empty_file_.body.get() : provider.body, provider.range});
   if (!is_mock) return;
   MockTypes types;
   for (const MockType& type : provider.types)
     types.types[{type.is_data, type.type}] = {evaluate(type.defaults), type.in_plan, type.range};
   const std::string alias = name.alias.empty() ? "" : "." + name.alias;
-  stand_ins_[fmt::format("provider[\"{}\"]{}", root_->provider_source(name.name), alias)] = std::move(types);
+  mocks_[fmt::format("provider[\"{}\"]{}", root_->provider_source(name.name), alias)] = std::move(types);
   for (const Override& override : provider.overrides) overrides_.push_back(&override);
 }
 
@@ -206,8 +207,8 @@ void Attempt::put_in(const Override& override) {
     replaced_.modules[override.target] = values;
   else
     replaced_.resources.insert(override.target);
-  // For whatever provider the resource has: the rest of the address is looked at.
-  stand_ins_[" for " + override.target] = {{}, {values, override.in_plan, override.range}};
+  // Applies to any provider of the resource: only the rest of the address is matched.
+  mocks_[" for " + override.target] = {{}, {values, override.in_plan, override.range}};
   const auto& paths = graph_.paths();
   const auto& objects = graph_.objects();
   const bool is_there =
@@ -223,12 +224,12 @@ void Attempt::put_in(const Override& override) {
                          override.range);
 }
 
-std::unique_ptr<schema::Provider> Attempt::stand_in(const std::string& address) const {
+std::unique_ptr<schema::Provider> Attempt::mock_for(const std::string& address) const {
   const std::size_t own = address.find(" for ");
-  const auto found = stand_ins_.find(own == std::string::npos ? address : address.substr(own));
+  const auto found = mocks_.find(own == std::string::npos ? address : address.substr(own));
   const schema::ProviderSchema* schema = runner_.effects_.providers.schema(plan::provider_source(address));
-  if (schema == nullptr || (found == stand_ins_.end() && own == std::string::npos)) return nullptr;
-  return make_mock_provider(*schema, found == stand_ins_.end() ? MockTypes() : found->second, runner_.effects_.random);
+  if (schema == nullptr || (found == mocks_.end() && own == std::string::npos)) return nullptr;
+  return make_mock_provider(*schema, found == mocks_.end() ? MockTypes() : found->second, runner_.effects_.random);
 }
 
 // ---- the run ----
@@ -248,13 +249,13 @@ Diagnostics Attempt::prepare() {
   for (auto& [name, module] : configuration_->modules) {
     if (module.get() == configuration_->root) root_ = module.get();
   }
-  nothing_ = std::move(hcl::parse_file(std::make_shared<SourceFile>()).value);
+  empty_file_ = std::move(hcl::parse_file(std::make_shared<SourceFile>()).value);
   set_variables();
   put_in_providers();
   Checked<config::ObjectGraph> graph = config::build_object_graph(*configuration_);
   diagnostics_.append(std::move(graph.diagnostics));
   graph_ = std::move(graph.value);
-  // Those of the run outweigh those of the file, and these those of a provider.
+  // The run's overrides take precedence over the file's, and those over a provider's.
   for (const std::vector<Override>* overrides : {&runner_.file_.overrides, &run_.overrides}) {
     for (const Override& override : *overrides) overrides_.push_back(&override);
   }
@@ -281,7 +282,7 @@ Task<Diagnostics> Attempt::open() {
   Task<Diagnostics> opening = session_->open();
   diagnostics = co_await opening;
   plan::Environment environment{effects.loop, effects.providers, nullptr,
-                                [this](const std::string& address) { return stand_in(address); }};
+                                [this](const std::string& address) { return mock_for(address); }};
   plan_run_ = std::make_unique<plan::PlanRun>(std::move(environment), *desired_, *session_);
   co_return diagnostics;
 }
@@ -312,38 +313,39 @@ void Attempt::settle(const state::State* applied) {
 Value Attempt::outputs() {
   config::Evaluation& evaluation = desired_->evaluation();
   std::vector<Value::Member> members;
-  Diagnostics said;
+  Diagnostics reported;
   for (const auto& [name, output] : module().outputs)
-    members.emplace_back(name, evaluation.output(evaluation.root(), name, said));
+    members.emplace_back(name, evaluation.output(evaluation.root(), name, reported));
   return Value::object(std::move(members));
 }
 
-void Attempt::judge(RunResult& result) {
+void Attempt::check_assertions(RunResult& result) {
   config::Evaluation& evaluation = desired_->evaluation();
   const std::unique_ptr<lang::Scope> module = evaluation.scope(evaluation.root(), {});
   Scope scope(*this, module.get());
   for (const config::CheckRule& rule : run_.asserts) {
     ++result.asserts;
-    Diagnostics said;
-    const Value condition = lang::evaluate(*rule.condition, scope, said);
-    const Value message = lang::evaluate(*rule.error_message, scope, said);
-    (void)evaluation.take_errors();  // the plan has said them
+    Diagnostics reported;
+    const Value condition = lang::evaluate(*rule.condition, scope, reported);
+    const Value message = lang::evaluate(*rule.error_message, scope, reported);
+    (void)evaluation.take_errors();  // the plan has reported them
     const Result<Value, lang::ConvertError> truth = lang::convert(condition, lang::Type::boolean());
-    if (!said.has_errors() && !condition.is_known()) {
-      said.error("Unknown condition value",
-                 "Condition expression could not be evaluated at this time. This means you have executed a `run` block "
-                 "with `command = plan` and one of the values your condition depended on is not known until after the "
-                 "plan has been applied. Either remove this value from your condition, or execute an `apply` command "
-                 "from this `run` block. Alternatively, if there is an override for this value, you can make it "
-                 "available during the plan phase by setting `override_during = plan` in the `override_` block.",
-                 rule.condition->range);
-    } else if (!said.has_errors() && (!truth || truth->is_null())) {
-      said.error("Invalid condition result", "Condition expression must return either true or false.",
-                 rule.condition->range);
+    if (!reported.has_errors() && !condition.is_known()) {
+      reported.error(
+          "Unknown condition value",
+          "Condition expression could not be evaluated at this time. This means you have executed a `run` block "
+          "with `command = plan` and one of the values your condition depended on is not known until after the "
+          "plan has been applied. Either remove this value from your condition, or execute an `apply` command "
+          "from this `run` block. Alternatively, if there is an override for this value, you can make it "
+          "available during the plan phase by setting `override_during = plan` in the `override_` block.",
+          rule.condition->range);
+    } else if (!reported.has_errors() && (!truth || truth->is_null())) {
+      reported.error("Invalid condition result", "Condition expression must return either true or false.",
+                     rule.condition->range);
     }
-    if (said.has_errors()) {
+    if (reported.has_errors()) {
       result.status = Status::kError;
-      result.diagnostics.append(std::move(said));
+      result.diagnostics.append(std::move(reported));
       continue;
     }
     if (truth->as_bool()) continue;

@@ -1,5 +1,5 @@
-// One run made ready: its module with the test's providers, variables and overrides put in, over the run's state.
-// Internal to src/tftest.
+// One prepared `run` block: its module with the test's providers, variables and overrides, on the run's state. Internal
+// to src/tftest.
 #pragma once
 
 #include <map>
@@ -20,22 +20,22 @@ class Attempt {
  public:
   Attempt(Runner& runner, const Run& run) : runner_(runner), run_(run) {}
 
-  // Reads the configuration, and puts in what the test says. Then plan_run() can be made use of once open() is done.
+  // Loads the configuration and applies the test's settings. plan_run() is usable after this and open().
   Diagnostics prepare();
   Task<Diagnostics> open();
   Task<Diagnostics> close();
 
   plan::PlanRun& plan_run() { return *plan_run_; }
-  // Is there a plan to show?
+  // Returns true if there is a plan to show.
   bool is_planned() const { return is_planned_; }
   void set_planned() { is_planned_ = true; }
   state::StateSession& session() { return *session_; }
   const config::Module& module() const { return *configuration_->root; }
   plan::PlanOptions plan_options(plan::Mode mode) const;
 
-  // What came of the run, from now on, for judge() and outputs(). `applied` is null after a plan.
+  // Records the run's result for check_assertions() and outputs(). `applied` is null after a plan.
   void settle(const state::State* applied);
-  void judge(RunResult& result);
+  void check_assertions(RunResult& result);
   lang::Value outputs();
 
  private:
@@ -46,25 +46,25 @@ class Attempt {
   void set_variables();
   Checked<std::map<std::string, lang::Value>> collect(const config::Module& declaring,
                                                       std::map<std::string, config::AssignedValue> assigned);
-  std::vector<config::VariableOption> files_beside_the_test() const;
-  // Of an expression that stands in the test file and needs nothing of the module.
+  std::vector<config::VariableOption> test_variable_files() const;
+  // Evaluates an expression of the test file that does not refer to the module.
   lang::Value evaluate(const hcl::Expression* expression);
-  std::unique_ptr<schema::Provider> stand_in(const std::string& address) const;
+  std::unique_ptr<schema::Provider> mock_for(const std::string& address) const;
 
   Runner& runner_;
   const Run& run_;
   bool is_planned_ = false;
-  Diagnostics diagnostics_;  // of prepare()
+  Diagnostics diagnostics_;  // from prepare()
   std::shared_ptr<config::Configuration> configuration_;
-  config::Module* root_ = nullptr;  // of it
+  config::Module* root_ = nullptr;  // of configuration_
   config::ObjectGraph graph_;
-  hcl::File nothing_;  // the body of provider blocks that have none
+  hcl::File empty_file_;  // the body of provider blocks without one
   std::vector<SourceFilePtr> sources_;
   lang::FunctionContext functions_;
-  std::map<std::string, lang::Value> names_;      // what `var` has in the test file
+  std::map<std::string, lang::Value> names_;      // the values of `var` in the test file
   std::map<std::string, lang::Value> variables_;  // of the module
-  std::map<std::string, MockTypes> stand_ins_;    // by the provider's address in the state
-  std::vector<const Override*> overrides_;        // later ones outweigh earlier ones
+  std::map<std::string, MockTypes> mocks_;        // by the provider's address in the state
+  std::vector<const Override*> overrides_;        // later ones take precedence
   plan::Replacements replaced_;
   std::unique_ptr<plan::Configured> desired_;
   std::unique_ptr<state::StateStore> store_;

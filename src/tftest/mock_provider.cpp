@@ -13,10 +13,10 @@ using lang::Type;
 using lang::TypeKind;
 using lang::Value;
 
-// Fills in what an object lacks.
-class Inventor {
+// Generates the values that an object lacks.
+class ValueGenerator {
  public:
-  Inventor(const MockValues& given, Random& random, Diagnostics& diagnostics)
+  ValueGenerator(const MockValues& given, Random& random, Diagnostics& diagnostics)
       : given_(given), random_(random), diagnostics_(diagnostics) {}
 
   Value complete(const schema::Block& block, const Value& object) { return complete(block, object, given_.attributes); }
@@ -138,7 +138,7 @@ class MockProvider final : public schema::Provider {
     const schema::Block& block = type_of(false, request.type).block;
     const MockValues& values = values_of(false, request.type);
     if (values.in_plan)
-      response.planned = Inventor(values, random_, response.diagnostics).complete(block, response.planned);
+      response.planned = ValueGenerator(values, random_, response.diagnostics).complete(block, response.planned);
     else if (request.prior.is_null())
       response.planned = schema::computed_unknown(block, response.planned);
     co_return response;
@@ -148,7 +148,7 @@ class MockProvider final : public schema::Provider {
     schema::ApplyResponse response;
     response.new_state = request.planned;
     if (!request.planned.is_null())
-      response.new_state = Inventor(values_of(false, request.type), random_, response.diagnostics)
+      response.new_state = ValueGenerator(values_of(false, request.type), random_, response.diagnostics)
                                .complete(type_of(false, request.type).block, request.planned);
     co_return response;
   }
@@ -162,7 +162,7 @@ class MockProvider final : public schema::Provider {
 
   Task<schema::DataResponse> read_data(schema::DataRequest request) override {
     schema::DataResponse response;
-    response.state = Inventor(values_of(true, request.type), random_, response.diagnostics)
+    response.state = ValueGenerator(values_of(true, request.type), random_, response.diagnostics)
                          .complete(type_of(true, request.type).block, request.config);
     co_return response;
   }

@@ -1,5 +1,5 @@
-// A provider that makes nothing: it takes what the configuration says and invents the rest. Mocked providers are one,
-// and so is what stands in for a single overridden resource.
+// A provider that creates nothing: it returns the configured values and generates the rest. It backs mocked providers
+// and overridden resources.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace terrace::tftest {
 
-// What objects of a type are given where the configuration leaves it to the provider.
+// The values for the computed attributes of a type.
 struct MockValues {
   lang::Value attributes;  // an object; null for none
   bool in_plan = false;
@@ -24,7 +24,7 @@ struct MockTypes {
   MockValues others;
 };
 
-// `schema` is that of the real provider. Everything outlives it.
+// `schema` is the real provider's. All arguments must outlive the result.
 std::unique_ptr<schema::Provider> make_mock_provider(const schema::ProviderSchema& schema, const MockTypes& values,
                                                      Random& random);
 

@@ -35,7 +35,7 @@ bool is_of_rule(const Diagnostic& diagnostic, const config::CheckRule& rule) {
   return at.valid() && at.file->path == condition.file->path && at.start == condition.start;
 }
 
-// Takes what was expected out of `diagnostics`; gives the objects that it was about.
+// Removes the expected failures from `diagnostics`, and returns their objects.
 std::set<std::string> take_expected(const Run& run, const config::Module& module, Diagnostics& diagnostics) {
   std::set<std::string> failed;
   Diagnostics rest;
@@ -53,7 +53,7 @@ std::set<std::string> take_expected(const Run& run, const config::Module& module
   return failed;
 }
 
-// A check that fails is an error of the test, where it is a warning of a plan.
+// Turns failed checks, which are warnings in a plan, into errors of the test.
 void raise_checks(Diagnostics& diagnostics) {
   if (diagnostics.has_errors()) return;
   Diagnostics raised;
@@ -64,7 +64,7 @@ void raise_checks(Diagnostics& diagnostics) {
   diagnostics = std::move(raised);
 }
 
-void say_missing_failures(const Run& run, const std::set<std::string>& failed, Diagnostics& diagnostics) {
+void report_missing_failures(const Run& run, const std::set<std::string>& failed, Diagnostics& diagnostics) {
   for (const ExpectedFailure& expected : run.expected) {
     if (!failed.contains(expected.object))
       diagnostics.error(
@@ -76,17 +76,17 @@ void say_missing_failures(const Run& run, const std::set<std::string>& failed, D
 
 std::set<std::string> runs_named_by(const Run& run) {
   std::set<std::string> names;
-  const auto look = [&names](const hcl::Expression* expression) {
+  const auto collect_names = [&names](const hcl::Expression* expression) {
     if (expression == nullptr) return;
     hcl::for_each_traversal(*expression, [&names](const hcl::Traversal& traversal) {
       if (traversal.root == "run" && !traversal.steps.empty()) names.insert(traversal.steps[0].text);
     });
   };
-  for (const auto& [name, attribute] : run.variables) look(attribute.expression);
-  for (const Override& override : run.overrides) look(override.values);
+  for (const auto& [name, attribute] : run.variables) collect_names(attribute.expression);
+  for (const Override& override : run.overrides) collect_names(override.values);
   for (const config::CheckRule& rule : run.asserts) {
-    look(rule.condition);
-    look(rule.error_message);
+    collect_names(rule.condition);
+    collect_names(rule.error_message);
   }
   return names;
 }
@@ -98,7 +98,7 @@ Runner::Runner(Effects effects, Options options, const TestFile& file)
 
 Runner::~Runner() = default;
 
-// States lie on disk until they are empty: what a killed test made, the next one removes.
+// States stay on disk until they are empty, so that the next test destroys the objects of a killed one.
 std::string Runner::state_path(const Run& run) const {
   const std::string name = hex_encode(lang::digest("sha256", file_.path + "\n" + run.state_key)).substr(0, 16);
   return join_path(effects_.data_directory, "tests/" + name + ".tfstate");
@@ -146,7 +146,7 @@ Task<void> Runner::run_one(const Run& run) {
   }
   effects_.observer.run_started(file_, run);
   const Duration wall = effects_.loop.clock().wall(), start = effects_.loop.clock().monotonic();
-  Task<RunResult> working = carry_out(run, attempt);
+  Task<RunResult> working = execute(run, attempt);
   result = co_await working;
   result.began = wall;
   result.elapsed = effects_.loop.clock().monotonic() - start;
@@ -161,10 +161,10 @@ Task<void> Runner::run_one(const Run& run) {
   kept_.push_back(std::move(attempt));
 }
 
-Task<RunResult> Runner::carry_out(const Run& run, std::unique_ptr<Attempt>& attempt) {
+Task<RunResult> Runner::execute(const Run& run, std::unique_ptr<Attempt>& attempt) {
   RunResult result;
   result.status = Status::kError;
-  // What an earlier, killed test of this file made goes first.
+  // First destroy the objects that a killed test of this file left.
   const bool is_first =
       std::none_of(last_.begin(), last_.end(), [&run](const Run* other) { return other->state_key == run.state_key; });
   if (is_first && effects_.files.exists(state_path(run))) {
@@ -180,10 +180,10 @@ Task<RunResult> Runner::carry_out(const Run& run, std::unique_ptr<Attempt>& atte
   result.diagnostics.append(co_await opening);
   if (result.diagnostics.has_errors()) co_return result;
   Task<Diagnostics> planning = attempt->plan_run().make(attempt->plan_options(run.mode));
-  Diagnostics said = co_await planning;
+  Diagnostics reported = co_await planning;
   attempt->set_planned();
-  const Diagnostics original = said;
-  std::set<std::string> failed = take_expected(run, attempt->module(), said);
+  const Diagnostics original = reported;
+  std::set<std::string> failed = take_expected(run, attempt->module(), reported);
   const bool can_apply = !original.has_errors();
   if (run.applies && can_apply) {
     std::erase_if(last_, [&run](const Run* other) { return other->state_key == run.state_key; });
@@ -195,27 +195,28 @@ Task<RunResult> Runner::carry_out(const Run& run, std::unique_ptr<Attempt>& atte
     Task<apply::ApplyResult> applying =
         apply::apply(attempt->plan_run(), attempt->session(), effects_.loop, effects_.random, std::move(options));
     apply::ApplyResult applied = co_await applying;
-    said = std::move(applied.diagnostics);
-    failed = take_expected(run, attempt->module(), said);
+    reported = std::move(applied.diagnostics);
+    failed = take_expected(run, attempt->module(), reported);
   } else if (run.applies && !failed.empty()) {
-    said = original;
+    reported = original;
     for (const std::string& object : failed)
-      said.warning("Expected failure while planning",
-                   fmt::format("A custom condition within {} failed during the planning stage and prevented the "
-                               "requested apply operation. While this was an expected failure, the apply operation "
-                               "could not be executed and so the overall test case will be marked as a failure and the "
-                               "original diagnostic included in the test report.",
-                               object));
+      reported.warning(
+          "Expected failure while planning",
+          fmt::format("A custom condition within {} failed during the planning stage and prevented the "
+                      "requested apply operation. While this was an expected failure, the apply operation "
+                      "could not be executed and so the overall test case will be marked as a failure and the "
+                      "original diagnostic included in the test report.",
+                      object));
   }
-  raise_checks(said);
-  if (!said.has_errors()) say_missing_failures(run, failed, said);
-  const bool is_good = !said.has_errors();
-  result.diagnostics.append(std::move(said));
+  raise_checks(reported);
+  if (!reported.has_errors()) report_missing_failures(run, failed, reported);
+  const bool is_good = !reported.has_errors();
+  result.diagnostics.append(std::move(reported));
   attempt->settle(run.applies && can_apply ? &attempt->session().state() : nullptr);
   outputs_[run.name] = attempt->outputs();
   if (!is_good) co_return result;
   result.status = Status::kPass;
-  attempt->judge(result);
+  attempt->check_assertions(result);
   co_return result;
 }
 

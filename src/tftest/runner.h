@@ -1,5 +1,5 @@
-// Carries out the runs of a test file: each plans or applies the module under test, and is judged by its assertions.
-// What they made goes when the file is done. The command `test` makes one runner for each file.
+// Executes the runs of a test file. Each plans or applies the module under test and checks its assertions. Their
+// objects are destroyed when the file is done. The `test` command creates one runner per file.
 #pragma once
 
 #include <map>
@@ -27,13 +27,13 @@ struct RunResult {
   Duration elapsed{0};
 };
 
-// Told of what happens, in order.
+// Receives progress events, in order.
 class Observer {
  public:
   virtual ~Observer() = default;
   virtual void file_started(const TestFile& file) = 0;
   virtual void run_started(const TestFile& file, const Run& run) = 0;
-  // `plan` is null where there is none, and `state` where nothing was applied.
+  // `plan` is null if there is none, and `state` if nothing was applied.
   virtual void run_done(const TestFile& file, const Run& run, const RunResult& result, const plan::Plan* plan,
                         const state::State* state) = 0;
   virtual void tearing_down(const TestFile& file) = 0;
@@ -43,7 +43,7 @@ class Observer {
   virtual void file_done(const TestFile& file, Status status) = 0;
 };
 
-// What a runner needs from outside; all of it outlives the runner.
+// The dependencies of a runner. All of them outlive it.
 struct Effects {
   FileSystem& files;
   Loop& loop;
@@ -52,12 +52,12 @@ struct Effects {
   Processes& processes;
   Observer& observer;
   state::Identity identity;
-  std::string data_directory;     // states lie in its folder `tests` until they are empty
+  std::string data_directory;     // its folder `tests` holds the states until they are empty
   std::string working_directory;  // absolute
 };
 
 struct Options {
-  config::VariableSources variables;  // of the command line and the environment
+  config::VariableSources variables;  // from the command line and the environment
   std::string test_directory = "tests";
   int parallelism = 10;
   const apply::Interrupt* interrupt = nullptr;  // may be null
@@ -69,17 +69,17 @@ class Runner {
  public:
   Runner(Effects effects, Options options, const TestFile& file);
   ~Runner();
-  // The worst of its runs.
+  // Executes all runs and returns the worst status.
   Task<Status> run();
 
  private:
   friend class Attempt;
   Task<void> run_one(const Run& run);
-  Task<RunResult> carry_out(const Run& run, std::unique_ptr<Attempt>& attempt);
-  // The runs from `first` on that can go side by side.
+  Task<RunResult> execute(const Run& run, std::unique_ptr<Attempt>& attempt);
+  // Returns how many runs from `first` on can execute in parallel.
   std::size_t group_size(std::size_t first) const;
   Task<void> tear_down();
-  // Destroys what the run's state holds; what it could not is in `left`.
+  // Destroys the objects in the run's state, and lists those that remain in `left`.
   Task<Diagnostics> destroy(const Run& run, std::vector<std::string>& left);
   std::string state_path(const Run& run) const;
 
@@ -87,11 +87,11 @@ class Runner {
   Options options_;
   const TestFile& file_;
   std::map<std::string, lang::Value> outputs_;  // by run: an object
-  std::vector<const Run*> last_;                // for each state the run that used it last, in the order of use
-  std::set<std::string> warned_;                // targets of overrides that are not there
+  std::vector<const Run*> last_;                // the last run of each state, in the order of use
+  std::set<std::string> warned_;                // override targets that do not exist
   std::vector<std::unique_ptr<Attempt>> kept_;  // diagnostics point into their files
   Status status_ = Status::kPass;
-  bool is_over_ = false;  // the rest is skipped
+  bool is_over_ = false;  // the remaining runs are skipped
 };
 
 }  // namespace terrace::tftest

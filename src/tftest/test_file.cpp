@@ -30,7 +30,7 @@ std::vector<hcl::BlockSchema> with_overrides(std::vector<hcl::BlockSchema> block
   return blocks;
 }
 
-// "module.a.aws_vpc.main" of a reference with or without keys.
+// Returns a reference's address without keys: "module.a.aws_vpc.main".
 std::string address_of(const hcl::Traversal& traversal) {
   std::string address = traversal.root;
   for (const hcl::TraversalStep& step : traversal.steps) {
@@ -100,7 +100,7 @@ class Reader {
     for (Attribute& attribute : written.value) into.insert_or_assign(attribute.name, std::move(attribute));
   }
 
-  // A word that stands without quotes; JSON has it in quotes. Anything but one of `words` is an error.
+  // Reads a bare keyword (a string in JSON). Anything but one of `words` is an error.
   std::string keyword(const BodyContent& content, const char* name, const std::vector<std::string>& words,
                       const std::string& detail) {
     const Attribute* attribute = content.find(name);

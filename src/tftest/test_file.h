@@ -1,5 +1,5 @@
-// Files of `terrace test` as they are written: https://developer.hashicorp.com/terraform/language/tests. The runner
-// carries them out.
+// Parses the files of `terrace test` (https://developer.hashicorp.com/terraform/language/tests). runner.h executes
+// them.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ struct Override {
   SourceRange range;                        // of the target
 };
 
-// What a mocked provider says of one type.
+// A `mock_resource` or `mock_data` block.
 struct MockType {
   bool is_data = false;
   std::string type;
@@ -34,18 +34,18 @@ struct MockType {
   SourceRange range;
 };
 
-// A `provider` block of the test's own, or a `mock_provider`.
+// A `provider` or `mock_provider` block of the test file.
 struct TestProvider {
   std::string name, alias;
   const hcl::Body* body = nullptr;  // null for a mock
   std::vector<MockType> types;
-  std::vector<Override> overrides;  // where this provider is used
+  std::vector<Override> overrides;  // apply wherever this provider is used
   SourceRange range;
 
   std::string text() const { return alias.empty() ? name : name + "." + alias; }
 };
 
-// A rule that must not hold: an object of the module under test that has some.
+// An entry of `expect_failures`: an object of the module under test whose conditions must fail.
 struct ExpectedFailure {
   std::string object;  // var.a, output.a, check.a, aws_vpc.main
   SourceRange range;
@@ -58,11 +58,11 @@ struct Run {
   bool refresh = true;
   std::vector<std::string> targets, replaces;
   std::string module = ".";  // the directory under test
-  std::string state_key;     // runs with the same one go on from one another's state
+  std::string state_key;     // runs with the same key share a state
   bool is_parallel = false;
   Arguments variables;
   std::map<std::string, config::ProviderReference>
-      providers;  // the module's names to the test's; all where it is empty
+      providers;  // maps the module's provider names to the test's; empty passes all
   std::vector<config::CheckRule> asserts;
   std::vector<ExpectedFailure> expected;
   std::vector<Override> overrides;
@@ -76,10 +76,10 @@ struct TestFile {
   std::vector<TestProvider> providers;
   std::vector<Override> overrides;
   std::vector<Run> runs;
-  std::vector<hcl::File> files;  // its own text, and those that mocks name
+  std::vector<hcl::File> files;  // the test file, and the files that its mocks name
 };
 
-// The test files in the root module's directory and in `test_directory`, sorted.
+// Returns the test files in the root module's directory and in `test_directory`, sorted.
 std::vector<std::string> find_test_files(FileSystem& files, const std::string& test_directory);
 Checked<TestFile> read_test_file(FileSystem& files, const std::string& path);
 

@@ -15,7 +15,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr int kTexts = 1500;  // where no time is given
+constexpr int kTexts = 1500;  // if no duration is set
 constexpr rlim_t kMemory = 512 << 20;
 constexpr std::size_t kDeep = 100'000;
 
@@ -38,7 +38,7 @@ double setting(const char* name, double otherwise) {
   return text == nullptr ? otherwise : std::atof(text);
 }
 
-// Where the value that begins at `start` ends, in JSON, YAML or XML.
+// Returns the end of the JSON, YAML or XML value that begins at `start`.
 std::size_t end_of_value(const std::string& text, std::size_t start) {
   int depth = 0;
   bool is_quoted = false;
@@ -59,7 +59,7 @@ class Texts {
 
   std::string next() {
     std::string text = any(good_);
-    // Most changes of bytes end in a syntax error. Other values get past the syntax.
+    // Most byte mutations cause a syntax error. Replacing whole values reaches the code behind the parser.
     const bool values_only = below(2) == 0;
     for (std::size_t changes = 1 + below(values_only ? 2 : 5); changes > 0; --changes) {
       if (!values_only || !change_value(text)) change_bytes(text);

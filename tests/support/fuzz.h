@@ -1,5 +1,5 @@
-// Broken texts for parsers, made from good ones. Tests that use this are named Fuzz.PARSER, and `./terrace-dev fuzz`
-// runs them for longer: TERRACE_FUZZ_SEED gives other texts, TERRACE_FUZZ_SECONDS more of them.
+// Fuzzes parsers by mutating valid texts. Such tests are named Fuzz.PARSER, and `./terrace-dev fuzz` runs them for
+// longer. TERRACE_FUZZ_SEED selects the mutations, TERRACE_FUZZ_SECONDS the duration.
 #pragma once
 
 #include <functional>
@@ -8,14 +8,14 @@
 
 namespace terrace::test {
 
-// Reads a text, and says what is wrong with the result; empty for nothing.
+// Parses a text. Returns a description of any problem with the result, or an empty string.
 using FuzzTarget = std::function<std::string(const std::string&)>;
 
-// Gives `read` the good texts with faults in them, under a memory limit. Says which text made it complain, throw or
-// take more than ten seconds; empty if none did.
+// Calls `read` with mutations of the `good` texts, under a memory limit. Returns a report on the text that made it
+// fail, throw or take more than ten seconds; otherwise an empty string.
 std::string fuzz(const std::vector<std::string>& good, const FuzzTarget& read);
 
-// For a parser with a writer: what it accepts must be the same after it was written and read again.
+// Returns a target which checks that an accepted text survives being written and parsed again.
 template <typename Parse, typename Write>
 FuzzTarget round_trip(Parse parse, Write write) {
   return [=](const std::string& text) -> std::string {
@@ -27,7 +27,7 @@ FuzzTarget round_trip(Parse parse, Write write) {
   };
 }
 
-// A file of the project, whole or cut at each `mark`.
+// Reads a file of the project, whole or split at each `mark`.
 std::vector<std::string> samples(const std::string& path, const std::string& mark = "");
 
 }  // namespace terrace::test

@@ -12,13 +12,13 @@ namespace terrace::aws {
 namespace {
 
 struct Advice {
-  const char* codes;             // patterns as a shell's, with spaces between them
+  const char* codes;             // shell patterns, separated by spaces
   const char* words;             // {permission} stands for the action that IAM has to allow
-  const char* operations = "*";  // patterns as well
+  const char* operations = "*";  // shell patterns too
   const char* message = "";      // a part of AWS's message, in lower case
 };
 
-// What AWS refuses both in a call and in a group's launch.
+// Advice for errors that occur both in a call and in a group's launch.
 constexpr const char* kVcpuQuota =
     "The account's quota of vCPUs in this region is too low. Request a higher value for \"Running On-Demand Standard "
     "instances\" in the AWS console under Service Quotas, Amazon EC2.";
@@ -47,10 +47,10 @@ constexpr const char* kNameTaken =
     "stack's folder, delete it, or choose another name.";
 constexpr const char* kRemovingOperations = "Delete* Terminate* Detach* Disassociate* Deregister* Release* Remove*";
 
-// The first row that fits counts. The codes are those of "Error codes for the Amazon EC2 API", of "Error responses" in
-// the S3 API reference, and of the errors that each operation's page names.
+// The first matching row wins. The codes come from "Error codes for the Amazon EC2 API", from "Error responses" in the
+// S3 API reference, and from each operation's page.
 constexpr Advice kAdvice[] = {
-    // What a new account may not do yet.
+    // Restrictions of new accounts.
     {"FreeTierRestrictionError",
      "The account is on AWS's Free plan, which keeps a database's backups for one day at most. Set "
      "backup_retention_period = 1; in a cluster, rds_backup_days = 1 in cluster.tfvars.",
@@ -93,7 +93,7 @@ constexpr Advice kAdvice[] = {
      "The account may not use this service or region yet. Enable it in the AWS console; AWS verifies new accounts, "
      "which takes up to a day."},
 
-    // Too much at once, and too much altogether.
+    // Rate limits and quotas.
     {"RequestLimitExceeded Throttling* *ThrottlingException TooManyRequests* SlowDown PriorRequestNotComplete",
      "Too many requests were sent to AWS at the same time. Run the same command again; add -parallelism=2 if that does "
      "not help."},
@@ -119,7 +119,7 @@ constexpr Advice kAdvice[] = {
      kNameTaken},
     {"ResourceInUseException", kNameTaken, "CreateTable"},
 
-    // What cannot go yet.
+    // Objects that cannot be deleted yet.
     {"BucketNotEmpty",
      "Empty the bucket; or set force_destroy = true (in a cluster: buckets_force_destroy in cluster.tfvars), apply, "
      "and destroy again: that deletes everything in it, old versions too."},
@@ -145,7 +145,7 @@ constexpr Advice kAdvice[] = {
      "AWS console.",
      "Delete* Terminate* Stop*"},
 
-    // What is gone, and what never was.
+    // Missing objects.
     {"InvalidAMIID.* InvalidAMIName.*", kWithdrawnImage},
     {"*NotFound* NoSuch* *DoesNotExist*",
      "An object that this one needs was deleted, manually or by another run. \"terrace plan\" without -only shows what "
@@ -157,7 +157,7 @@ struct LaunchAdvice {
   const char* words;
 };
 
-// The first row that fits counts. The messages are those of "Troubleshoot Amazon EC2 Auto Scaling".
+// The first matching row wins. The messages come from "Troubleshoot Amazon EC2 Auto Scaling".
 constexpr LaunchAdvice kLaunchAdvice[] = {
     {"*vcpu limit*", kVcpuQuota},
     {"*vcpulimitexceeded*", kVcpuQuota},
@@ -191,8 +191,8 @@ bool matches_any(const char* patterns, const std::string& text) {
       split(patterns, ' '), [&](const std::string& pattern) { return fnmatch(pattern.c_str(), text.c_str(), 0) == 0; });
 }
 
-// The action that AWS's message names ("... is not authorized to perform: iam:PassRole on resource ..."), or the one of
-// the operation.
+// Returns the action that AWS's message names ("... is not authorized to perform: iam:PassRole on resource ..."), or
+// else the operation's action.
 std::string permission_of(const ApiError& error) {
   constexpr std::string_view kBefore = "not authorized to perform: ";
   const std::size_t at = error.message.find(kBefore);

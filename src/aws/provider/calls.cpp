@@ -1,4 +1,4 @@
-// The requests of a resource type's hooks.
+// Sends the requests of a resource type's hooks.
 #include "aws/provider/backend.h"
 #include "aws/provider/settle.h"
 #include "aws/provider/table.h"
@@ -7,16 +7,16 @@ namespace terrace::aws {
 
 namespace {
 
-// To a delete, "not found" is the answer that it wants.
+// A delete treats "not found" as success, so it is not retried.
 bool is_deleting(const Context& context) {
   return context.planned.is_null() && !context.prior.is_null();
 }
 
-// A change names an object that another program or an earlier command may have just created.
+// Returns true if a change refers to an object that another program or an earlier command may have just created.
 bool may_be_of_others(const Context& context, const ApiError& error) {
   const bool is_change = !context.planned.is_null() && !error.operation.starts_with("Describe");
   const std::string& code = error.code;
-  return is_change && says_not_found(error) &&
+  return is_change && is_not_found(error) &&
          (code.ends_with(".NotFound") || code == "NoSuchBucket" || code == "NoSuchHostedZone");
 }
 
@@ -35,8 +35,8 @@ Task<ApiResult> send_for(Context& context, std::string service, std::string oper
     if (result.error().maybe_done) note_doubt(context.diagnostics, result.error());
     if (attempt == kMoreTries || !may_be_of_others(context, result.error())) co_return result;
     const Duration pause = std::chrono::milliseconds(500 << attempt);
-    const bool goes_on = co_await sleep_unless_interrupted(client.loop(), pause, context.backend.is_interrupted);
-    if (!goes_on) co_return result;
+    const bool keep_waiting = co_await sleep_unless_interrupted(client.loop(), pause, context.backend.is_interrupted);
+    if (!keep_waiting) co_return result;
   }
 }
 
@@ -56,8 +56,8 @@ Task<Result<Json, ApiError>> Context::describe(const Kind& kind, std::string id)
     if (!result || !result->empty() || kind.is_optional || is_deleting(*this) ||
         !backend.young().contains(type.name, id))
       co_return result;
-    const bool goes_on = co_await backoff.pause();
-    if (goes_on) continue;
+    const bool keep_waiting = co_await backoff.pause();
+    if (keep_waiting) continue;
     if (prior.is_null() && is_interrupted()) is_resumable = true;
     co_return result;
   }

@@ -10,7 +10,7 @@ namespace terrace::aws {
 
 namespace {
 
-// The attributes by which other requests name an object, or what AWS creates along with it.
+// The attributes by which other requests refer to an object, or to the objects that AWS creates with it.
 constexpr const char* kNameAttributes[] = {"name", "identifier", "key_name", "bucket"};
 constexpr const char* kIdAttributes[] = {"id",
                                          "arn",
@@ -37,7 +37,7 @@ YoungObject young_object(const Context& context) {
   return object;
 }
 
-// What was just created may not be visible everywhere yet.
+// Reads a new object, which may not be visible everywhere yet.
 Task<bool> read_created(Context& context, Hook read) {
   for (YoungObjects::Backoff backoff(context.backend.young());;) {
     Json made = context.state;
@@ -45,8 +45,8 @@ Task<bool> read_created(Context& context, Hook read) {
     if (was_read && !context.state.is_null()) co_return true;
     context.state = std::move(made);
     if (!was_read) co_return false;
-    const bool goes_on = co_await backoff.pause();
-    if (goes_on) continue;
+    const bool keep_waiting = co_await backoff.pause();
+    if (keep_waiting) continue;
     context.is_resumable = context.is_resumable || context.is_interrupted();
     co_return context.fail("reading", "it was created, but the API does not show it");
   }
@@ -64,7 +64,7 @@ Task<bool> create_object(Context& context, Hook read) {
   if (!is_created && (!context.is_resumable || text_at(context.state, "id").empty())) co_return false;
   young.add(young_object(context));
   const bool is_read = co_await read_created(context, read);
-  young.add(young_object(context));  // with the ids that only the read tells
+  young.add(young_object(context));  // now with the IDs that only the read returns
   co_return is_created&& is_read;
 }
 
@@ -80,7 +80,7 @@ Task<bool> recover_object(Context& context, Hook read) {
   if (context.type.recover != nullptr) ok = co_await context.type.recover(context);
   if (!context.state.is_object() || context.state["id"].is_null()) co_return ok;
   context.backend.young().add(young_object(context));
-  // What exists and is not ready belongs to the state all the same.
+  // An object that exists but is not ready still belongs in the state.
   for (Diagnostic& each : context.diagnostics.items()) each.severity = Severity::kWarning;
   ok = co_await read(context);
   co_return ok;

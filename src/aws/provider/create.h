@@ -1,17 +1,17 @@
-// Makes an object of a resource type, and finds the one that an interrupted create has made.
+// Creates an object of a resource type, and recovers the object of an interrupted create.
 #pragma once
 
 #include "aws/provider/table.h"
 
 namespace terrace::aws {
 
-// Makes what context.planned says. `read` fills context.state from the API, null where there is no such object.
+// Creates the object in context.planned. `read` fills context.state from the API, with null if the object is missing.
 Task<bool> create_object(Context& context, Hook read);
 
-// How much of its time an interrupted create has had already, where this is its recovery.
+// Returns how much of its timeout an interrupted create has already used, if this call recovers one.
 Duration time_spent(const Context& context);
 
-// Finds what the intent context.token has made: fills context.state, whose id stays null where there is nothing.
+// Finds the object that the intent context.token created and fills context.state. The id stays null if there is none.
 Task<bool> recover_object(Context& context, Hook read);
 
 }  // namespace terrace::aws

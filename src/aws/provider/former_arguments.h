@@ -1,4 +1,4 @@
-// Arguments that hashicorp/aws had in some version from 3 on, and has no more. Public modules still pass them.
+// Arguments that hashicorp/aws has removed since version 3. Public modules still pass them.
 #pragma once
 
 #include <string_view>
@@ -8,7 +8,7 @@
 
 namespace terrace::aws {
 
-// Of a resource type, or of "provider"; nullptr where it has none.
+// Returns the removed arguments of a resource type or of "provider", or nullptr if there are none.
 const std::vector<schema::FormerArgument>* former_arguments(std::string_view type);
 
 }  // namespace terrace::aws

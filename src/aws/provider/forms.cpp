@@ -26,7 +26,7 @@ bool is_address(const std::string& text, int family) {
   return inet_pton(family, text.c_str(), address.data()) == 1;
 }
 
-// However it is written: 2001:DB8::/64 is 2001:db8::/64.
+// Accepts any spelling: 2001:DB8::/64 is 2001:db8::/64.
 bool is_network(const std::string& text, int family) {
   const std::string network = network_of(text, family);
   if (network.empty()) return false;
@@ -57,7 +57,7 @@ bool is_acl_protocol(const std::string& text) {
 }
 
 constexpr Form kForms[] = {
-    // Of AWS in general. An empty text says nothing where an ARN, a number or a flag may stand.
+    // General AWS formats. An empty string means unset for an ARN, a number or a flag.
     {"account", "be an AWS account: 12 digits", R"(\d{12})"},
     {"arn", "be an ARN: arn:aws:SERVICE:REGION:ACCOUNT:RESOURCE, where the account has 12 digits",
      R"((?:arn:aws(?:-[a-z]+)*:[^:]*:(?:[a-z]{2}(?:-[a-z]+)+-\d{1,2})?:)"
@@ -141,7 +141,7 @@ constexpr Form kForms[] = {
     {"tag_filter", "have only letters, digits and ._*-", R"([0-9A-Za-z._*\-]+)"},
     {"template_id", "begin with lt- and have only letters and digits after it", "lt-[0-9a-z]+"},
     {"template_name", "have only letters, digits and ().-/_", R"([0-9A-Za-z().\-/_]+)"},
-    // Values of some services
+    // Service-specific values
     {"alarm_action", "be an ARN", R"(arn:[\w\-]+:automate:[\w\-]+:ec2:(?:reboot|recover|stop|terminate))"},
     {"basic_statistic", "be SampleCount, Average, Sum, Minimum, Maximum or a percentile such as p95",
      "SampleCount|Average|Sum|Minimum|Maximum"},

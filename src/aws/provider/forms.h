@@ -1,5 +1,4 @@
-// Forms of text that arguments have: the words after is= in a table. One is a regular expression, or a function where
-// that is not enough.
+// Text formats of arguments, named by is= in a table. A format is a regular expression or a function.
 #pragma once
 
 #include <string>
@@ -14,10 +13,10 @@ struct Form {
   bool (*holds)(const std::string& text) = nullptr;
 };
 
-const Form* form_named(std::string_view name);  // null where there is none
+const Form* form_named(std::string_view name);  // null for an unknown name
 bool is_of(const Form& form, const std::string& text);
 
-// The block of addresses that a text like "10.0.1.0/16" means: "10.0.0.0/16"; "" where it is none of that family.
+// Returns the network of a CIDR block ("10.0.0.0/16" for "10.0.1.0/16"), or "" if it is not of that address family.
 std::string network_of(const std::string& text, int family);
 
 }  // namespace terrace::aws

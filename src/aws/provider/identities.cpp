@@ -13,7 +13,7 @@ namespace terrace::aws {
 namespace {
 
 struct IdentityForm {
-  const char* id;     // {attribute}; an {optional?} one is left out with the text before it
+  const char* id;     // {attribute}; a missing {optional?} one is omitted with the text before it
   const char* types;  // without "aws_"
 };
 
@@ -62,7 +62,7 @@ struct IdPart {
   bool is_required = true;
 };
 
-// Empty where the type has no identity.
+// Returns the parts of the type's import ID; none if it has no identity.
 std::vector<IdPart> id_parts(const std::string& type) {
   std::vector<IdPart> parts;
   for (const IdentityForm& form : kIdentityForms) {
@@ -97,12 +97,12 @@ Checked<std::string> import_id_of(const std::string& type, bool is_regional, con
             [](const auto& a, const auto& b) { return a.name < b.name; });
   Checked<lang::Value> whole = schema::complete_identity(type, block, identity);
   result.diagnostics = std::move(whole.diagnostics);
-  const std::string wanted = lang::text_of(whole.value, "account_id");
-  if (!wanted.empty() && !account.empty() && wanted != account)
+  const std::string expected = lang::text_of(whole.value, "account_id");
+  if (!expected.empty() && !account.empty() && expected != account)
     result.diagnostics.error(
         "Invalid import identity",
         fmt::format("The identity names the account {}, but the provider uses {}. Use a provider for that account.",
-                    wanted, account));
+                    expected, account));
   for (const IdPart& part : parts) {
     const std::string text = lang::text_of(whole.value, part.attribute.c_str());
     if (!text.empty()) result.value += part.before + text;

@@ -1,4 +1,4 @@
-// What `import { identity = ... }` names objects by, as in hashicorp/aws.
+// Resource identities for `import { identity = ... }`, as in hashicorp/aws.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace terrace::aws {
 
-// The id that imports the same object; with "@REGION" where the identity has a region. `account` is the provider's,
-// or empty.
+// Returns the import ID for an identity, with "@REGION" if the identity has a region. `account` is the provider's
+// account, or empty.
 Checked<std::string> import_id_of(const std::string& type, bool is_regional, const lang::Value& identity,
                                   const std::string& account);
 

@@ -89,7 +89,7 @@ const Tables& tables() {
   return kTables;
 }
 
-// What the provider stores for arguments and blocks that nobody set.
+// Fills in the values that hashicorp/aws stores for unset arguments and blocks.
 void fill_left_out(const std::vector<Row>& rows, Json& object) {
   for (const Row& row : rows) {
     Json& value = object[row.name];
@@ -124,14 +124,14 @@ class AwsProvider final : public schema::Provider {
                         "\"allowed_account_ids\": conflicts with forbidden_account_ids");
     }
     diagnostics.append(broken_rules(tables().provider, {}, config));
-    auto refuse = [&](const char* argument, const char* value, const char* why) {
+    auto reject = [&](const char* argument, const char* value, const char* why) {
       if (json[argument] == Json(value))
         diagnostics.error(fmt::format("Unsupported argument value: {} = \"{}\"", argument, value), why);
     };
     const char* tag_policies = "terrace does not check tag policies. Remove the argument. AWS still enforces them.";
-    refuse("tag_policy_compliance", "error", tag_policies);
-    refuse("tag_policy_compliance", "warning", tag_policies);
-    refuse("retry_mode", "adaptive", "terrace supports only the retry mode \"standard\". Remove the argument.");
+    reject("tag_policy_compliance", "error", tag_policies);
+    reject("tag_policy_compliance", "warning", tag_policies);
+    reject("retry_mode", "adaptive", "terrace supports only the retry mode \"standard\". Remove the argument.");
     for (const char* block : {"assume_role", "assume_role_with_web_identity"}) {
       for (const Json& role : json.value(block, Json::array())) {
         if (!role.is_object() || !role["duration"].is_string()) continue;
@@ -172,7 +172,7 @@ class AwsProvider final : public schema::Provider {
     co_return opened.diagnostics;
   }
 
-  // Attributes go by their names in every version, and what one lacks is read from AWS: a newer one is no obstacle.
+  // Accepts newer schema versions too: attributes are matched by name, and missing ones are read from AWS.
   Checked<Value> upgrade_state(std::string_view type, int64_t, const std::string& raw_json) override {
     Checked<Value> result;
     const schema::TypeSchema& schema = tables().schema.resources.at(type);
@@ -337,7 +337,7 @@ class AwsProvider final : public schema::Provider {
     context.token = request.intent_token;
     context.intent_time_s = request.intent_time_s;
     bool ok = co_await recover_object(context, read_object);
-    take_doubts(context.diagnostics);  // what came of them was just read
+    take_doubts(context.diagnostics);  // the read has just resolved them
     response.diagnostics = std::move(context.diagnostics);
     bool found = ok && context.state.is_object() && !context.state["id"].is_null();
     response.new_state = found ? stored(context) : Value::null(implied_type(request.type));
@@ -358,9 +358,9 @@ class AwsProvider final : public schema::Provider {
                    "",        0,          {}};
   }
 
-  // --- doing
+  // --- operations
 
-  // To the type it is a change of tags like any other.
+  // Removes the intent tag, as an ordinary update of the object's tags.
   Task<void> remove_mark(std::string type, Json marked, Diagnostics& diagnostics) {
     Context context = make_context(type, marked);
     context.prior = marked;
@@ -376,7 +376,7 @@ class AwsProvider final : public schema::Provider {
     diagnostics.append(std::move(context.diagnostics));
   }
 
-  // What becomes of the object in the state.
+  // Returns the value to store in the state.
   Value stored(Context& context) {
     const Type& type = implied_type(context.type.name);
     if (!context.state.is_object()) return Value::null(type);
@@ -392,7 +392,7 @@ class AwsProvider final : public schema::Provider {
   static Task<bool> read_object(Context& context) {
     Json before = context.state;
     bool ok = co_await context.type.read(context);
-    // AWS writes policies in its own way: the text stays while it means the same.
+    // AWS reformats policies. Keep the stored text while it is equivalent.
     for (const Row& row : context.rows) {
       if (!ok || !row.policy || !context.state.is_object() || !context.state[row.name].is_string()) continue;
       const Json known = before.is_object() ? before.value(row.name, Json()) : Json();
@@ -400,7 +400,7 @@ class AwsProvider final : public schema::Provider {
         context.state[row.name] = known;
     }
     if (ok && context.state.is_object()) fill_prefixes(context.rows, context.state);
-    // States of older providers have no region; another one than the provider's would be named.
+    // States of older providers have no region, which means the provider's region.
     if (ok && context.type.regional && context.state.is_object() && text_at(context.state, "region").empty())
       context.state["region"] = context.region;
     co_return ok;
@@ -417,7 +417,7 @@ class AwsProvider final : public schema::Provider {
     if (ok && context.type.tags == TagStyle::kEc2 && context.changed("tags_all"))
       ok = co_await update_ec2_tags(context);
     if (!ok) {
-      // What of it was changed the next plan finds out by reading.
+      // The next plan's refresh finds any partial changes.
       if (!context.is_resumable) context.state = context.prior;
       co_return false;
     }
@@ -435,7 +435,7 @@ class AwsProvider final : public schema::Provider {
   ProviderPool& pool_;
   std::string working_directory_;
   std::shared_ptr<Backend> backend_;
-  std::map<std::pair<std::string, std::string>, Json> marked_;  // by type and id: objects with the tag of their intent
+  std::map<std::pair<std::string, std::string>, Json> marked_;  // by type and ID: objects that carry an intent tag
 };
 
 std::vector<std::string> strings_of(const Json& list) {
@@ -452,7 +452,7 @@ std::optional<bool> flag_of(const Json& config, const char* name) {
   return found == config.end() || !found->is_boolean() ? std::nullopt : std::optional<bool>(found->get<bool>());
 }
 
-// Of a block assume_role or assume_role_with_web_identity.
+// Reads an assume_role or assume_role_with_web_identity block.
 AssumeRole role_of(const Json& block) {
   AssumeRole role;
   role.role_arn = text_at(block, "role_arn");
@@ -470,7 +470,7 @@ AssumeRole role_of(const Json& block) {
   return role;
 }
 
-// The block "endpoints" knows some services by several names.
+// The "endpoints" block has several names for some services.
 std::string service_of_endpoint(const std::string& name) {
   static const std::map<std::string, std::string> kOthers = {{"cloudwatchlog", "logs"},
                                                              {"cloudwatchlogs", "logs"},
@@ -578,7 +578,7 @@ Task<Checked<std::shared_ptr<Backend>>> ProviderPool::open(Json config) {
   Json way = config;
   for (const char* apart : {"default_tags", "ignore_tags", "allowed_account_ids", "forbidden_account_ids"})
     way.erase(apart);
-  for (auto argument = way.begin(); argument != way.end();)  // left out, or written as null: the same way
+  for (auto argument = way.begin(); argument != way.end();)  // omitted and null are equivalent
     argument =
         argument->is_null() || (argument->is_structured() && argument->empty()) ? way.erase(argument) : ++argument;
   std::string key = way.dump();

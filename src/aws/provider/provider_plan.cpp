@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "aws/policy.h"
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/provider/values.h"
 #include "aws/types/ec2/protocols.h"
 #include "base/text.h"
@@ -16,7 +16,7 @@ namespace {
 using lang::Type;
 using lang::Value;
 
-// A block's value with `change` made of each of its objects.
+// Returns a block's value with `change` applied to each of its objects.
 template <typename Function>
 Value with_objects(const Row& block, const Value& value, Function change) {
   if (!value.has_content()) return value;
@@ -28,18 +28,19 @@ Value with_objects(const Row& block, const Value& value, Function change) {
                                                 : Value::list(type, std::move(objects));
 }
 
-// ---- what the configuration means ----
+// ---- normalizing the configuration ----
 
-// Modules pass "" for what they leave to AWS.
+// Treats "" as unset: modules pass it for values that they leave to AWS.
 Value without_empty_texts(const std::vector<Row>& rows, Value value) {
   if (!value.has_content()) return value;
   for (const Row& row : rows) {
-    const Value& said = value.attribute(row.name);
+    const Value& configured = value.attribute(row.name);
     if (row.is_block) {
-      value = value.with_attribute(
-          row.name, with_objects(row, said, [&](const Value& each) { return without_empty_texts(row.rows, each); }));
-    } else if (row.optional && row.computed && row.type == "string" && schema::is_empty(said)) {
-      value = value.with_attribute(row.name, Value::null(said.type()));
+      value = value.with_attribute(row.name, with_objects(row, configured, [&](const Value& each) {
+                                     return without_empty_texts(row.rows, each);
+                                   }));
+    } else if (row.optional && row.computed && row.type == "string" && schema::is_empty(configured)) {
+      value = value.with_attribute(row.name, Value::null(configured.type()));
     }
   }
   return value;
@@ -50,14 +51,14 @@ bool amends(const Row& row) {
   return row.default_value || row.letters != Letters::kAny;
 }
 
-Value amended(const Row& row, bool is_said, const Value& value) {
-  if (row.default_value && !is_said) return from_json(*row.default_value, value.type());
+Value amended(const Row& row, bool is_given, const Value& value) {
+  if (row.default_value && !is_given) return from_json(*row.default_value, value.type());
   if (row.letters == Letters::kAny || !value.has_content()) return value;
   return Value::string(row.letters == Letters::kUpper ? ascii_upper(value.as_string())
                                                       : ascii_lower(value.as_string()));
 }
 
-// A set of names that are not all known is not known: two of them may turn out to be one.
+// Makes a set unknown if any of its names is, because two of them may turn out to be equal.
 Value with_unknown_sets(const std::vector<Row>& rows, Value planned) {
   for (const Row& row : rows) {
     const Value& value = planned.attribute(row.name);
@@ -81,11 +82,11 @@ Value all_tags(const Value& planned, const Backend* backend) {
   return Value::map(Type::string(), std::move(members));
 }
 
-// ---- what is no change ----
+// ---- suppressing differences ----
 
 Value unchanged(const std::vector<Row>& rows, bool empty_is_null, const Value& before, Value after);
 
-// A set of rules with each protocol under one name: "TCP" and "6" are "tcp".
+// Normalizes the protocols in a set of rules: "TCP" and "6" become "tcp".
 Value with_protocol_names(const Value& rules) {
   std::vector<Value> named(rules.elements().begin(), rules.elements().end());
   for (Value& rule : named) {
@@ -96,8 +97,8 @@ Value with_protocol_names(const Value& rules) {
   return Value::set(rules.type().element(), std::move(named));
 }
 
-// `after` as it was `before`, where that means the same: what AWS chose stays, a policy may be written in another way,
-// and to most types null and what is empty are one (schema/sameness.h).
+// Returns `after`, with the parts of `before` that are equivalent: values that AWS chose, reformatted policies, and for
+// most types null versus empty (schema/sameness.h).
 Value unchanged(const Row& row, bool empty_is_null, const Value& before, const Value& after) {
   const bool is_left_out = after.is_null() || (row.is_block && after.has_content() && after.length() == 0);
   if (row.computed && is_left_out) return before;
@@ -142,27 +143,27 @@ Value unchanged(const std::vector<Row>& rows, bool empty_is_null, const Value& b
   return after;
 }
 
-// Nothing of the blocks that were there stays in those that take their place.
+// Keeps the values of previous blocks out of the blocks that replace them.
 Value with_exact_blocks(const std::vector<Row>& rows, const Value& config, const Value& prior, Value planned) {
   for (const Row& row : rows) {
     if (!row.exact) continue;
-    const Value &said = config.attribute(row.name), &before = prior.attribute(row.name);
+    const Value &configured = config.attribute(row.name), &before = prior.attribute(row.name);
     const bool is_same =
-        planned.attribute(row.name).identical(before) && schema::as_before(before, said).identical(before);
-    if (!is_same) planned = planned.with_attribute(row.name, said);
+        planned.attribute(row.name).identical(before) && schema::as_before(before, configured).identical(before);
+    if (!is_same) planned = planned.with_attribute(row.name, configured);
   }
   return planned;
 }
 
-// Time alone can bring a change: a certificate that is to be renewed early.
+// Returns true if time alone causes a change, such as the early renewal of a certificate.
 bool is_due(const Value& prior) {
   const Value* pending = prior.find_attribute("pending_renewal");
   return pending != nullptr && pending->has_content() && pending->as_bool();
 }
 
-// ---- what a change brings ----
+// ---- the effects of a change ----
 
-// Of a block that changes, what AWS will choose is not known.
+// Makes the computed values of a changed block unknown.
 Value with_unknown_choices(const schema::Block& block, const std::string& name, const Value& planned) {
   schema::Block one;
   one.blocks.push_back(*block.find_block(name));
@@ -171,19 +172,19 @@ Value with_unknown_choices(const schema::Block& block, const std::string& name, 
   return schema::computed_unknown(one, Value::object(std::move(members))).attribute(name);
 }
 
-// The places of changes that replace the object. `config` is null where the configuration says nothing of the place.
+// Collects the paths of changes that force a replacement. `config` is null if the configuration omits the path.
 void find_replacing(const std::vector<Row>& rows, const Value* config, const Value& prior, const Value& planned,
-                    const lang::Path& place, std::vector<lang::Path>& replaces) {
+                    const lang::Path& argument_path, std::vector<lang::Path>& replaces) {
   for (const Row& row : rows) {
     const Value& before = prior.attribute(row.name);
     const Value& after = planned.attribute(row.name);
     if (before.identical(after)) continue;
-    const Value* said = config && config->has_content() ? &config->attribute(row.name) : nullptr;
-    // What is AWS's to choose is no other object.
-    if (!row.is_block && !after.is_known() && (said == nullptr || said->is_null())) continue;
-    // An older provider did not have the argument, and so gave the object its default.
+    const Value* configured = config && config->has_content() ? &config->attribute(row.name) : nullptr;
+    // An unknown value that AWS chooses does not force a replacement.
+    if (!row.is_block && !after.is_known() && (configured == nullptr || configured->is_null())) continue;
+    // An older provider lacked the argument, so the object has its default.
     if (before.is_null() && row.default_value && after.identical(from_json(*row.default_value, after.type()))) continue;
-    lang::Path path = place;
+    lang::Path path = argument_path;
     path.push_back(lang::PathStep::attribute(row.name));
     if (!row.is_block || row.force_new) {
       if (row.force_new) replaces.push_back(path);
@@ -193,13 +194,14 @@ void find_replacing(const std::vector<Row>& rows, const Value* config, const Val
     for (std::size_t i = 0; i < std::min(before.length(), after.length()); ++i) {
       lang::Path element = path;
       element.push_back(lang::PathStep::index(Value::number(static_cast<int64_t>(i))));
-      const Value* inside = said && said->has_content() && i < said->length() ? &said->elements()[i] : nullptr;
+      const Value* inside =
+          configured && configured->has_content() && i < configured->length() ? &configured->elements()[i] : nullptr;
       find_replacing(row.rows, inside, before.elements()[i], after.elements()[i], element, replaces);
     }
   }
 }
 
-// A set of objects whose null members are not known yet.
+// Returns a set of objects with their null members made unknown.
 Value with_unknown_members(const Value& value) {
   if (!value.has_content() || value.type().kind() != lang::TypeKind::kSet || !value.type().element().is_object())
     return value;
@@ -230,46 +232,47 @@ void run_hook(const ResourceType& type, const std::vector<Row>& rows, const sche
     const Json& value = json[row.name];
     if (value == before[row.name]) continue;
     const Value known = from_json(value, planned.attribute(row.name).type());
-    // JSON has no word for what is not known inside of a list; what goes back to what there is has none of that.
+    // JSON cannot express unknown values inside a list. A value that reverts to the prior one has none.
     const bool is_known_in_parts =
         planned.attribute(row.name).is_known() && !planned.attribute(row.name).is_wholly_known();
-    const bool goes_back = !request.prior.is_null() && known.identical(request.prior.attribute(row.name));
-    if (is_known_in_parts && !goes_back) continue;
-    // A result that is told before there is an object is told in parts.
+    const bool reverts = !request.prior.is_null() && known.identical(request.prior.attribute(row.name));
+    if (is_known_in_parts && !reverts) continue;
+    // A result that is planned before the object exists is only partly known.
     const bool is_result = row.computed && !row.optional && !row.is_block;
     planned = planned.with_attribute(row.name, is_result ? with_unknown_members(known) : known);
   }
   for (const std::string& name : unknown) {
-    const Value& said = request.config.attribute(name);
+    const Value& configured = request.config.attribute(name);
     const Row& row = *std::ranges::find(rows, name, &Row::name);
-    if (said.is_null() || (row.is_block && row.computed && schema::is_empty(said)))
+    if (configured.is_null() || (row.is_block && row.computed && schema::is_empty(configured)))
       planned = planned.with_attribute(name, Value::unknown(planned.attribute(name).type()));
   }
   for (const std::string& name : replace) object.replaces.push_back({lang::PathStep::attribute(name)});
 }
 
-// The object of a configuration's block that became `object`, the one at `index`; null where it can't be told.
-const Json* source_of(const Row& block, const Json& said, const Json& object, std::size_t index) {
+// Returns the configured block object that became `object`, the one at `index`; null if it cannot be determined.
+const Json* source_of(const Row& block, const Json& configured, const Json& object, std::size_t index) {
   if (!object.is_object()) return nullptr;
-  if (block.nesting != schema::Nesting::kSet) return index < said.size() ? &said[index] : nullptr;
-  auto found = std::find_if(said.begin(), said.end(), [&](const Json& each) {
+  if (block.nesting != schema::Nesting::kSet) return index < configured.size() ? &configured[index] : nullptr;
+  auto found = std::find_if(configured.begin(), configured.end(), [&](const Json& each) {
     return std::all_of(block.rows.begin(), block.rows.end(), [&](const Row& row) {
       return row.is_block || each[row.name].is_null() || each[row.name] == object[row.name];
     });
   });
-  return found == said.end() ? nullptr : &*found;
+  return found == configured.end() ? nullptr : &*found;
 }
 
 }  // namespace
 
 Value amended(const std::vector<Row>& rows, const Value& config, Value value) {
   for (const Row& row : rows) {
-    // What AWS chose gets no defaults.
+    // Values that AWS chose get no defaults.
     if (!amends(row) || (row.is_block && row.computed && schema::is_empty(config.attribute(row.name)))) continue;
-    const Value& said = value.attribute(row.name);
+    const Value& configured = value.attribute(row.name);
     auto amend = [&](const Value& object) { return amended(row.rows, object, object); };
-    value = value.with_attribute(row.name, row.is_block ? with_objects(row, said, amend)
-                                                        : amended(row, !config.attribute(row.name).is_null(), said));
+    value =
+        value.with_attribute(row.name, row.is_block ? with_objects(row, configured, amend)
+                                                    : amended(row, !config.attribute(row.name).is_null(), configured));
   }
   return value;
 }
@@ -292,7 +295,7 @@ PlannedObject plan_object(const ResourceType& type, const std::vector<Row>& rows
     run_hook(type, rows, request, object);
     return object;
   }
-  // Before version 6, hashicorp/aws stored no region: the object is in the provider's, as the next refresh will say.
+  // Before version 6, hashicorp/aws stored no region. Such an object is in the provider's region.
   if (const Value* region = type.regional && backend ? prior.find_attribute("region") : nullptr;
       region != nullptr && schema::is_empty(*region) &&
       planned.attribute("region").identical(Value::string(backend->region())))
@@ -313,13 +316,13 @@ PlannedObject plan_object(const ResourceType& type, const std::vector<Row>& rows
 
 void forget_unset(const std::vector<Row>& rows, const Json& config, Json& object) {
   for (const Row& row : rows) {
-    const Json& said = config[row.name];
+    const Json& configured = config[row.name];
     Json& value = object[row.name];
     if (row.is_block) {
-      for (std::size_t i = 0; value.is_array() && said.is_array() && i < value.size(); ++i) {
-        if (const Json* source = source_of(row, said, value[i], i)) forget_unset(row.rows, *source, value[i]);
+      for (std::size_t i = 0; value.is_array() && configured.is_array() && i < value.size(); ++i) {
+        if (const Json* source = source_of(row, configured, value[i], i)) forget_unset(row.rows, *source, value[i]);
       }
-    } else if (row.optional && !row.computed && !row.default_value && said.is_null() && is_nothing(value)) {
+    } else if (row.optional && !row.computed && !row.default_value && configured.is_null() && is_unset(value)) {
       value = nullptr;
     }
   }

@@ -1,4 +1,4 @@
-// Plans an object of AWS as hashicorp/aws does. The provider calls it; src/aws/types/ has what is special to a type.
+// Plans an AWS object as hashicorp/aws does. Logic that is specific to a type is in src/aws/types/.
 #pragma once
 
 #include <vector>
@@ -11,18 +11,18 @@
 namespace terrace::aws {
 
 struct PlannedObject {
-  lang::Value value;                 // identical to the request's prior where there is no change
-  std::vector<lang::Path> replaces;  // changed arguments that need another object
+  lang::Value value;                 // identical to the request's prior if nothing changes
+  std::vector<lang::Path> replaces;  // changed arguments that force a replacement
 };
 
-// `backend` is null where the provider's block is not known yet.
+// Plans one object. `backend` is null while the provider's configuration is unknown.
 PlannedObject plan_object(const ResourceType& type, const std::vector<Row>& rows, const schema::Block& block,
                           const Backend* backend, schema::PlanRequest request);
 
-// `value` with the tables' defaults where `config` says nothing, and in the letters that AWS has it in.
+// Returns `value` with the table's defaults for arguments that `config` omits, in the letter case that AWS uses.
 lang::Value amended(const std::vector<Row>& rows, const lang::Value& config, lang::Value value);
 
-// Makes null what `object` has as "", 0 or false although `config` leaves it out: AWS is told only what somebody set.
+// Replaces "", 0 and false in `object` with null where `config` omits the argument, so that AWS is not sent them.
 void forget_unset(const std::vector<Row>& rows, const Json& config, Json& object);
 
 }  // namespace terrace::aws

@@ -32,7 +32,7 @@ std::string number_text(double value) {
   return value == std::floor(value) ? std::to_string(static_cast<int64_t>(value)) : fmt::format("{}", value);
 }
 
-// "be from 1 to 10", "have at least 2 elements"
+// Returns a text such as "be from 1 to 10" or "have at least 2 elements".
 std::string bounds_text(const char* verb, const char* between, const Bounds& bounds, const char* what) {
   const bool below = std::isfinite(bounds.least), above = std::isfinite(bounds.most);
   const std::string least = number_text(below ? bounds.least : 0), most = number_text(above ? bounds.most : 0);
@@ -61,7 +61,7 @@ std::string shown(const Value& value) {
   if (text.empty()) return "The value is empty.";
   if (text.size() <= kMost) return fmt::format("The value is {}.", json_text(text));
   std::size_t end = kMost;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;  // inside of a character
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;  // inside a character
   return fmt::format("The value begins with {} and has {} characters.", json_text(text.substr(0, end)), text.size());
 }
 
@@ -69,16 +69,16 @@ class Checker {
  public:
   explicit Checker(Diagnostics& diagnostics) : diagnostics_(diagnostics) {}
 
-  // `hidden`: it stands in something sensitive.
-  void object(const std::vector<Row>& rows, const Value& value, const std::string& place, bool hidden) {
+  // `hidden` is true inside a sensitive value.
+  void object(const std::vector<Row>& rows, const Value& value, const std::string& path, bool hidden) {
     if (!value.has_content()) return;
     hidden = hidden || value.has(lang::kSecret);
     for (const Row& row : rows) {
       const Value* found = value.find_attribute(row.name);
       if (found == nullptr) continue;
-      if (row.rules) together(row, *row.rules, value, place);
+      if (row.rules) together(row, *row.rules, value, path);
       if (!found->has_content()) continue;
-      const std::string name = place + row.name;
+      const std::string name = path + row.name;
       const bool secret = hidden || row.secret || found->has(lang::kSecret);
       if (!row.rows.empty()) {
         objects(row, *found, name, secret);
@@ -101,7 +101,7 @@ class Checker {
       object(row.rows, value.elements()[i], ordered ? fmt::format("{}[{}].", name, i) : name + ".", hidden);
   }
 
-  // Keys and values.
+  // Checks the keys and values of a map.
   void members(const Row& row, const Value& value, const std::string& name, bool hidden) {
     for (std::size_t i = 0; i < value.length(); ++i) {
       const Value& element = value.elements()[i];
@@ -133,7 +133,7 @@ class Checker {
                                    rule, hidden ? "" : meant(row, text_of(value))));
   }
 
-  // The rule that a value breaks, as what it must be; "" where it breaks none.
+  // Returns the requirement that a value violates, or "".
   static std::string broken_by(const Row& row, const std::string& written) {
     static const Form& kDuration = *form_named("duration");
     if (row.limit != Duration{0}) return is_of(kDuration, written) ? "" : kDuration.rule;
@@ -170,7 +170,7 @@ class Checker {
     return rules.forms.empty() ? "" : form_named(rules.forms[0])->rule;
   }
 
-  // What somebody who wrote host bits into a block of addresses had in mind.
+  // Suggests the intended network for a CIDR block that has host bits.
   static std::string meant(const Row& row, const std::string& text) {
     if (!row.rules) return "";
     for (const std::string& form : row.rules->forms) {
@@ -182,27 +182,27 @@ class Checker {
     return "";
   }
 
-  // What excludes or needs each other in one object.
-  void together(const Row& row, const Rules& rules, const Value& object, const std::string& place) {
+  // Checks the arguments of one object that conflict with or require each other.
+  void together(const Row& row, const Rules& rules, const Value& object, const std::string& path) {
     const bool set = is_set(object, row.name) == true;
     for (const std::string& other : rules.conflicts) {
       if (set && is_set(object, other) == true)
         diagnostics_.error(
             "Conflicting arguments",
-            fmt::format("{0}{1} can't be set together with {0}{2}. Remove one of them.", place, row.name, other));
+            fmt::format("{0}{1} can't be set together with {0}{2}. Remove one of them.", path, row.name, other));
     }
     for (const std::string& other : rules.with) {
       if (set && is_set(object, other) == false)
         diagnostics_.error(
             "Missing required argument",
-            fmt::format("{0}{1} is set, and it needs {0}{2}. Set both or none of them.", place, row.name, other));
+            fmt::format("{0}{1} is set, and it needs {0}{2}. Set both or none of them.", path, row.name, other));
     }
-    group(row.name, rules.one_with, true, object, place);
-    group(row.name, rules.any_with, false, object, place);
+    group(row.name, rules.one_with, true, object, path);
+    group(row.name, rules.any_with, false, object, path);
   }
 
   void group(const std::string& name, std::vector<std::string> names, bool only_one, const Value& object,
-             const std::string& place) {
+             const std::string& path) {
     if (names.empty()) return;
     names.insert(names.begin(), name);
     std::vector<std::string> given, all;
@@ -210,8 +210,8 @@ class Checker {
     for (const std::string& each : names) {
       const std::optional<bool> set = is_set(object, each);
       sure = sure && set.has_value();
-      all.push_back(place + each);
-      if (set == true) given.push_back(place + each);
+      all.push_back(path + each);
+      if (set == true) given.push_back(path + each);
     }
     if (given.empty() && sure)
       diagnostics_.error("Missing required argument", fmt::format("One of {} must be set.", listed(all, "and")));
@@ -221,7 +221,7 @@ class Checker {
                                      listed({given.begin() + 1, given.end()}, "and")));
   }
 
-  // An argument with a value, or a block that is there; nothing where that is not known.
+  // Returns whether an argument has a value or a block is present; nullopt if that is unknown.
   static std::optional<bool> is_set(const Value& object, const std::string& name) {
     const Value& value = object.attribute(name);
     if (value.is_null()) return false;
@@ -235,7 +235,7 @@ class Checker {
   Diagnostics& diagnostics_;
 };
 
-void look_at(const Check& check, const Value& object, Diagnostics& diagnostics) {
+void run_check(const Check& check, const Value& object, Diagnostics& diagnostics) {
   if (!object.has_content()) return;
   for (std::string name : split(check.needs, ' ')) {
     const bool whole = name.back() == '*';
@@ -283,9 +283,9 @@ Diagnostics broken_rules(const std::vector<Row>& rows, const std::vector<Check>&
   if (!config.has_content()) return diagnostics;
   for (const Check& check : checks) {
     if (check.block[0] == '\0') {
-      look_at(check, config, diagnostics);
+      run_check(check, config, diagnostics);
     } else if (const Value& block = config.attribute(check.block); block.has_content()) {
-      for (const Value& object : block.elements()) look_at(check, object, diagnostics);
+      for (const Value& object : block.elements()) run_check(check, object, diagnostics);
     }
   }
   return diagnostics;

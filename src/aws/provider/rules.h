@@ -38,24 +38,24 @@ struct Bounds {
 
 struct Rules {
   Bounds range, length, items;
-  std::vector<double> others;  // numbers outside of `range` that are right, too
+  std::vector<double> others;  // numbers outside `range` that are also valid
   int step = 0;
   std::vector<std::string> forms, conflicts, with, one_with, any_with;
 };
 
-// A rule that no word says. It looks at the resource, or at each object of a block by itself, and gives a sentence that
-// says what is wrong, or "". It runs as soon as the arguments that it needs are known: of a block whether it is there,
-// of one with a star all that is in it.
+// A rule that the table's keywords cannot express. `problem` receives the resource, or each object of `block`, and
+// returns an error sentence or "". It runs once the arguments in `needs` are known. For a block, that means its
+// presence; with a star, its whole content.
 struct Check {
   const char* block;  // "" for the resource
   std::string needs;  // "type stickiness*"
   std::function<std::string(const nlohmann::json& object)> problem;
 };
 
-// Takes a word like "range=1..10"; false where it is none or says nothing.
+// Parses a keyword such as "range=1..10". Returns false if it is not a rule or has no effect.
 bool read_rule(std::string_view word, Rules& rules);
 
-// What is wrong with a configuration by the rules of its table. Marked values are not shown.
+// Validates a configuration against the rules of its table. The errors do not show marked values.
 Diagnostics broken_rules(const std::vector<Row>& rows, const std::vector<Check>& checks, const lang::Value& config);
 
 }  // namespace terrace::aws

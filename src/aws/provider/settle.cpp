@@ -14,8 +14,8 @@ struct Settling {
   int64_t begun_s;
 };
 
-// What there is of the object: by its attributes where some are known, else by the create's intent.
-Task<schema::ReadResponse> look(Settling& settling, const schema::ApplyRequest& request, Value known) {
+// Reads the object by its attributes if some are known, or else by the create's intent.
+Task<schema::ReadResponse> read_object(Settling& settling, const schema::ApplyRequest& request, Value known) {
   schema::ReadResponse found;
   if (known.has_content()) {
     schema::ReadRequest read;
@@ -33,19 +33,19 @@ Task<schema::ReadResponse> look(Settling& settling, const schema::ApplyRequest& 
   co_return found;
 }
 
-// The same for what may just have been made, which AWS may take a while to show.
-Task<schema::ReadResponse> look_for_made(Settling& settling, const schema::ApplyRequest& request, Value known) {
-  constexpr int kLooks = 6;
-  for (int round = 1;; ++round) {
-    Duration pause = std::chrono::milliseconds(125 << round);
+// Polls for an object that may have just been created, because AWS may take a while to show it.
+Task<schema::ReadResponse> poll_for_created(Settling& settling, const schema::ApplyRequest& request, Value known) {
+  constexpr int kPolls = 6;
+  for (int attempt = 1;; ++attempt) {
+    Duration pause = std::chrono::milliseconds(125 << attempt);
     co_await settling.loop.sleep(pause);
-    schema::ReadResponse found = co_await look(settling, request, known);
-    if (found.diagnostics.has_errors() || found.new_state.has_content() || round == kLooks) co_return found;
+    schema::ReadResponse found = co_await read_object(settling, request, known);
+    if (found.diagnostics.has_errors() || found.new_state.has_content() || attempt == kPolls) co_return found;
   }
 }
 
-// Makes an interrupted create an update of what there is. False where no update can give what was asked for.
-Task<bool> go_on_from(Settling& settling, Value found, schema::ApplyRequest& request) {
+// Turns an interrupted create into an update of the existing object. Returns false if no update can reach the plan.
+Task<bool> resume_from(Settling& settling, Value found, schema::ApplyRequest& request) {
   const schema::TypeSchema& type = settling.provider.schema().resources.at(request.type);
   schema::PlanRequest plan;
   plan.type = request.type;
@@ -83,25 +83,25 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
   const auto begun = std::chrono::duration_cast<std::chrono::seconds>(loop.clock().wall());
   Settling settling{provider, loop, begun.count()};
   bool was_in_doubt = false;
-  for (int round = 1;; ++round) {
+  for (int attempt = 1;; ++attempt) {
     bool in_doubt = false;
     schema::ApplyRequest same = request;
     schema::ApplyResponse response = co_await apply_once(std::move(same), in_doubt);
     was_in_doubt = was_in_doubt || in_doubt;
     if (!response.diagnostics.has_errors() || !was_in_doubt) co_return response;
-    // Another round would only wait as long again.
+    // Another attempt would only time out again.
     if (response.is_resumable && !in_doubt) co_return response;
-    // What may have been made and was never seen is looked for by the next run, too.
+    // The next run also searches for an object that may have been created but was never seen.
     response.unsettled = request.prior.is_null() && !response.new_state.has_content();
-    if (round == kRounds) co_return response;
+    if (attempt == kRounds) co_return response;
 
     const bool is_create = request.prior.is_null();
     const Value known = response.new_state.has_content() ? response.new_state : request.prior;
     schema::ReadResponse found;
     if (is_create)
-      found = co_await look_for_made(settling, request, known);
+      found = co_await poll_for_created(settling, request, known);
     else
-      found = co_await look(settling, request, known);
+      found = co_await read_object(settling, request, known);
     if (found.diagnostics.has_errors()) co_return response;
     if (!found.new_state.has_content()) {
       if (request.planned.is_null()) {
@@ -109,7 +109,8 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
         response.new_state = found.new_state;
         co_return response;
       }
-      // It was not made: then it can be tried again. But what stands in its way is not ours where nothing was lost now.
+      // The object was not created, so retry. If no response was lost this time, a conflicting object is somebody
+      // else's.
       if (is_create && in_doubt && !known.has_content()) continue;
       co_return response;
     }
@@ -118,15 +119,15 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
       continue;
     }
     response.unsettled = false;
-    // What was made and does not get ready fails as an undisturbed create does.
+    // An object that was created but does not become ready fails like a normal create.
     if (!found.diagnostics.items().empty()) {
       for (Diagnostic& each : found.diagnostics.items()) each.severity = Severity::kError;
       response.diagnostics = std::move(found.diagnostics);
       response.new_state = std::move(found.new_state);
       co_return response;
     }
-    const bool can_go_on = co_await go_on_from(settling, found.new_state, request);
-    if (!can_go_on) {
+    const bool can_resume = co_await resume_from(settling, found.new_state, request);
+    if (!can_resume) {
       response.new_state = found.new_state;
       co_return response;
     }

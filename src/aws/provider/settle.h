@@ -1,5 +1,5 @@
-// Applying a change although answers get lost: when AWS may have done more than it said, what exists is looked up, and
-// the change goes on from there, as the next run would after a kill.
+// Applies a change despite lost responses. If AWS may have executed a failed request, the object is read and the change
+// continues from there, as the next run would after a kill.
 #pragma once
 
 #include <functional>
@@ -10,15 +10,15 @@
 
 namespace terrace::aws {
 
-// One attempt at a change. `in_doubt` becomes true where a request may have been carried out though no answer said so.
+// One attempt at a change. It sets `in_doubt` if a request failed but may have been executed.
 using ApplyOnce = std::function<Task<schema::ApplyResponse>(schema::ApplyRequest request, bool& in_doubt)>;
 
-// The change of `request`, by as many attempts as it takes. `provider` is asked what exists.
+// Applies `request` with as many attempts as needed. Reads the current object through `provider`.
 Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop, schema::ApplyRequest request,
                                           ApplyOnce apply_once);
 
-// An attempt notes among what it has to say that a request may have been carried out; taking the notes out again tells
-// whether there was one.
+// note_doubt() adds a diagnostic for a request that may have been executed. take_doubts() removes those diagnostics and
+// returns whether there were any.
 void note_doubt(Diagnostics& diagnostics, const ApiError& error);
 bool take_doubts(Diagnostics& diagnostics);
 

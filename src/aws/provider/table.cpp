@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "aws/provider/advice.h"
-#include "aws/provider/nothing.h"
 #include "aws/provider/table_groups.h"
+#include "aws/provider/unset.h"
 #include "aws/provider/values.h"
 #include "base/duration.h"
 #include "base/json_fields.h"
@@ -481,13 +481,13 @@ Json from_api(const std::vector<Row>& rows, const Json& object, const Json& curr
     }
     if (given == object.end()) continue;
     Json value = adapted(row, *given);
-    if (!row.computed && !row.required && !row.default_value && before.is_null() && is_nothing(value)) continue;
+    if (!row.computed && !row.required && !row.default_value && before.is_null() && is_unset(value)) continue;
     state[row.name] = std::move(value);
   }
   return state;
 }
 
-bool is_nothing(const Json& value) {
+bool is_unset(const Json& value) {
   return is_empty(value) || value == Json(false) || (value.is_number() && value == Json(0));
 }
 
@@ -534,7 +534,7 @@ bool Context::fail(const ApiError& error, std::string what) {
           : advice(error));
   diagnostics.items().back().brief =
       fmt::format("{}{}: {}", what, described(), error.code.empty() ? error.message : error.code);
-  if (prior.is_null() && is_interrupted() && says_not_found(error)) is_resumable = true;
+  if (prior.is_null() && is_interrupted() && is_not_found(error)) is_resumable = true;
   return false;
 }
 

@@ -5,7 +5,7 @@
 
 namespace terrace::aws {
 
-// In the words of aws/provider/table.h.
+// Uses the syntax of aws/provider/table.h.
 extern const std::string_view kTableGroups;
 
 }  // namespace terrace::aws

@@ -111,7 +111,7 @@ Task<ApiResult> call_while(Context& context, std::string service, std::string op
     if (!again || loop.clock().monotonic() >= until) co_return result;
     // An object that exists already is finished: else it would be tainted.
     const bool is_half_made = context.prior.is_null() && !text_at(context.state, "id").empty();
-    if (context.is_interrupted() && (!is_half_made || says_not_found(error))) co_return result;
+    if (context.is_interrupted() && (!is_half_made || is_not_found(error))) co_return result;
     Duration pause = std::chrono::milliseconds(500 << std::min(attempt, 4));
     co_await loop.sleep(pause);
   }

@@ -1,4 +1,4 @@
-// What AWS, a proxy or an editor could hand to the readers. They answer, or say what is wrong.
+// Fuzzes the readers with input from AWS, a proxy or an editor. Each must return a result or an error.
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
@@ -44,7 +44,7 @@ const std::vector<Answered> kAnswers = {
     {"dynamodb", "GetItem", R"({"Item":{"LockID":{"S":"a"},"Info":{"S":"{}"},"N":{"N":"1"},"B":{"B":"YQ=="}}})"},
 };
 
-TEST(Fuzz, AwsAnswers) {
+TEST(Fuzz, AwsResponses) {
   Models models;
   int read = 0;
   for (const Answered& each : kAnswers) {
@@ -57,9 +57,9 @@ TEST(Fuzz, AwsAnswers) {
       if (round % 4 == 0) response.headers = {{"x-amzn-errortype", text}, {"Date", text}};
       const auto result = parse_response(service, operation, response);
       read += result.ok() ? 1 : 0;
-      // What was read can be written: to states, logs and messages.
-      const Json said = result.ok() ? *result : Json(result.error().describe());
-      return said.dump().empty() ? "is read as nothing" : "";
+      // Every result must be serializable, for states, logs and messages.
+      const Json outcome = result.ok() ? *result : Json(result.error().describe());
+      return outcome.dump().empty() ? "is read as nothing" : "";
     };
     EXPECT_EQ(
         test::fuzz({each.body, each.body, each.body, "FooError:http://x", "Sun, 25 Jan 2015 08:00:00 GMT"}, answer), "")
@@ -68,7 +68,7 @@ TEST(Fuzz, AwsAnswers) {
   EXPECT_GT(read, 0);
 }
 
-TEST(Readers, DeepAnswers) {
+TEST(Readers, DeepResponses) {
   Models models;
   const ServiceModel& kms = *models.service("kms");
   const ServiceModel& ec2 = *models.service("ec2");
@@ -104,7 +104,7 @@ TEST(Fuzz, Policies) {
   EXPECT_EQ(test::fuzz({policy}, read), "");
 }
 
-// Whatever process, metadata service, container or portal is asked: all answer in JSON or a word.
+// Every source of credentials (process, metadata service, container, portal) responds with JSON or a word.
 TEST(Fuzz, Credentials) {
   struct Process final : ProcessRunner {
     std::string output;
@@ -124,7 +124,7 @@ TEST(Fuzz, Credentials) {
   SeededRandom random(1);
   int good = 0, round = 0;
   const auto read = [&](const std::string& text) {
-    // The broken text stands in one place, in turn with the profiles.
+    // The mutated text is used for one source at a time, in rotation with the profiles.
     const auto at = [&, place = ++round % 7](int here, const std::string& whole) {
       return place % 4 == here ? text : whole;
     };
@@ -150,8 +150,8 @@ TEST(Fuzz, Credentials) {
     CredentialChain chain(loop, network, files, random, models, process, environment, settings, log);
     CredentialsResult result = loop.run(chain.credentials());
     good += result.ok() ? 1 : 0;
-    const std::string said = result.ok() ? "" : result.error().describe();
-    return said.find("SecretAccessKey\":\"s") == std::string::npos ? "" : "shows the secret: " + said;
+    const std::string outcome = result.ok() ? "" : result.error().describe();
+    return outcome.find("SecretAccessKey\":\"s") == std::string::npos ? "" : "shows the secret: " + outcome;
   };
   EXPECT_EQ(test::fuzz({keys, kept, login, renewed}, read), "");
   EXPECT_GT(good, 0);

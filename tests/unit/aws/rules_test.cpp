@@ -1,4 +1,4 @@
-// What a table says of values is held to: right ones pass up to their bounds, wrong ones are named with their place.
+// The validation rules of tables: valid values pass up to their bounds, and errors name the invalid argument.
 #include "aws/provider/rules.h"
 
 #include <sstream>
@@ -17,8 +17,8 @@ namespace {
 using lang::Value;
 using testing::HasSubstr;
 
-// What is said of a configuration, a line each; "" of a right one.
-std::string said(const std::string& table, const Json& config) {
+// Returns the errors of a configuration, one per line; "" for a valid one.
+std::string errors_of(const std::string& table, const Json& config) {
   const std::vector<Row> rows = parse_rows(table).value();
   const Diagnostics diagnostics = broken_rules(rows, {}, from_json(config, block_of(rows).implied_type()));
   std::string text;
@@ -48,9 +48,9 @@ TEST(Rules, HoldUpToTheirBounds) {
       {"x map(string) o is=one_line", {{{"a", "b"}}}, {{{"a", "b\nc"}}, {{"a\r\nb", "c"}}}},
   };
   for (const Case& each : cases) {
-    for (const Json& value : each.right) EXPECT_EQ(said(each.row, {{"x", value}}), "") << each.row << " " << value;
+    for (const Json& value : each.right) EXPECT_EQ(errors_of(each.row, {{"x", value}}), "") << each.row << " " << value;
     for (const Json& value : each.wrong)
-      EXPECT_THAT(said(each.row, {{"x", value}}), HasSubstr("Invalid value for ")) << each.row << " " << value;
+      EXPECT_THAT(errors_of(each.row, {{"x", value}}), HasSubstr("Invalid value for ")) << each.row << " " << value;
   }
 }
 
@@ -113,20 +113,20 @@ TEST(Rules, KnowTheFormsOfValues) {
   }
 }
 
-TEST(Rules, TellPlaceValueAndRule) {
+TEST(Rules, ReportPathValueAndRule) {
   EXPECT_EQ(
-      said("cidr_block string o is=network4", {{"cidr_block", "10.20.1.0/16"}}),
+      errors_of("cidr_block string o is=network4", {{"cidr_block", "10.20.1.0/16"}}),
       "Invalid value for cidr_block: The value is \"10.20.1.0/16\". It must be an IPv4 CIDR block such as 10.0.0.0/16. "
       "Did you mean \"10.20.0.0/16\"?\n");
-  EXPECT_EQ(said("block rule list {\n days number o range=1..\n}", {{"rule", {{{"days", 1}}, {{"days", 0}}}}}),
+  EXPECT_EQ(errors_of("block rule list {\n days number o range=1..\n}", {{"rule", {{{"days", 1}}, {{"days", 0}}}}}),
             "Invalid value for rule[1].days: The value is 0. It must be at least 1.\n");
-  EXPECT_EQ(said("ingress set(object({port=number})) o\n rules ingress {\n port range=0..65535\n }",
-                 {{"ingress", {{{"port", 70000}}}}}),
+  EXPECT_EQ(errors_of("ingress set(object({port=number})) o\n rules ingress {\n port range=0..65535\n }",
+                      {{"ingress", {{{"port", 70000}}}}}),
             "Invalid value for ingress.port: The value is 70000. It must be from 0 to 65535.\n");
 }
 
-TEST(Rules, NeverShowWhatIsSensitive) {
-  EXPECT_EQ(said("password string o secret length=8..", {{"password", "hunter2"}}),
+TEST(Rules, NeverShowSensitiveValues) {
+  EXPECT_EQ(errors_of("password string o secret length=8..", {{"password", "hunter2"}}),
             "Invalid value for password: The value is sensitive and not shown. It must have at least 8 characters.\n");
   const std::vector<Row> rows = parse_rows("name string o is=network4\nnames list(string) o length=1..2").value();
   const Value secret = Value::string("10.0.1.0/16").with_marks(lang::Marks::kSensitive);
@@ -138,13 +138,13 @@ TEST(Rules, NeverShowWhatIsSensitive) {
                                             testing::Not(HasSubstr("hunter2"))));
 }
 
-TEST(Rules, SayWhatExcludesAndNeedsEachOther) {
+TEST(Rules, ReportConflictingAndRequiredArguments) {
   const char* table =
       "a string o conflicts=b\nb string o\nc string o with=d\nd number o\ne string o one_with=f\nf list(string) o";
   auto with = [&](Json more) {
     Json config = {{"e", "x"}};
     config.update(more);
-    return said(table, config);
+    return errors_of(table, config);
   };
   EXPECT_EQ(with({{"a", "x"}, {"c", "x"}, {"d", 0}}), "");
   EXPECT_EQ(with({{"a", "x"}, {"b", ""}}),
@@ -154,8 +154,8 @@ TEST(Rules, SayWhatExcludesAndNeedsEachOther) {
   EXPECT_EQ(with({{"e", nullptr}}), "Missing required argument: One of e and f must be set.\n");
 }
 
-// One argument that only the apply will tell leaves the checks of the others alone.
-TEST(Rules, RunAsSoonAsWhatTheyNeedIsKnown) {
+// One argument that is unknown until apply does not delay the checks of the others.
+TEST(Rules, RunOnceTheirArgumentsAreKnown) {
   const std::vector<Row> rows =
       parse_rows("delay number o range=0..900\nname string o\nfifo bool o\npolicy string o one_with=arn\narn string o")
           .value();
@@ -179,16 +179,16 @@ TEST(Rules, RunAsSoonAsWhatTheyNeedIsKnown) {
   EXPECT_EQ(count(unknown, Value::null(lang::Type::string())), 2U);
 }
 
-void expect_siblings(const std::vector<Row>& rows, const std::string& place) {
+void expect_siblings(const std::vector<Row>& rows, const std::string& path) {
   auto has = [&](const std::string& name) {
     return std::any_of(rows.begin(), rows.end(), [&](const Row& row) { return row.name == name; });
   };
   for (const Row& row : rows) {
-    expect_siblings(row.rows, place + row.name + ".");
-    EXPECT_TRUE(row.prefix_of.empty() || has(row.prefix_of)) << place << row.name;
+    expect_siblings(row.rows, path + row.name + ".");
+    EXPECT_TRUE(row.prefix_of.empty() || has(row.prefix_of)) << path << row.name;
     if (!row.rules) continue;
     for (const auto* names : {&row.rules->conflicts, &row.rules->with, &row.rules->one_with, &row.rules->any_with}) {
-      for (const std::string& name : *names) EXPECT_TRUE(has(name)) << place << row.name << " speaks of " << name;
+      for (const std::string& name : *names) EXPECT_TRUE(has(name)) << path << row.name << " speaks of " << name;
     }
   }
 }
@@ -223,12 +223,12 @@ TEST(Rules, SpeakOfArgumentsThatExist) {
   }
 }
 
-TEST(Rules, WhatIsWrongInARuleIsTold) {
+TEST(Rules, InvalidRulesAreReported) {
   for (const char* word : {"range=1", "range=5..1", "length=..", "is=nothing", "is=", "step=x", "conflicts="})
     EXPECT_EQ(parse_rows(std::string("a string o ") + word).error(), std::string("a: ") + word + " means nothing");
 }
 
-TEST(Groups, StandWhereTheyAreIncluded) {
+TEST(Groups, ExpandWhereTheyAreIncluded) {
   const char* table =
       "group limit {\n block size list {\n most number o range=1..9\n }\n}\n"
       "include tags\ninclude limit\nblock inner list {\n include limit\n}";
@@ -242,7 +242,7 @@ TEST(Groups, StandWhereTheyAreIncluded) {
   EXPECT_EQ(parse_rows("group a {\n b bool o").error(), "a closing brace is missing");
 }
 
-TEST(Names, GiveTheirPrefix) {
+TEST(Names, ApplyTheirPrefix) {
   const std::vector<Row> rows = parse_rows("name string oc\nname_prefix string oc prefix_of=name").value();
   auto prefix = [&](const char* name, Json known = nullptr) {
     Json state = {{"name", name}, {"name_prefix", known}};

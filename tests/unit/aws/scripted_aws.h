@@ -1,4 +1,4 @@
-// The provider against an AWS that answers as the test says, on a clock that only waiting moves.
+// Runs the provider against a scripted AWS, on a virtual clock.
 #pragma once
 
 #include <deque>
@@ -23,7 +23,7 @@ class NoProcesses final : public ProcessRunner {
   Result<std::string, std::string> run(const std::string&) override { return Failure(std::string("none")); }
 };
 
-// A provider and an AWS that answers as the test says.
+// A provider and a scripted AWS.
 struct ProviderTest : testing::Test {
   VirtualClock clock;
   VirtualWaiter waiter{clock};
@@ -37,10 +37,10 @@ struct ProviderTest : testing::Test {
   ProviderPool pool{SessionEffects{loop, network, files, random, models, processes, log},
                     {{"AWS_ACCESS_KEY_ID", "a"}, {"AWS_SECRET_ACCESS_KEY", "b"}, {"AWS_REGION", "eu-west-1"}}};
   std::unique_ptr<schema::Provider> provider = make_aws_provider(pool, "");
-  std::map<std::string, std::string> answers;             // by operation; what is not here answers with an empty result
-  std::map<std::string, std::deque<HttpResponse>> first;  // what an operation answers before that, in order
-  std::vector<std::string> operations;                    // as they were asked for
-  std::map<std::string, std::string> sent;                // the last request of each operation, without escapes
+  std::map<std::string, std::string> answers;             // by operation; other operations return an empty result
+  std::map<std::string, std::deque<HttpResponse>> first;  // sent before those, in order
+  std::vector<std::string> operations;                    // in the order of the requests
+  std::map<std::string, std::string> sent;                // the last request of each operation, decoded
 
   ProviderTest() {
     network.otherwise([this](const HttpRequest& request) -> HttpResult {
@@ -60,7 +60,7 @@ struct ProviderTest : testing::Test {
   }
 
   Json block = {{"skip_credentials_validation", true}, {"skip_requesting_account_id", true}};
-  // What configuring the provider with `block` says against it.
+  // Configures the provider with `block`, and returns the diagnostics as text.
   std::string configure() {
     lang::Value config = from_json(block, provider->schema().provider.implied_type());
     Diagnostics diagnostics = provider->validate_provider(config);
@@ -74,7 +74,7 @@ struct ProviderTest : testing::Test {
   }
 
   const lang::Type& type_of(const char* type) { return provider->schema().resources.at(type).implied_type; }
-  // Goes from one object to another; null where there is none. Gives what was said against it.
+  // Applies the change from `prior` to `planned`; either may be null. Returns the diagnostics as text.
   std::string apply(const char* type, const Json& prior, const Json& planned) {
     schema::ApplyRequest request;
     request.type = type;
@@ -83,7 +83,7 @@ struct ProviderTest : testing::Test {
     request.intent_token = "00000000-0000-4000-8000-000000000000";
     return text_of(loop.run(provider->apply_resource(std::move(request))).diagnostics);
   }
-  // What a refresh makes of an object.
+  // Refreshes an object and returns its new state.
   Json read(const char* type, const Json& state) {
     schema::ReadRequest request;
     request.type = type;
@@ -94,7 +94,7 @@ struct ProviderTest : testing::Test {
   }
 };
 
-// `given` as a value of the block: arguments that it lacks are null, blocks empty.
+// Converts `given` to a value of the block. Missing arguments are null, missing blocks empty.
 inline lang::Value whole(const schema::Block& block, const Json& given) {
   lang::Value value = schema::empty_value(block);
   for (const auto& [name, content] : given.items()) {
@@ -113,7 +113,7 @@ inline lang::Value whole(const schema::Block& block, const Json& given) {
   return value;
 }
 
-// One argument of the configuration of an object: "root_block_device.volume_size" is one of a block.
+// Sets one argument in a configuration. A path such as "root_block_device.volume_size" reaches into a block.
 inline Json with_argument(Json others, const std::string& path, const Json& value) {
   const std::size_t dot = path.find('.');
   const std::string name = path.substr(0, dot);
@@ -131,11 +131,11 @@ struct PlansTest : ProviderTest {
   std::string type;
   const schema::TypeSchema& schema() { return provider->schema().resources.at(type); }
   schema::PlanResponse plan(const lang::Value& prior, const Json& config) {
-    const lang::Value wanted = whole(schema().block, config);
+    const lang::Value desired = whole(schema().block, config);
     return loop.run(
-        provider->plan_resource({type, prior, schema::proposed_new(schema().block, prior, wanted), wanted, ""}));
+        provider->plan_resource({type, prior, schema::proposed_new(schema().block, prior, desired), desired, ""}));
   }
-  // The object that `config` made, as a state of before has it: null where nothing was said.
+  // Returns the object that `config` creates, as an older state holds it: with null for omitted arguments.
   lang::Value made(const Json& config) {
     Json json = to_json(plan(lang::Value::null(schema().implied_type), config).planned);
     json["id"] = "x";

@@ -1,4 +1,4 @@
-// A provider's changes through answers that get lost, against an AWS that keeps what it made.
+// Applies changes despite lost responses, against a mock AWS that keeps its objects.
 #include "aws/provider/settle.h"
 
 #include "unit/aws/scripted_aws.h"
@@ -9,10 +9,10 @@ namespace {
 // Two kinds of objects: a VPC, of which there can be any number, and a role, whose name is taken once.
 struct SettleTest : ProviderTest {
   int vpcs = 0;
-  std::string created;        // the role's time; empty where there is none
-  Duration visible_after{0};  // of a VPC, after it was made
+  std::string created;        // the role's creation time; empty if there is no role
+  Duration visible_after{0};  // the delay until a new VPC is visible
   Duration made_at{0};
-  std::string failing;  // the operation that is disturbed, once:
+  std::string failing;  // the operation that fails once
   bool does_the_work = true;
   int status = 500;  // 0: the connection closes
 
@@ -99,7 +99,7 @@ struct SettleTest : ProviderTest {
   }
 };
 
-TEST_F(SettleTest, AdoptsWhatWasMadeThoughTheAnswerWasLost) {
+TEST_F(SettleTest, AdoptsTheObjectAfterALostResponse) {
   for (int each : {500, 503, 0}) {
     vpcs = 0;
     failing = "CreateVpc";
@@ -117,7 +117,7 @@ TEST_F(SettleTest, AdoptsWhatWasMadeThoughTheAnswerWasLost) {
   }
 }
 
-TEST_F(SettleTest, MakesWhatWasNotMade) {
+TEST_F(SettleTest, RetriesACreateThatHadNoEffect) {
   does_the_work = false;
   failing = "CreateVpc";
   status = 503;
@@ -126,7 +126,7 @@ TEST_F(SettleTest, MakesWhatWasNotMade) {
   EXPECT_EQ(vpcs, 1);
 }
 
-TEST_F(SettleTest, LeavesWhatSomebodyElseHasMade) {
+TEST_F(SettleTest, DoesNotAdoptAForeignObject) {
   created = "2020-01-01T00:00:00Z";
   does_the_work = false;
   failing = "CreateRole";
@@ -135,7 +135,7 @@ TEST_F(SettleTest, LeavesWhatSomebodyElseHasMade) {
   EXPECT_EQ(id_of(made), "");
 }
 
-TEST_F(SettleTest, WhatIsGoneIsDeleted) {
+TEST_F(SettleTest, AMissingObjectCountsAsDeleted) {
   schema::ApplyResponse made = create("aws_vpc", {{"cidr_block", "10.0.0.0/16"}});
   ASSERT_EQ(id_of(made), "vpc-1");
   failing = "DeleteVpc";

@@ -1,4 +1,4 @@
-// What single types owe to AWS's own ways, each in the fewest answers that show it.
+// AWS's quirks that single types must handle, each with the fewest responses that show it.
 #include <algorithm>
 
 #include "unit/aws/scripted_aws.h"
@@ -19,7 +19,7 @@ struct TypesTest : PlansTest {
            kind + "</instanceType><vpcId>vpc-1</vpcId><instanceState><name>" + state + "</name></instanceState>" +
            more + "</item></instancesSet></item></reservationSet></DescribeInstancesResponse>";
   }
-  static HttpResponse refusal(const std::string& code) {
+  static HttpResponse rejection(const std::string& code) {
     return {
         400, {}, "<Response><Errors><Error><Code>" + code + "</Code><Message>m</Message></Error></Errors></Response>"};
   }
@@ -28,7 +28,7 @@ struct TypesTest : PlansTest {
   }
 };
 
-TEST_F(TypesTest, CreditsAreAskedOnlyOfInstancesThatHaveThem) {
+TEST_F(TypesTest, CreditsAreReadOnlyForInstancesThatHaveThem) {
   const Json known = {{"id", "i-1"}, {"credit_specification", {{{"cpu_credits", "standard"}}}}};
   answers["DescribeInstances"] = instance("trn1.2xlarge", "running");
   EXPECT_EQ(read("aws_instance", known)["credit_specification"], Json::array());
@@ -38,14 +38,14 @@ TEST_F(TypesTest, CreditsAreAskedOnlyOfInstancesThatHaveThem) {
   EXPECT_THAT(operations, Contains("DescribeInstanceCreditSpecifications"));
 
   type = "aws_instance";
-  const Json wanted = {{"ami", "ami-12345678"}, {"instance_type", "m5.large"}};
+  const Json desired = {{"ami", "ami-12345678"}, {"instance_type", "m5.large"}};
   const lang::Value planned = plan(lang::Value::null(schema().implied_type),
-                                   with_argument(wanted, "credit_specification.cpu_credits", "standard"))
+                                   with_argument(desired, "credit_specification.cpu_credits", "standard"))
                                   .planned;
   EXPECT_EQ(to_json(planned)["credit_specification"], Json::array());
 }
 
-TEST_F(TypesTest, AVersionOfATemplateThatSomebodyMadeHasOnlyWhatItSays) {
+TEST_F(TypesTest, AForeignTemplateVersionHasOnlyItsOwnSettings) {
   answers["DescribeLaunchTemplates"] =
       "<R><launchTemplates><item><launchTemplateId>lt-1</launchTemplateId><launchTemplateName>a</launchTemplateName>"
       "</item></launchTemplates></R>";
@@ -62,7 +62,7 @@ TEST_F(TypesTest, AnInstanceThatDoesNotStartInItsNewSizeRunsOnInTheOldOne) {
   for (const char* state : {"running", "stopped"})
     first["DescribeInstances"].push_back({200, {}, instance("t3.micro", state)});
   answers["DescribeInstances"] = instance("t3.micro", "running");
-  first["StartInstances"].push_back(refusal("Unsupported"));
+  first["StartInstances"].push_back(rejection("Unsupported"));
   const Json before = {{"id", "i-1"}, {"instance_type", "t3.micro"}};
   Json after = before;
   after["instance_type"] = "m5.large";
@@ -90,9 +90,9 @@ TEST_F(TypesTest, ARuleThatOverlapsAnotherIsOpenedAllTheSame) {
   Json before = {{"id", "sg-1"}, {"ingress", {rule({"10.0.0.0/8"})}}};
   Json after = before;
   after["ingress"].push_back(rule({"10.0.0.0/8", "192.0.2.0/24"}));
-  // AWS takes neither, for one is there.
-  first["AuthorizeSecurityGroupIngress"].push_back(refusal("InvalidPermission.Duplicate"));
-  first["AuthorizeSecurityGroupIngress"].push_back(refusal("InvalidPermission.Duplicate"));
+  // AWS rejects both rules, because one exists.
+  first["AuthorizeSecurityGroupIngress"].push_back(rejection("InvalidPermission.Duplicate"));
+  first["AuthorizeSecurityGroupIngress"].push_back(rejection("InvalidPermission.Duplicate"));
   EXPECT_EQ(apply("aws_security_group", before, after), "");
   EXPECT_EQ(asked("AuthorizeSecurityGroupIngress"), 3);
   EXPECT_THAT(sent["AuthorizeSecurityGroupIngress"], HasSubstr("192.0.2.0/24"));
@@ -184,11 +184,11 @@ TEST_F(TypesTest, ATagOfAllObjectsIsOnTheVolumesOfAnInstance) {
   EXPECT_THAT(sent["RunInstances"], testing::ContainsRegex("ResourceType=volume&[^R]*Key=Team&[^R]*Value=web"));
 }
 
-// Amazon S3's requests go by method and path.
+// S3 requests are matched by method and path.
 struct ObjectsTest : TypesTest {
   std::map<std::string, std::string> stored;  // by the parts' numbers
   std::size_t versions = 2500;                // of the object
-  std::string failing;                        // a part that S3 does not take
+  std::string failing;                        // a part that S3 rejects
 
   ObjectsTest() {
     network.otherwise([this](const HttpRequest& request) {
@@ -223,12 +223,12 @@ struct ObjectsTest : TypesTest {
   }
 };
 
-TEST_F(ObjectsTest, EveryVersionOfAnObjectGoes) {
+TEST_F(ObjectsTest, EveryVersionOfAnObjectIsDeleted) {
   EXPECT_EQ(apply("aws_s3_object", {{"id", "b/a"}, {"bucket", "b"}, {"key", "a"}}, nullptr), "");
   EXPECT_EQ(versions, 0U);
 }
 
-TEST_F(ObjectsTest, ALargeOneGoesInParts) {
+TEST_F(ObjectsTest, ALargeObjectIsUploadedInParts) {
   std::string content(40'000'000, 'x');
   content[0] = '<';
   content.back() = '>';
@@ -245,7 +245,7 @@ TEST_F(ObjectsTest, ALargeOneGoesInParts) {
   ASSERT_NE(end, network.requests().end());
   EXPECT_THAT(end->body, testing::ContainsRegex("1.*2.*3"));
 
-  // Nothing is left of one that fails; and an ETag that was asked for is that of a whole body.
+  // A failed upload leaves no parts. A configured ETag requires a single-part upload.
   failing = "2";
   EXPECT_THAT(apply("aws_s3_object", nullptr, object), HasSubstr("AccessDenied"));
   EXPECT_THAT(operations, Contains("DELETE uploadId=new"));

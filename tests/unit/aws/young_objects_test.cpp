@@ -1,4 +1,4 @@
-// Which "not found" is waited out, and for how long.
+// Which "not found" errors are retried, and for how long.
 #include "aws/young_objects.h"
 
 #include <algorithm>
@@ -23,13 +23,13 @@ struct YoungObjectsTest : ProviderTest {
     answers["DescribeVpcs"] = "<DescribeVpcsResponse><vpcSet><item>" + made + "</item></vpcSet></DescribeVpcsResponse>";
   }
 
-  void refuse(const std::string& operation, int times, const std::string& code, const std::string& message) {
+  void reject(const std::string& operation, int times, const std::string& code, const std::string& message) {
     const std::string error = "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>";
     first[operation].assign(times, {400, {}, "<Response><Errors>" + error + "</Errors>" + error + "</Response>"});
   }
-  // How long the create of a subnet in `vpc_id` is tried while AWS does not know `unknown`.
+  // Returns how long the create of a subnet in `vpc_id` is retried while AWS does not know `unknown`.
   Duration time_to_fail(const std::string& vpc_id, const std::string& unknown) {
-    refuse("CreateSubnet", 1000, "InvalidVpcID.NotFound", "The vpc ID '" + unknown + "' does not exist");
+    reject("CreateSubnet", 1000, "InvalidVpcID.NotFound", "The vpc ID '" + unknown + "' does not exist");
     const Duration begun = clock.monotonic();
     EXPECT_THAT(apply("aws_subnet", nullptr, {{"vpc_id", vpc_id}, {"cidr_block", "10.0.0.0/24"}}),
                 HasSubstr("InvalidVpcID.NotFound"));
@@ -45,7 +45,7 @@ struct YoungObjectsTest : ProviderTest {
 };
 
 TEST_F(YoungObjectsTest, TheReadAfterACreateIsRepeated) {
-  refuse("DescribeVpcAttribute", 10, "InvalidVpcID.NotFound", "");
+  reject("DescribeVpcAttribute", 10, "InvalidVpcID.NotFound", "");
   first["DescribeVpcs"].assign(15, {200, {}, "<DescribeVpcsResponse><vpcSet/></DescribeVpcsResponse>"});
   EXPECT_EQ(apply("aws_vpc", nullptr, vpc), "");
 }
@@ -62,10 +62,10 @@ TEST_F(YoungObjectsTest, OnlyAnObjectOfThisRunIsWaitedForAndOnlyForTwoMinutes) {
   EXPECT_LT(time_to_fail("vpc-1", "vpc-1"), seconds(5));
 }
 
-TEST_F(YoungObjectsTest, NobodyWaitsForWhatWasDeleted) {
+TEST_F(YoungObjectsTest, ADeletedObjectIsNotWaitedFor) {
   ASSERT_EQ(apply("aws_vpc", nullptr, vpc), "");
   const Duration begun = clock.monotonic();
-  refuse("DeleteVpc", 1000, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist");
+  reject("DeleteVpc", 1000, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist");
   answers.erase("DescribeVpcs");
   EXPECT_EQ(apply("aws_vpc", {{"id", "vpc-1"}}, nullptr), "");
   EXPECT_TRUE(read("aws_vpc", {{"id", "vpc-1"}}).is_null());
@@ -74,7 +74,7 @@ TEST_F(YoungObjectsTest, NobodyWaitsForWhatWasDeleted) {
 
 TEST_F(YoungObjectsTest, AnInterruptEndsTheWaitAndTaintsNothing) {
   is_interrupted = true;
-  refuse("DescribeVpcAttribute", 1000, "InvalidVpcID.NotFound", "");
+  reject("DescribeVpcAttribute", 1000, "InvalidVpcID.NotFound", "");
   for (const bool is_listed : {true, false}) {
     if (!is_listed) answers.erase("DescribeVpcs");
     const Duration begun = clock.monotonic();
@@ -89,20 +89,20 @@ TEST_F(YoungObjectsTest, AServiceLinkedRoleIsWaitedFor) {
   const struct {
     const char *type, *operation, *code, *message;
     Json planned;
-  } refusals[] = {{"aws_db_instance",
-                   "CreateDBInstance",
-                   "InvalidParameterValue",
-                   "Unable to create the resource. Verify that you have permission to create service linked role.",
-                   {{"identifier", "a"}, {"engine", "mysql"}, {"instance_class", "db.t3.micro"}}},
-                  {"aws_autoscaling_group",
-                   "CreateAutoScalingGroup",
-                   "ValidationError",
-                   "Access denied when attempting to assume role arn:aws:iam::1:role/AWSServiceRoleForAutoScaling.",
-                   {{"name", "a"}, {"min_size", 0}, {"max_size", 1}}}};
-  for (const auto& one : refusals) {
-    refuse(one.operation, 1, "TheEnd", "");
+  } rejections[] = {{"aws_db_instance",
+                     "CreateDBInstance",
+                     "InvalidParameterValue",
+                     "Unable to create the resource. Verify that you have permission to create service linked role.",
+                     {{"identifier", "a"}, {"engine", "mysql"}, {"instance_class", "db.t3.micro"}}},
+                    {"aws_autoscaling_group",
+                     "CreateAutoScalingGroup",
+                     "ValidationError",
+                     "Access denied when attempting to assume role arn:aws:iam::1:role/AWSServiceRoleForAutoScaling.",
+                     {{"name", "a"}, {"min_size", 0}, {"max_size", 1}}}};
+  for (const auto& one : rejections) {
+    reject(one.operation, 1, "TheEnd", "");
     const HttpResponse end = first[one.operation].front();
-    refuse(one.operation, 8, one.code, one.message);
+    reject(one.operation, 8, one.code, one.message);
     first[one.operation].push_back(end);
     EXPECT_THAT(apply(one.type, nullptr, one.planned), HasSubstr("TheEnd"));
   }

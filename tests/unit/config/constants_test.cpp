@@ -37,7 +37,7 @@ module "other" {
 }
 )");
   }
-  // Where the modules are that the root and its modules call.
+  // Returns the directories of the modules that are called, directly or indirectly.
   std::vector<std::string> directories(const VariableSources* variables = nullptr) {
     loaded = load_configuration(files, ".", ".terraform", variables);
     std::vector<std::string> found;

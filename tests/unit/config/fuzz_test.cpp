@@ -1,4 +1,4 @@
-// The parsers of the language. What one accepts has to come back from its writer.
+// Fuzzes the parsers of the language. Accepted input must survive a round trip through the writer.
 #include <gtest/gtest.h>
 
 #include "config/module_source.h"
@@ -81,8 +81,7 @@ TEST(Fuzz, Yaml) {
   good.insert(good.end(), {"a: 1\nb: [x, true, null, 1.5]\nc: {d: ~}\n", "- a\n- b: |\n    x\n    y\n- >-\n  z\n",
                            "x: &a {k: 1}\ny:\n  <<: *a\n  l: !!str 2\n", "\"q\\n\": 'it''s'\n? long\n: 2001-01-01\n"});
   run(good, [](const std::string& text) -> std::string {
-    // The reference writes this character into blocks as it is, where its own reader and no other takes it for the end
-    // of a line.
+    // The reference writes this character into blocks unescaped, and only its own reader treats it as a line break.
     const bool odd_line_end = text.find("\xe2\x80\xa8") != std::string::npos;
     const Result<lang::Value, std::string> value = lang::decode_yaml(text);
     if (!value || odd_line_end) return "";

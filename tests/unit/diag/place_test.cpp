@@ -8,7 +8,7 @@
 namespace terrace {
 namespace {
 
-// Of the first "x" in the text.
+// Returns the location of the first "x" in the text.
 std::string place_of_x(const std::string& text) {
   const SourceFile file{"f", text};
   const auto at = static_cast<uint32_t>(text.find('x'));
@@ -29,7 +29,7 @@ TEST(Place, NamesTheLastLineOfARangeOverSeveral) {
   EXPECT_EQ(file_and_line({&file, 6, 7}), "f:2");
 }
 
-TEST(Place, HasAnAnswerAtTheEdges) {
+TEST(Place, HandlesTheEdgesOfAFile) {
   const SourceFile file{"f",
                         "\xef\xbb\xbf"
                         "a\n"};

@@ -1,4 +1,4 @@
-// What is too deep or too large is refused, and what is merely long costs linear time.
+// Input that is too deep or too large is rejected, and long input takes linear time.
 #include <ctime>
 
 #include <fmt/format.h>
@@ -33,7 +33,7 @@ TEST(Limits, OfDepth) {
 }
 
 TEST(Limits, OfSizeAndEncoding) {
-  EXPECT_EQ(problem_of(std::string(kLargestSource + 1, '#')), "File too large");
+  EXPECT_EQ(problem_of(std::string(kMaxSourceBytes + 1, '#')), "File too large");
   EXPECT_EQ(problem_of("a = \"K\xf6ln\"\nb = \"\xff\"\n"), "Invalid character encoding");
   EXPECT_EQ(problem_of("{\"a\": \"K\xf6ln\"}", "x.tf.json"), "Invalid character encoding");
   std::string utf16 = "\xff\xfe";
@@ -42,7 +42,7 @@ TEST(Limits, OfSizeAndEncoding) {
   EXPECT_EQ(parse_file(source).diagnostics.items().size(), 1U);
 }
 
-TEST(Limits, WhatEditorsLeaveAtTheEndsOfLinesIsNamed) {
+TEST(Limits, StrayLineEndingsAreNamed) {
   EXPECT_EQ(problem_of("# network\ra = 1\r"), "Unsupported line ends");
   EXPECT_EQ(problem_of("# network\ra = 1\n"), "Unsupported line ends");
   EXPECT_EQ(problem_of("a = 1\r\n"), "");
@@ -52,7 +52,7 @@ TEST(Limits, WhatEditorsLeaveAtTheEndsOfLinesIsNamed) {
 TEST(Limits, LongTextsCostLinearTime) {
   const std::string line = "    some line of a script with ${var.value} in it\n";
   auto seconds = [&](std::size_t lines) {
-    const std::clock_t start = std::clock();  // processor time, which other programs leave alone
+    const std::clock_t start = std::clock();  // processor time, which other programs do not affect
     EXPECT_EQ(problem_of("a = <<-EOT\n" + repeated(line, lines) + "  EOT\n"), "");
     EXPECT_EQ(problem_of("a = <<-EOT\n" + repeated("    plain\n", lines) + "  EOT\n"), "");
     return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;

@@ -1,4 +1,4 @@
-// What jsondecode and yamldecode refuse: what is no JSON or YAML, and what would take all memory or never end.
+// jsondecode and yamldecode reject invalid input, and input that would exhaust memory or never finish.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@ std::string repeated(const std::string& text, std::size_t count) {
   return all;
 }
 
-TEST(DecodeJson, TakesWhatTheGrammarHasAndNoMore) {
+TEST(DecodeJson, AcceptsExactlyTheGrammar) {
   for (const char* good : {"0", "-0", "1.5e-3", "[1E400]", "\"\\ud800\"", " {\"a\" : [ ] } "})
     EXPECT_TRUE(decode_json(good)) << good;
   for (const char* bad :
@@ -34,7 +34,7 @@ TEST(DecodeYaml, EndsAndStaysSmall) {
   for (const char* more : {"a: 1\n---\nb: 2\n", "'a' ]", "- a\n]\n"}) EXPECT_FALSE(decode_yaml(more)) << more;
   EXPECT_FALSE(decode_yaml(repeated("[", 200000)));
   EXPECT_FALSE(decode_yaml(repeated("- ", 200000)));
-  // Each line stands for ten of the one before.
+  // Each line expands to ten copies of the previous one.
   std::string aliases = "a0: &a0 x\n";
   for (int i = 1; i < 12; ++i) {
     aliases += fmt::format("a{0}: &a{0} [", i);

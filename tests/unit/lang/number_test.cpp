@@ -1,5 +1,4 @@
-// Numbers as Terraform 1.15 writes them, which tells how precise each is; expressions with them are in the golden files
-// of the console.
+// Formats numbers as Terraform 1.15 does, which shows their precision. The console's golden files cover expressions.
 #include "lang/number.h"
 
 #include <gtest/gtest.h>
@@ -20,8 +19,8 @@ TEST(Number, IsWrittenInTheFewestDigitsOfItsPrecision) {
   EXPECT_EQ(Number(INT64_MIN).text(), "-9223372036854775808");
 }
 
-// A state holds the text alone.
-TEST(Number, IsEqualToWhatItsTextReadsAs) {
+// A state stores only the text.
+TEST(Number, EqualsItsParsedText) {
   for (const Number& number : {Number::from_double(0x1p60), Number::from_double(0.3), Number(2) / Number(3)}) {
     std::optional<Number> read = Number::parse(number.text());
     ASSERT_TRUE(read);
@@ -31,7 +30,7 @@ TEST(Number, IsEqualToWhatItsTextReadsAs) {
   EXPECT_NE(*Number::parse("1152921504606846975"), *Number::parse("1152921504606846976"));
 }
 
-TEST(Number, BeyondTheLimitsIsRefusedQuickly) {
+TEST(Number, BeyondTheLimitsIsRejectedQuickly) {
   for (const char* text : {"1e19999", "1e-19999", "1e999999999999999999999", "-1e99999999999"})
     EXPECT_FALSE(Number::parse(text)) << text;
   EXPECT_TRUE(Number::parse("0e999999999"));

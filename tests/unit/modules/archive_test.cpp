@@ -1,4 +1,4 @@
-// What comes out of the archives of modules, and what does not.
+// Unpacking module archives, and the entries that are rejected.
 #include "modules/archive.h"
 
 #include <archive.h>
@@ -49,7 +49,7 @@ class ArchiveTest : public testing::Test {
     }
     archive_write_free(to);
   }
-  std::string refusal(const UnpackLimits& limits = {}) {
+  std::string rejection(const UnpackLimits& limits = {}) {
     const Status<std::string> done = unpack_archive(path, folder + "/out", limits);
     return done.ok() ? "" : done.error();
   }
@@ -62,7 +62,7 @@ class ArchiveTest : public testing::Test {
 TEST_F(ArchiveTest, TakesFilesOutOfBothKinds) {
   for (const bool zip : {false, true}) {
     write({{"main.tf", "a"}, {"sub/main.tf", "b"}}, zip);
-    ASSERT_EQ(refusal(), "");
+    ASSERT_EQ(rejection(), "");
     EXPECT_EQ(*files.read(folder + "/out/sub/main.tf"), "b");
     EXPECT_EQ(files.info(folder + "/out/main.tf")->mode & 04000U, 0U);
     std::filesystem::remove_all(folder + "/out/sub");
@@ -71,28 +71,28 @@ TEST_F(ArchiveTest, TakesFilesOutOfBothKinds) {
 
 TEST_F(ArchiveTest, StopsAtItsLimits) {
   write({{"a", std::string(600, 'x')}, {"b", std::string(600, 'x')}});
-  EXPECT_THAT(refusal({1000, 10}), HasSubstr("when it is unpacked"));
-  EXPECT_THAT(refusal({2000, 1}), HasSubstr("more than 1 files"));
-  EXPECT_EQ(refusal({2000, 2}), "");
+  EXPECT_THAT(rejection({1000, 10}), HasSubstr("when it is unpacked"));
+  EXPECT_THAT(rejection({2000, 1}), HasSubstr("more than 1 files"));
+  EXPECT_EQ(rejection({2000, 2}), "");
 }
 
 TEST_F(ArchiveTest, WritesNothingOutsideOfItsFolder) {
   write({{"../beside", "x"}});
-  EXPECT_NE(refusal(), "");
+  EXPECT_NE(rejection(), "");
   write({{"away", "", folder, AE_IFLNK}, {"away/beside", "x"}});
-  EXPECT_NE(refusal(), "");
+  EXPECT_NE(rejection(), "");
   write({{"/beside", "x"}});
-  EXPECT_EQ(refusal(), "");
+  EXPECT_EQ(rejection(), "");
   EXPECT_TRUE(files.exists(folder + "/out/beside"));
   EXPECT_FALSE(files.exists(folder + "/beside"));
 }
 
 TEST_F(ArchiveTest, LeavesDevicesOutAndNamesDamage) {
   write({{"pipe", "", "", AE_IFIFO}, {"file", "x"}});
-  EXPECT_EQ(refusal(), "");
+  EXPECT_EQ(rejection(), "");
   EXPECT_FALSE(files.exists(folder + "/out/pipe"));
   ASSERT_TRUE(files.write_atomic(path, "no archive at all", 0644).ok());
-  EXPECT_THAT(refusal(), HasSubstr("can't be unpacked"));
+  EXPECT_THAT(rejection(), HasSubstr("can't be unpacked"));
 }
 
 }  // namespace

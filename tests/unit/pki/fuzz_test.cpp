@@ -1,4 +1,4 @@
-// Keys, certificates and requests whose bytes are broken inside of a PEM block that is whole.
+// Fuzzes keys, certificates and requests with corrupt bytes inside a valid PEM block.
 #include <gtest/gtest.h>
 
 #include "base/encoding.h"

@@ -37,7 +37,7 @@ class PluginProviderTest : public testing::Test {
 
   HostSettings settings() const { return {"1.11.4", folder_ + "/cache", 10}; }
 
-  // A provider that keeps its things in `folder_`.
+  // Starts a provider that stores its objects in `folder_`.
   schema::Provider& start() {
     host_ = std::make_unique<PluginHost>(loop_, network_, files_, random_, log_, settings());
     const Diagnostics loaded = load_schemas({program_}, *host_);
@@ -86,7 +86,7 @@ class PluginProviderTest : public testing::Test {
   std::unique_ptr<schema::Provider> provider_;
 };
 
-TEST_F(PluginProviderTest, AThingsLife) {
+TEST_F(PluginProviderTest, ResourceLifecycle) {
   schema::Provider& provider = start();
   const Value config = thing({{"name", Value::string("a")}, {"token", Value::string("once")}});
   EXPECT_TRUE(provider.validate_resource("example_thing", config).empty());
@@ -118,16 +118,16 @@ TEST_F(PluginProviderTest, AThingsLife) {
   EXPECT_EQ(things(), 0u);
 }
 
-TEST_F(PluginProviderTest, WhatTheProviderSaysIsShown) {
+TEST_F(PluginProviderTest, ProviderDiagnosticsAreShown) {
   schema::Provider& provider = start();
   const Value config = thing({{"name", Value::string("a")},
                               {"size", Value::number(13)},
                               {"secret_name", Value::string("hunter22").with_marks(lang::Marks::kSensitive)}});
-  const Diagnostics said = provider.validate_resource("example_thing", config);
-  ASSERT_TRUE(said.has_errors());
-  EXPECT_EQ(said.items()[0].summary, "Invalid size");
-  EXPECT_EQ(said.items()[0].detail, "13 is not allowed for (sensitive value).");
-  // It exists, and with it comes what went wrong.
+  const Diagnostics reported = provider.validate_resource("example_thing", config);
+  ASSERT_TRUE(reported.has_errors());
+  EXPECT_EQ(reported.items()[0].summary, "Invalid size");
+  EXPECT_EQ(reported.items()[0].detail, "13 is not allowed for (sensitive value).");
+  // The object exists, and the response also carries the error.
   const schema::ApplyResponse half = create(thing({{"name", Value::string("b")}, {"behavior", Value::string("half")}}));
   EXPECT_TRUE(half.diagnostics.has_errors());
   EXPECT_TRUE(half.new_state.has_content());
@@ -168,20 +168,20 @@ TEST_F(PluginProviderTest, SchemasAreKept) {
   start();
   provider_.reset();
   host_.reset();
-  // One that can't run any more: its schema is known all the same.
+  // The cached schema is available even if the plugin no longer runs.
   ::setenv("EXAMPLE_PROTOCOL", "none", 1);
   host_ = std::make_unique<PluginHost>(loop_, network_, files_, random_, log_, settings());
   EXPECT_FALSE(load_schemas({program_}, *host_).has_errors());
   provider_ = make_plugin_provider(program_, *host_);
   EXPECT_TRUE(provider_->schema().resources.contains("example_thing"));
-  const Diagnostics said = provider_->validate_resource("example_thing", thing({{"name", Value::string("a")}}));
+  const Diagnostics reported = provider_->validate_resource("example_thing", thing({{"name", Value::string("a")}}));
   ::unsetenv("EXAMPLE_PROTOCOL");
-  ASSERT_TRUE(said.has_errors());
-  EXPECT_EQ(said.items()[0].summary, "Provider test/example could not be started");
-  EXPECT_THAT(said.items()[0].detail, HasSubstr("ValueError"));
+  ASSERT_TRUE(reported.has_errors());
+  EXPECT_EQ(reported.items()[0].summary, "Provider test/example could not be started");
+  EXPECT_THAT(reported.items()[0].detail, HasSubstr("ValueError"));
 }
 
-TEST_F(PluginProviderTest, WhatIsNoProviderIsRefused) {
+TEST_F(PluginProviderTest, OtherProgramsAreRejected) {
   const std::vector<std::pair<std::string, std::string>> programs = {
       {"echo hello", "It began with: hello"},
       {"echo '1|4|unix|/tmp/x|grpc'", "version 4 of the plugin protocol"},
@@ -191,9 +191,9 @@ TEST_F(PluginProviderTest, WhatIsNoProviderIsRefused) {
     program_.path = folder_ + "/program" + std::to_string(&message - &programs[0].second);
     std::ofstream(program_.path) << "#!/bin/sh\n" << script << "\n";
     std::filesystem::permissions(program_.path, std::filesystem::perms::owner_all);
-    const Diagnostics said = load_schemas({program_}, *host_);
-    ASSERT_TRUE(said.has_errors()) << script;
-    EXPECT_THAT(said.items()[0].detail, HasSubstr(message));
+    const Diagnostics reported = load_schemas({program_}, *host_);
+    ASSERT_TRUE(reported.has_errors()) << script;
+    EXPECT_THAT(reported.items()[0].detail, HasSubstr(message));
   }
   program_.path = folder_ + "/missing";
   EXPECT_THAT(load_schemas({program_}, *host_).items()[0].detail, HasSubstr("No such file or directory"));

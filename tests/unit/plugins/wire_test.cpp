@@ -1,8 +1,8 @@
 // Messages, values and schemas as external providers send them.
 #include <gtest/gtest.h>
 
-#include "plugins/answers.h"
 #include "plugins/consistency.h"
+#include "plugins/diagnostics.h"
 #include "plugins/schemas.h"
 #include "plugins/values.h"
 #include "plugins/wire.h"
@@ -21,7 +21,7 @@ std::string bytes(std::initializer_list<int> all) {
   return text;
 }
 
-TEST(Wire, WritesWhatTheFormatSays) {
+TEST(Wire, FollowsTheSpecification) {
   // The examples of the documentation of protocol buffers.
   EXPECT_EQ(MessageWriter().number(1, 150).str(), bytes({0x08, 0x96, 0x01}));
   EXPECT_EQ(MessageWriter().text(2, "testing").str(), bytes({0x12, 0x07}) + "testing");
@@ -76,21 +76,21 @@ TEST(Values, ComeBackAsTheyWere) {
 TEST(Values, AreWrittenAsProvidersExpect) {
   EXPECT_EQ(to_msgpack(Value::unknown(Type::string()), Type::string()), bytes({0xD4, 0x00, 0x00}));
   EXPECT_EQ(to_msgpack(Value::null(Type::string()), Type::string()), bytes({0xC0}));
-  // The type stands in binary, then the value.
+  // The type comes first, as binary, then the value.
   EXPECT_EQ(to_msgpack(Value::string("x"), Type::dynamic()),
             bytes({0x92, 0xC4, 0x08}) + "\"string\"" + bytes({0xA1}) + "x");
-  // Exactly, in digits.
+  // The number is sent exactly, as digits.
   EXPECT_EQ(to_msgpack(Value::number(*Number::parse("0.1")), Type::number()), bytes({0xA3}) + "0.1");
   EXPECT_EQ(to_msgpack(Value::string("x").with_marks(lang::Marks::kSensitive), Type::string()), bytes({0xA1}) + "x");
 }
 
-TEST(Values, AnUnknownMayTellThatItIsNotNull) {
+TEST(Values, AnUnknownMayBeRefinedAsNotNull) {
   const Result<Value, std::string> value = from_msgpack(bytes({0xC7, 0x03, 0x0C, 0x81, 0x01, 0xC2}), Type::string());
   ASSERT_TRUE(value.ok());
   EXPECT_TRUE(value->is_refined_not_null());
 }
 
-TEST(Values, ErrorsNameThePlace) {
+TEST(Values, ErrorsNameThePath) {
   const Type type = Type::object({{"a", Type::list(Type::number()), false}});
   const Type written = Type::object({{"a", Type::list(Type::boolean()), false}});
   const std::string sent =
@@ -122,7 +122,7 @@ std::string thing_schema() {
       .str();
 }
 
-TEST(Fuzz, ProviderAnswers) {
+TEST(Fuzz, ProviderResponses) {
   const Value value =
       Value::object({{"a", Value::set(Type::number(), {Value::number(1), Value::unknown(Type::number())})},
                      {"b", Value::map(Type::string(), {{"k", Value::string("x")}})}});
@@ -190,7 +190,7 @@ Value thing(const char* name, Value size) {
   return Value::object({{"name", Value::string(name)}, {"size", std::move(size)}});
 }
 
-TEST(Consistency, PlansKeepWhatIsConfigured) {
+TEST(Consistency, PlansKeepConfiguredValues) {
   const schema::Block block = thing_block();
   const Value none = Value::null(block.implied_type());
   const Value config = thing("a", Value::null(Type::number()));
@@ -199,11 +199,11 @@ TEST(Consistency, PlansKeepWhatIsConfigured) {
   const Diagnostics wrong = check_planned("p", block, none, config, thing("b", Value::number(3)));
   ASSERT_TRUE(wrong.has_errors());
   EXPECT_NE(wrong.items()[0].detail.find("name: the planned value is not the configured one"), std::string::npos);
-  // What is there may mean the same.
+  // The prior value may be equivalent.
   EXPECT_TRUE(check_planned("p", block, thing("A", Value::number(3)), config, thing("A", Value::number(3))).empty());
 }
 
-TEST(Consistency, AppliesKeepWhatIsPlanned) {
+TEST(Consistency, AppliesKeepPlannedValues) {
   const Value planned = thing("a", Value::unknown(Type::number()));
   EXPECT_TRUE(check_applied("p", planned, thing("a", Value::number(3))).empty());
   const Diagnostics wrong = check_applied("p", planned, thing("secret", Value::number(3)));

@@ -1,4 +1,4 @@
-// Data sources of the small providers. Sums of archives are those that hashicorp/archive 2.8 gives for the same files.
+// Data sources of the small providers. The archive checksums are those of hashicorp/archive 2.8 for the same files.
 #include "providers/data_providers.h"
 
 #include <gmock/gmock.h>
@@ -40,8 +40,8 @@ TEST(ArchiveFormats, HaveTheBytesOfThePlugin) {
             "65b6c7646158b8ead0cbb2d7d275000c96554802");
 }
 
-// Answers with what a test says.
-class Answers final : public Network {
+// Returns scripted responses.
+class Responses final : public Network {
  public:
   std::vector<HttpRequest> requests;
   std::vector<HttpResponse> answers;
@@ -54,11 +54,11 @@ class Answers final : public Network {
 class Programs final : public Processes {
  public:
   ExitStatus ends;
-  std::string says, complains;
+  std::string output_text, error_text;
   Command command;
   Task<Result<ExitStatus, std::string>> execute(Command given, std::function<void(std::string_view)> output) override {
-    output(says);
-    if (given.errors != nullptr) *given.errors = complains;
+    output(output_text);
+    if (given.errors != nullptr) *given.errors = error_text;
     command = std::move(given);
     co_return ends;
   }
@@ -90,7 +90,7 @@ class DataProvidersTest : public testing::Test {
     result.diagnostics.append(std::move(response.diagnostics));
     return result;
   }
-  std::string refusal(const char* provider, const std::string& type, std::vector<Value::Member> arguments) {
+  std::string rejection(const char* provider, const std::string& type, std::vector<Value::Member> arguments) {
     const Checked<Value> result = read(provider, type, std::move(arguments));
     return result.diagnostics.empty() ? "" : result.diagnostics.items()[0].detail;
   }
@@ -100,7 +100,7 @@ class DataProvidersTest : public testing::Test {
   VirtualWaiter waiter{clock};
   Loop loop{clock, &waiter};
   SeededRandom random{7};
-  Answers network;
+  Responses network;
   Programs processes;
   std::string folder = testing::TempDir() + "terrace-" + SystemRandom().uuid();
 };
@@ -140,23 +140,23 @@ TEST_F(DataProvidersTest, ArchiveFilePacksDirectories) {
   EXPECT_EQ(sum("zip", {{"source_file", Value::string("d/sub/b.sh")}}), "a8a793fdaa92801bdf790acc672102725be29a26");
 }
 
-TEST_F(DataProvidersTest, ArchiveFileSaysWhatItCannotPack) {
+TEST_F(DataProvidersTest, ArchiveFileReportsUnusableInput) {
   const Value::Member type{"type", Value::string("zip")}, path{"output_path", Value::string("x.zip")};
-  const auto refused = [&](std::vector<Value::Member> more) {
+  const auto rejected = [&](std::vector<Value::Member> more) {
     more.insert(more.end(), {type, path});
-    return refusal("archive", "archive_file", std::move(more));
+    return rejection("archive", "archive_file", std::move(more));
   };
-  EXPECT_THAT(refused({}), HasSubstr("At least one of these attributes"));
-  EXPECT_THAT(refused({{"source_dir", Value::string("a")}, {"source_file", Value::string("b")}}),
+  EXPECT_THAT(rejected({}), HasSubstr("At least one of these attributes"));
+  EXPECT_THAT(rejected({{"source_dir", Value::string("a")}, {"source_file", Value::string("b")}}),
               HasSubstr("source_dir and source_file can't be given together"));
-  EXPECT_THAT(refused({{"source_dir", Value::string("none")}}), HasSubstr("No such file or directory"));
+  EXPECT_THAT(rejected({{"source_dir", Value::string("none")}}), HasSubstr("No such file or directory"));
   std::filesystem::create_directories(folder + "/empty");
-  EXPECT_THAT(refused({{"source_dir", Value::string("empty")}}), HasSubstr("would be empty"));
+  EXPECT_THAT(rejected({{"source_dir", Value::string("empty")}}), HasSubstr("would be empty"));
   EXPECT_FALSE(files.exists(folder + "/x.zip"));
 }
 
-TEST_F(DataProvidersTest, ExternalGivesAProgramAQueryAndTakesItsAnswer) {
-  processes.says = R"({"a": "1", "b": null})";
+TEST_F(DataProvidersTest, ExternalSendsTheQueryAndParsesTheOutput) {
+  processes.output_text = R"({"a": "1", "b": null})";
   const Value program = Value::list(Type::string(), {Value::string(""), Value::string("tool"), Value::string("-x")});
   const Checked<Value> read_value =
       read("external", "external", {{"program", program}, {"query", map_of({{"q", Value::string("é")}})}});
@@ -168,12 +168,12 @@ TEST_F(DataProvidersTest, ExternalGivesAProgramAQueryAndTakesItsAnswer) {
   for (const auto& [said, why] : {std::pair("{\"a\": 1}", "the value of \"a\" is of type number"),
                                   {"[]", "JSON of type array"},
                                   {"hello", "the output is not JSON"}}) {
-    processes.says = said;
-    EXPECT_THAT(refusal("external", "external", {{"program", program}}), HasSubstr(why));
+    processes.output_text = said;
+    EXPECT_THAT(rejection("external", "external", {{"program", program}}), HasSubstr(why));
   }
   processes.ends.code = 3;
-  processes.complains = "it broke\n";
-  EXPECT_THAT(refusal("external", "external", {{"program", program}}),
+  processes.error_text = "it broke\n";
+  EXPECT_THAT(rejection("external", "external", {{"program", program}}),
               HasSubstr("Error Message: it broke\nState: exit status 3"));
 }
 
@@ -192,7 +192,7 @@ TEST_F(DataProvidersTest, HttpFollowsRedirectsAndTriesAgain) {
 
   network.requests.clear();
   network.answers = {{500, {}, ""}, {404, {}, ""}};
-  EXPECT_THAT(refusal("http", "http", {{"url", url}}), HasSubstr("the server answered 500"));
+  EXPECT_THAT(rejection("http", "http", {{"url", url}}), HasSubstr("the server answered 500"));
   network.requests.clear();
   const Value retry = Value::object({{"attempts", Value::number(int64_t{1})},
                                      {"max_delay_ms", Value::null(Type::number())},
@@ -202,13 +202,14 @@ TEST_F(DataProvidersTest, HttpFollowsRedirectsAndTriesAgain) {
       404);
 }
 
-TEST_F(DataProvidersTest, HttpRefusesWhatIsNoRequest) {
-  EXPECT_THAT(refusal("http", "http", {{"url", Value::string("file:///etc/passwd")}}),
+TEST_F(DataProvidersTest, HttpRejectsInvalidRequests) {
+  EXPECT_THAT(rejection("http", "http", {{"url", Value::string("file:///etc/passwd")}}),
               HasSubstr("must start with http"));
   const Value url = Value::string("http://here.test/");
-  EXPECT_THAT(refusal("http", "http", {{"url", url}, {"method", Value::string("PUT")}}), HasSubstr("must be one of"));
-  EXPECT_THAT(refusal("http", "http", {{"url", url}, {"request_headers", map_of({{"a", Value::string("b\r\nc: d")}})}}),
-              HasSubstr("line break"));
+  EXPECT_THAT(rejection("http", "http", {{"url", url}, {"method", Value::string("PUT")}}), HasSubstr("must be one of"));
+  EXPECT_THAT(
+      rejection("http", "http", {{"url", url}, {"request_headers", map_of({{"a", Value::string("b\r\nc: d")}})}}),
+      HasSubstr("line break"));
   EXPECT_TRUE(network.requests.empty());
 }
 

@@ -10,7 +10,7 @@ using lang::Value;
 
 const Type kNames = Type::list(Type::string());
 
-// Pairs of values that write nothing in two ways.
+// Returns pairs of different representations of an empty value.
 std::vector<std::pair<Value, Value>> nothings() {
   return {{Value::null(Type::string()), Value::string("")},
           {Value::null(Type::boolean()), Value::boolean(false)},
@@ -24,7 +24,7 @@ Value object(Value member) {
   return Value::object({{"member", std::move(member)}, {"name", Value::string("n")}});
 }
 
-TEST(Sameness, NullAndWhatIsEmptyAreOne) {
+TEST(Sameness, NullEqualsEmpty) {
   for (const auto& [null, empty] : nothings()) {
     EXPECT_TRUE(is_empty(null) && is_empty(empty));
     for (const auto& [before, after] : {std::pair(null, empty), std::pair(empty, null)}) {
@@ -46,7 +46,7 @@ TEST(Sameness, EverythingElseIsAChange) {
     EXPECT_TRUE(as_before(before, after).identical(after));
     EXPECT_TRUE(as_before(object(before), object(after)).identical(object(after)));
   }
-  // One more element, although all that it says is nothing.
+  // An additional element is a change, even if it is empty.
   const Value none = Value::list(object(text).type(), {});
   const Value one = Value::list(object(text).type(), {object(Value::null(Type::string()))});
   EXPECT_TRUE(as_before(none, one).identical(one));

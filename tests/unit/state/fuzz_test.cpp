@@ -1,4 +1,4 @@
-// States, journals and locks, as a full disk, an editor or another program could leave them.
+// Fuzzes states, journals and locks, as a full disk, an editor or another program could leave them.
 #include <gtest/gtest.h>
 
 #include "state/address.h"

@@ -33,7 +33,7 @@ struct WorkspacesTest : testing::Test {
   }
 };
 
-TEST_F(WorkspacesTest, ANameThatLeadsElsewhereIsRefused) {
+TEST_F(WorkspacesTest, ANameThatLeadsElsewhereIsRejected) {
   EXPECT_EQ(selected("", "").value, "default");
   EXPECT_EQ(selected("", "dev\r\n").value, "dev");
   EXPECT_EQ(selected("ci-12", "dev").value, "ci-12");
@@ -47,7 +47,7 @@ TEST_F(WorkspacesTest, ANameThatLeadsElsewhereIsRefused) {
   }
 }
 
-TEST_F(WorkspacesTest, DeletingOneLeavesWhatALinkPointsAt) {
+TEST_F(WorkspacesTest, DeletingOneKeepsTheTargetOfALink) {
   ASSERT_TRUE(files.make_directories(folder + "/mine", 0777).ok());
   ASSERT_TRUE(files.write_atomic(folder + "/mine/terraform.tfstate", "precious", 0600).ok());
   ASSERT_TRUE(files.make_directories(folder + "/states/plain", 0777).ok());

@@ -2,7 +2,7 @@
 // aws_autoscaling_lifecycle_hook. Each has its name once in its group and is written by a Put that makes or overwrites.
 #include <algorithm>
 
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 
 namespace terrace::aws::types::aws_autoscaling_actions {
@@ -267,7 +267,7 @@ std::vector<Check> policy_checks() {
     if (!each.refused) continue;
     checks.push_back({"", "policy_type " + std::string(each.attribute), [each](const Json& config) -> std::string {
                         const Json& value = config[each.attribute];
-                        if (is_nothing(value) || kind_of(config) == each.kinds) return "";
+                        if (is_unset(value) || kind_of(config) == each.kinds) return "";
                         return fmt::format("{} is only for policies of the type {}, and this one is a {}.",
                                            each.attribute, each.kinds, kind_of(config));
                       }});

@@ -1,4 +1,4 @@
-// Waiting for the instances of an Auto Scaling group: until they serve, and until they are gone.
+// Waits for the instances of an Auto Scaling group to come into service or to terminate.
 #include <algorithm>
 #include <set>
 
@@ -18,11 +18,11 @@ int64_t number_of(const Json& attributes, const char* name) {
   return found != attributes.end() && found->is_number() ? found->get<int64_t>() : 0;
 }
 
-// How an API tells the health of what stands behind a balancer.
+// Describes how an API reports the health of a load balancer's targets.
 struct Health {
   const char* service;
   const char* operation;
-  const char* balancers;  // the group's list of them
+  const char* balancers;  // the group's member that lists the load balancers
   const char* parameter;
   const char* result;
   const char* good;
@@ -31,16 +31,16 @@ constexpr Health kHealth[] = {
     {"elb", "DescribeInstanceHealth", "LoadBalancerNames", "LoadBalancerName", "InstanceStates", "InService"},
     {"elbv2", "DescribeTargetHealth", "TargetGroupARNs", "TargetGroupArn", "TargetHealthDescriptions", "healthy"}};
 
-// Takes out of `instances` what some balancer of the group does not hold for healthy.
+// Removes from `instances` those that any load balancer of the group does not report as healthy.
 Task<bool> keep_balanced(Context& c, const Json& group, std::set<std::string>& instances) {
   for (const Health& health : kHealth) {
     const Json balancers = group.value(health.balancers, Json::array());
     for (const Json& balancer : balancers) {
       Json params = one_member(health.parameter, balancer);
-      ApiResult answer = co_await c.call(health.service, health.operation, std::move(params));
-      if (!answer) co_return c.fail(answer.error(), "reading the health of the instances of");
+      ApiResult response = co_await c.call(health.service, health.operation, std::move(params));
+      if (!response) co_return c.fail(response.error(), "reading the health of the instances of");
       std::set<std::string> healthy;
-      for (const Json& each : answer->value(health.result, Json::array())) {
+      for (const Json& each : response->value(health.result, Json::array())) {
         std::string id = text_at(each, "InstanceId"), state = text_at(each, "State");
         if (id.empty()) id = text_at(each.value("Target", Json::object()), "Id");
         if (state.empty()) state = text_at(each.value("TargetHealth", Json::object()), "State");
@@ -52,7 +52,7 @@ Task<bool> keep_balanced(Context& c, const Json& group, std::set<std::string>& i
   co_return true;
 }
 
-// In instances, or in the units of their weights.
+// Counted in instances, or in the units of their weights.
 struct Capacity {
   int64_t in_service = 0;
   int64_t balanced = 0;  // healthy behind the load balancers
@@ -63,11 +63,11 @@ Duration capacity_timeout(const Json& attributes) {
   return given.ok() ? *given : Duration{0};
 }
 
-Capacity wanted_capacity(const Context& c) {
+Capacity desired_capacity(const Context& c) {
   if (capacity_timeout(c.planned) == Duration{0}) return {};
   const bool is_first = c.prior.is_null() || resumes_capacity_wait(c);
   Capacity wanted{number_of(c.planned, "min_size"), number_of(c.planned, "wait_for_elb_capacity")};
-  // A capacity that the plan does not change may be another by now.
+  // A capacity that the plan does not change may have been scaled since.
   if (is_first || c.changed("desired_capacity"))
     wanted.in_service = std::max(wanted.in_service, number_of(c.planned, "desired_capacity"));
   if (is_first && wanted.balanced == 0) wanted.balanced = number_of(c.planned, "min_elb_capacity");
@@ -94,18 +94,18 @@ int64_t weight_of(const Json& group, const std::set<std::string>& ids) {
 }
 
 struct FailedLaunches {
-  Duration since{0};  // by the wall clock; older ones are of no interest
+  Duration since{0};  // wall clock; older activities are ignored
   std::set<std::string> reported;
   std::string last;
 };
 
-// Reports each reason once. Where AWS does not tell the activities, the wait goes on without them.
+// Reports each failure reason once. If AWS does not return the activities, the wait continues without them.
 Task<void> report_failed_launches(Context& c, FailedLaunches& failed) {
   Json params = one_member("AutoScalingGroupName", c.text("id"));
   params["MaxRecords"] = 20;
-  const ApiResult answer = co_await c.call("autoscaling", "DescribeScalingActivities", std::move(params));
-  if (!answer) co_return;
-  const Json activities = list_at(*answer, "Activities");  // the newest first
+  const ApiResult response = co_await c.call("autoscaling", "DescribeScalingActivities", std::move(params));
+  if (!response) co_return;
+  const Json activities = list_at(*response, "Activities");  // the newest first
   for (auto activity = activities.rbegin(); activity != activities.rend(); ++activity) {
     const std::string status = text_at(*activity, "StatusCode");
     std::string reason = text_at(*activity, "StatusMessage");
@@ -161,15 +161,15 @@ Task<bool> poll_capacity(Context& c, Capacity wanted) {
     const Duration left = until - loop.clock().monotonic();
     if (left <= Duration{0}) co_return give_up_waiting(c, missing + " after " + waited, failed.last);
     const Duration pause = std::min<Duration>(left, std::chrono::seconds(std::min(1 << std::min(attempt, 4), 10)));
-    const bool goes_on = co_await sleep_unless_interrupted(loop, pause, c.backend.is_interrupted);
-    if (!goes_on) co_return give_up_waiting(c, "interrupted while " + missing, failed.last);
+    const bool keep_waiting = co_await sleep_unless_interrupted(loop, pause, c.backend.is_interrupted);
+    if (!keep_waiting) co_return give_up_waiting(c, "interrupted while " + missing, failed.last);
   }
 }
 
 }  // namespace
 
 Task<bool> wait_for_capacity(Context& c) {
-  const Capacity wanted = wanted_capacity(c);
+  const Capacity wanted = desired_capacity(c);
   if (wanted.in_service == 0 && wanted.balanced == 0) co_return true;
   const bool ok = co_await poll_capacity(c, wanted);
   if (!ok) defer_capacity_wait(c);
@@ -186,7 +186,7 @@ bool resumes_capacity_wait(const Context& c) {
 }
 
 bool may_lack_capacity(const Context& c, const Json& group) {
-  const Capacity wanted = wanted_capacity(c);
+  const Capacity wanted = desired_capacity(c);
   return wanted.balanced > 0 || weight_of(group, instances_in_service(group)) < wanted.in_service;
 }
 
@@ -203,7 +203,7 @@ Task<bool> drain_group(Context& c) {
     if (!group) co_return c.fail(group.error(), "draining");
     const Json instances = group->is_object() ? group->value("Instances", Json::array()) : Json::array();
     if (instances.empty()) co_return true;
-    // Protected from scaling in they would stay for ever. The API takes fifty at a time.
+    // Instances that are protected from scale-in would never terminate. The API accepts fifty per request.
     Json held = Json::array();
     for (const Json& instance : instances) {
       if (flag_at(instance, "ProtectedFromScaleIn") && held.size() < 50) held.push_back(instance["InstanceId"]);
@@ -213,7 +213,7 @@ Task<bool> drain_group(Context& c) {
       free["InstanceIds"] = std::move(held);
       free["ProtectedFromScaleIn"] = false;
       ApiResult freed = co_await c.call("autoscaling", "SetInstanceProtection", std::move(free));
-      // One that has just gone is no member any more.
+      // An instance that has just terminated is no longer a member.
       if (!freed && freed.error().message.find("not part of Auto Scaling group") == std::string::npos)
         co_return c.fail(freed.error(), "removing scale-in protection from the instances of");
     }

@@ -1,7 +1,7 @@
 // aws_cloudwatch_event_rule, aws_cloudwatch_event_target
 #include <algorithm>
 
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 
 namespace terrace::aws::types::aws_events {
@@ -137,7 +137,7 @@ std::vector<std::string> parts_of(std::string id, std::size_t count) {
 
 bool is_silent(const Json& value) {
   if (value.is_structured()) return std::all_of(value.begin(), value.end(), is_silent);
-  return is_nothing(value);
+  return is_unset(value);
 }
 
 // Takes out of attributes that from_api made what `object` does not tell any more.

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "aws/provider/nothing.h"
 #include "aws/provider/table.h"
+#include "aws/provider/unset.h"
 #include "aws/types/dynamodb/dynamodb.h"
 #include "aws/types/s3/s3.h"
 #include "aws/types/together.h"
@@ -523,7 +523,7 @@ bool is_same_index(const Json& before, const Json& planned) {
   for (const auto& [name, value] : planned.items()) {
     const bool is_filled_in = name == "hash_key" || name == "range_key" ||
                               (name.ends_with("_capacity") && value.is_null()) || name == "warm_throughput";
-    if (value != before[name] && !(is_nothing(value) && (is_filled_in || is_nothing(before[name])))) return false;
+    if (value != before[name] && !(is_unset(value) && (is_filled_in || is_unset(before[name])))) return false;
   }
   return true;
 }

@@ -60,8 +60,8 @@ Task<bool> recover(Context& c) {
   if (!found) co_return c.fail(found.error(), "looking for");
   for (const Json& address : (*found)["Addresses"]) {
     const bool is_planned = std::all_of(std::begin(kMembers), std::end(kMembers), [&](const Member& member) {
-      const std::string wanted = text_at(c.planned, member.attribute);
-      return wanted.empty() || wanted == text_at(address, member.in_api);
+      const std::string desired = text_at(c.planned, member.attribute);
+      return desired.empty() || desired == text_at(address, member.in_api);
     });
     if (is_planned) c.state["id"] = text_at(address, "AssociationId");
   }

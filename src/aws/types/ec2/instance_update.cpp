@@ -1,6 +1,6 @@
 // How instances are changed in place. What AWS changes only on a stopped instance is changed between a stop and a
 // start.
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/ec2/instance.h"
 #include "base/encoding.h"
 
@@ -249,7 +249,7 @@ Task<bool> change_root(Context& c) {
   for (const auto& [attribute, member] : {std::pair("volume_size", "Size"), std::pair("volume_type", "VolumeType"),
                                           std::pair("iops", "Iops"), std::pair("throughput", "Throughput")}) {
     const Json value = after.value(attribute, Json());
-    if (is_nothing(value) || value == before.value(attribute, Json())) continue;
+    if (is_unset(value) || value == before.value(attribute, Json())) continue;
     params[member] = value;
   }
   bool ok = true;

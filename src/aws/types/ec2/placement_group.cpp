@@ -1,5 +1,5 @@
 // aws_placement_group
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 
 namespace terrace::aws::types::aws_placement_group {
@@ -59,7 +59,7 @@ Task<bool> recover(Context& c) {
 
 std::string strategy_problem(const Json& config, const char* attribute, const char* strategy) {
   const Json& value = config[attribute];
-  if (is_nothing(value) || config["strategy"] == Json(strategy)) return "";
+  if (is_unset(value) || config["strategy"] == Json(strategy)) return "";
   return fmt::format("{} is for groups with strategy = \"{}\".", attribute, strategy);
 }
 

@@ -1,4 +1,4 @@
-// What the types of classic load balancers share.
+// Shared by the resource types of classic load balancers.
 #pragma once
 
 #include "aws/types/common.h"

@@ -1,7 +1,7 @@
 // Attributes and tags of Elastic Load Balancing v2.
 #include <algorithm>
 
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/elb/lb.h"
 
 namespace terrace::aws::types {
@@ -60,7 +60,7 @@ Json keyed_changes(const Context& context, std::span<const KeyedAttribute> attri
     const Json& value = context.planned[each.attribute];
     if (context.prior.is_null()) {
       const std::optional<Json>& usual = row_of(context, each.attribute).default_value;
-      if (value.is_null() || (usual ? value == *usual : is_nothing(value))) continue;
+      if (value.is_null() || (usual ? value == *usual : is_unset(value))) continue;
     } else if (!context.changed(each.attribute) || value.is_null()) {
       continue;
     }

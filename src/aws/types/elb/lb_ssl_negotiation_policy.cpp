@@ -37,16 +37,16 @@ Json params_of_create(Context& c) {
   return params;
 }
 
-// Is there such a policy already? A run that was killed may have left one that no listener uses.
+// Returns true if the policy already exists. A killed run may have left one that no listener uses.
 Task<bool> has_same_policy(Context& c) {
   Json params = one_member("LoadBalancerName", c.planned["load_balancer"]);
   params["PolicyNames"] = Json::array({c.planned["name"]});
   ApiResult found = co_await c.call("elb", "DescribeLoadBalancerPolicies", std::move(params));
   if (!found) co_return false;
   const Json policies = found->value("PolicyDescriptions", Json::array());
-  const Json wanted = params_of_create(c).value("PolicyAttributes", Json::array());
+  const Json desired = params_of_create(c).value("PolicyAttributes", Json::array());
   const Json known = policies.empty() ? Json() : policies[0].value("PolicyAttributeDescriptions", Json::array());
-  co_return known.is_array() && std::all_of(wanted.begin(), wanted.end(), [&](const Json& each) {
+  co_return known.is_array() && std::all_of(desired.begin(), desired.end(), [&](const Json& each) {
     return std::find(known.begin(), known.end(), each) != known.end();
   });
 }
@@ -66,7 +66,7 @@ Task<bool> create(Context& c) {
   co_return true;
 }
 
-// It is there as long as its listener uses it.
+// The policy counts as existing while its listener uses it.
 Task<bool> read(Context& c) {
   Result<Json, ApiError> balancer = co_await c.describe(kClassicBalancers, text_at(c.state, "load_balancer"));
   if (!balancer) co_return c.fail(balancer.error(), "reading");
@@ -81,7 +81,7 @@ Task<bool> read(Context& c) {
   co_return true;
 }
 
-// A policy that a listener uses can't be deleted.
+// Detaches the policy first, because it cannot be deleted while a listener uses it.
 Task<bool> remove(Context& c) {
   Json params = listener_params(c.prior, Json::array());
   ApiResult done = co_await c.call("elb", "SetLoadBalancerPoliciesOfListener", std::move(params));
@@ -95,14 +95,14 @@ Task<bool> remove(Context& c) {
   co_return true;
 }
 
-// A listener that uses the policy is all that a create leaves.
+// Recovers a create from the listener that uses the policy, which is its only trace.
 Task<bool> recover(Context& c) {
   bool ok = co_await read(c);
   if (ok && c.state.is_object()) c.state["id"] = id_for(c);
   co_return ok;
 }
 
-Task<bool> refuse_import(Context& c) {
+Task<bool> reject_import(Context& c) {
   co_return c.fail(
       "importing",
       "this type can't be imported. Delete the policy of the load balancer; the next apply creates it again");
@@ -120,7 +120,7 @@ ResourceType lb_ssl_negotiation_policy() {
   type.read = read;
   type.remove = remove;
   type.recover = recover;
-  type.import = refuse_import;
+  type.import = reject_import;
   type.reads = "elb:DescribeLoadBalancers";
   type.changes =
       "elb:CreateLoadBalancerPolicy elb:DeleteLoadBalancerPolicy elb:DescribeLoadBalancerPolicies "

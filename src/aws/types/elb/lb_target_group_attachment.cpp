@@ -1,8 +1,8 @@
 // aws_lb_target_group_attachment
 #include <algorithm>
 
-#include "aws/provider/nothing.h"
 #include "aws/provider/table.h"
+#include "aws/provider/unset.h"
 #include "aws/types/elb/lb.h"
 
 namespace terrace::aws::types::aws_lb_target_group_attachment {
@@ -28,7 +28,7 @@ Json target_params(const Json& attributes) {
   Json target = one_member("Id", attributes["target_id"]);
   for (const auto& [attribute, member] : {std::pair("port", "Port"), std::pair("availability_zone", "AvailabilityZone"),
                                           std::pair("quic_server_id", "QuicServerId")}) {
-    if (!is_nothing(attributes[attribute])) target[member] = attributes[attribute];
+    if (!is_unset(attributes[attribute])) target[member] = attributes[attribute];
   }
   Json params = one_member("TargetGroupArn", attributes["target_group_arn"]);
   params["Targets"] = Json::array({std::move(target)});
@@ -59,7 +59,7 @@ Task<bool> read(Context& c) {
   if (group->is_object()) {
     ApiResult health = co_await c.backend.batches().share("elbv2", "DescribeTargetHealth", params, c.region);
     if (!health && !is_code(health.error(), {"TargetGroupNotFound"})) co_return c.fail(health.error(), "reading");
-    const Json port = is_nothing(c.state["port"]) ? group->value("Port", Json()) : c.state["port"];
+    const Json port = is_unset(c.state["port"]) ? group->value("Port", Json()) : c.state["port"];
     const Json all = health ? health->value("TargetHealthDescriptions", Json::array()) : Json::array();
     is_there = std::any_of(all.begin(), all.end(), [&](const Json& each) {
       const Json target = each.value("Target", Json::object());

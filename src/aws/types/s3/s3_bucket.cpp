@@ -1,5 +1,5 @@
 // aws_s3_bucket
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 #include "aws/types/s3/s3.h"
 #include "aws/types/s3/s3_bucket_inline.h"

@@ -1,7 +1,7 @@
-// The settings in an aws_s3_bucket block as S3's documents, and back.
+// Converts the settings of an aws_s3_bucket block to S3's documents, and back.
 #include <fmt/format.h>
 
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 #include "aws/types/s3/s3_bucket_inline.h"
 
@@ -11,8 +11,8 @@ namespace bucket_documents {
 
 namespace {
 
-// An argument and its member in the API. One with `inside` is a block: a list here, and an object there unless
-// `is_many`.
+// An argument and its member in the API. With `inside` it is a block: a list in the state, and an object in the API
+// unless `is_many`.
 struct Field {
   const char* argument;
   const char* member;
@@ -26,7 +26,7 @@ Json sent(const Fields& fields, const Json& block) {
   for (const Field& field : fields) {
     const Json value = block.is_object() ? block.value(field.argument, Json()) : Json();
     if (field.inside.empty()) {
-      if (!is_nothing(value))
+      if (!is_unset(value))
         object[field.member] =
             std::string_view(field.member) == "Date" ? Json(text_at(block, "date") + "T00:00:00Z") : value;
       continue;
@@ -57,14 +57,14 @@ Json taken(const Fields& fields, const Json& object) {
   return block;
 }
 
-// A setting that `field` describes wholly.
+// A setting that `field` describes completely.
 template <Field (*field)()>
 Json whole_request(const Json& value) {
   return sent({field()}, one_member("", value));
 }
 template <Field (*field)()>
-Json whole_answer(const Json& answer) {
-  return taken({field()}, answer)[""];
+Json whole_response(const Json& response) {
+  return taken({field()}, response)[""];
 }
 
 Field cors() {
@@ -109,9 +109,9 @@ Json versioning_request(const Json& value) {
   return one_member("VersioningConfiguration", std::move(document));
 }
 
-Json versioning_answer(const Json& answer) {
-  return one_block(
-      {{"enabled", text_at(answer, "Status") == "Enabled"}, {"mfa_delete", text_at(answer, "MFADelete") == "Enabled"}});
+Json versioning_response(const Json& response) {
+  return one_block({{"enabled", text_at(response, "Status") == "Enabled"},
+                    {"mfa_delete", text_at(response, "MFADelete") == "Enabled"}});
 }
 
 Fields grantee() {
@@ -127,9 +127,9 @@ Json grants_request(const Json& value) {
   return one_member("AccessControlPolicy", one_member("Grants", std::move(grants)));
 }
 
-Json grants_answer(const Json& answer) {
+Json grants_response(const Json& response) {
   std::map<Json, Json> permissions;
-  for (const Json& grant : list_at(answer, "Grants"))
+  for (const Json& grant : list_at(response, "Grants"))
     permissions[taken(grantee(), object_at(grant, "Grantee"))].push_back(text_at(grant, "Permission"));
   Json grants = Json::array();
   for (const auto& [who, allowed] : permissions) {
@@ -155,18 +155,18 @@ Json website_request(const Json& value) {
   return one_member("WebsiteConfiguration", std::move(site));
 }
 
-Json website_answer(const Json& answer) {
-  if (answer.empty()) return Json::array();
-  const Json &redirect = object_at(answer, "RedirectAllRequestsTo"), &rules = list_at(answer, "RoutingRules");
+Json website_response(const Json& response) {
+  if (response.empty()) return Json::array();
+  const Json &redirect = object_at(response, "RedirectAllRequestsTo"), &rules = list_at(response, "RoutingRules");
   const std::string protocol = text_at(redirect, "Protocol");
   return one_block(
-      {{"index_document", text_at(object_at(answer, "IndexDocument"), "Suffix")},
-       {"error_document", text_at(object_at(answer, "ErrorDocument"), "Key")},
+      {{"index_document", text_at(object_at(response, "IndexDocument"), "Suffix")},
+       {"error_document", text_at(object_at(response, "ErrorDocument"), "Key")},
        {"redirect_all_requests_to", (protocol.empty() ? "" : protocol + "://") + text_at(redirect, "HostName")},
        {"routing_rules", rules.empty() ? "" : json_text(rules)}});
 }
 
-// Of a block with `prefix` and `tags`.
+// Builds the filter for a block with `prefix` and `tags`.
 Json filter_request(const Json& block) {
   Json filter = one_member("Prefix", text_at(block, "prefix"));
   if (object_at(block, "tags").empty()) return filter;
@@ -174,7 +174,7 @@ Json filter_request(const Json& block) {
   return one_member("And", std::move(filter));
 }
 
-Json filter_answer(const Json& filter) {
+Json filter_response(const Json& filter) {
   const Json& parts = filter.contains("And") ? filter["And"] : filter;
   const Json tags = parts.contains("Tag") ? one_block(parts["Tag"]) : list_at(parts, "Tags");
   return {{"prefix", text_at(parts, "Prefix")}, {"tags", tags_of(tags, "Key", "Value")}};
@@ -217,11 +217,11 @@ Json lifecycle_request(const Json& value) {
   return one_member("LifecycleConfiguration", one_member("Rules", std::move(rules)));
 }
 
-Json lifecycle_answer(const Json& answer) {
+Json lifecycle_response(const Json& response) {
   Json blocks = Json::array();
-  for (const Json& rule : list_at(answer, "Rules")) {
+  for (const Json& rule : list_at(response, "Rules")) {
     Json block = taken(lifecycle_rule(), rule);
-    block.update(filter_answer(rule.contains("Filter") ? rule["Filter"] : rule));
+    block.update(filter_response(rule.contains("Filter") ? rule["Filter"] : rule));
     block["enabled"] = text_at(rule, "Status") == "Enabled";
     block["abort_incomplete_multipart_upload_days"] =
         number_at(object_at(rule, "AbortIncompleteMultipartUpload"), "DaysAfterInitiation");
@@ -242,7 +242,7 @@ Fields replication_rule() {
           {"destination", "Destination", destination}};
 }
 
-// Blocks of a destination with a status and minutes.
+// A block of a destination that has a status and minutes.
 struct Timed {
   const char* argument;
   const char* member;
@@ -258,15 +258,15 @@ Json replication_request(const Json& value) {
     if (const std::string key = text_at(destination, "replica_kms_key_id"); !key.empty())
       rule["Destination"]["EncryptionConfiguration"]["ReplicaKmsKeyID"] = key;
     for (const Timed& timed : kTimed) {
-      for (const Json& said : list_at(destination, timed.argument))
-        rule["Destination"][timed.member] = {{"Status", text_at(said, "status")},
-                                             {timed.time, one_member("Minutes", number_at(said, "minutes"))}};
+      for (const Json& configured : list_at(destination, timed.argument))
+        rule["Destination"][timed.member] = {{"Status", text_at(configured, "status")},
+                                             {timed.time, one_member("Minutes", number_at(configured, "minutes"))}};
     }
     const Json criteria = first_block(block, "source_selection_criteria");
     for (const Json& kms : list_at(criteria, "sse_kms_encrypted_objects"))
       rule["SourceSelectionCriteria"]["SseKmsEncryptedObjects"]["Status"] =
           flag_at(kms, "enabled") ? "Enabled" : "Disabled";
-    // S3 has two forms of rules: with a prefix, or with a filter, a priority and a word on delete markers.
+    // S3 has two forms of rules: with a prefix, or with a filter, a priority and a delete marker setting.
     if (list_at(block, "filter").empty()) {
       rule.erase("Priority");
       rule["Prefix"] = text_at(block, "prefix");
@@ -282,8 +282,8 @@ Json replication_request(const Json& value) {
   return one_member("ReplicationConfiguration", {{"Role", text_at(value[0], "role")}, {"Rules", std::move(rules)}});
 }
 
-Json replication_answer(const Json& answer) {
-  const Json& document = object_at(answer, "ReplicationConfiguration");
+Json replication_response(const Json& response) {
+  const Json& document = object_at(response, "ReplicationConfiguration");
   if (document.empty()) return Json::array();
   Json blocks = Json::array();
   for (const Json& rule : list_at(document, "Rules")) {
@@ -292,15 +292,15 @@ Json replication_answer(const Json& answer) {
     Json& destination = block["destination"][0];
     destination["replica_kms_key_id"] = text_at(object_at(to, "EncryptionConfiguration"), "ReplicaKmsKeyID");
     for (const Timed& timed : kTimed) {
-      if (const Json& told = object_at(to, timed.member); !told.empty())
-        destination[timed.argument] = one_block(
-            {{"status", text_at(told, "Status")}, {"minutes", number_at(object_at(told, timed.time), "Minutes")}});
+      if (const Json& reported = object_at(to, timed.member); !reported.empty())
+        destination[timed.argument] = one_block({{"status", text_at(reported, "Status")},
+                                                 {"minutes", number_at(object_at(reported, timed.time), "Minutes")}});
     }
     if (const Json& kms = object_at(object_at(rule, "SourceSelectionCriteria"), "SseKmsEncryptedObjects"); !kms.empty())
       block["source_selection_criteria"] = one_block(one_member(
           "sse_kms_encrypted_objects", one_block(one_member("enabled", text_at(kms, "Status") == "Enabled"))));
     if (rule.contains("Filter")) {
-      block["filter"] = one_block(filter_answer(rule["Filter"]));
+      block["filter"] = one_block(filter_response(rule["Filter"]));
       if (text_at(object_at(rule, "DeleteMarkerReplication"), "Status") == "Enabled")
         block["delete_marker_replication_status"] = "Enabled";
     }
@@ -310,30 +310,31 @@ Json replication_answer(const Json& answer) {
 }
 
 constexpr InlineSetting kSettings[] = {
-    {"versioning", "PutBucketVersioning", "GetBucketVersioning", versioning_request, versioning_answer},
+    {"versioning", "PutBucketVersioning", "GetBucketVersioning", versioning_request, versioning_response},
     {"acceleration_status", "PutBucketAccelerateConfiguration", "GetBucketAccelerateConfiguration",
      [](const Json& value) { return one_member("AccelerateConfiguration", one_member("Status", value)); },
-     [](const Json& answer) { return Json(text_at(answer, "Status")); }},
+     [](const Json& response) { return Json(text_at(response, "Status")); }},
     {"acl", "PutBucketAcl", "", [](const Json& value) { return one_member("ACL", value); }, nullptr},
     {"cors_rule", "PutBucketCors", "GetBucketCors",
-     [](const Json& value) { return one_member("CORSConfiguration", whole_request<cors>(value)); }, whole_answer<cors>},
-    {"grant", "PutBucketAcl", "GetBucketAcl", grants_request, grants_answer},
+     [](const Json& value) { return one_member("CORSConfiguration", whole_request<cors>(value)); },
+     whole_response<cors>},
+    {"grant", "PutBucketAcl", "GetBucketAcl", grants_request, grants_response},
     {"lifecycle_rule", "PutBucketLifecycleConfiguration", "GetBucketLifecycleConfiguration", lifecycle_request,
-     lifecycle_answer},
-    {"logging", "PutBucketLogging", "GetBucketLogging", logging_request, whole_answer<logging>},
+     lifecycle_response},
+    {"logging", "PutBucketLogging", "GetBucketLogging", logging_request, whole_response<logging>},
     {"object_lock_configuration", "PutObjectLockConfiguration", "GetObjectLockConfiguration",
-     whole_request<object_lock>, whole_answer<object_lock>},
+     whole_request<object_lock>, whole_response<object_lock>},
     {"replication_configuration", "PutBucketReplication", "GetBucketReplication", replication_request,
-     replication_answer},
+     replication_response},
     {"request_payer", "PutBucketRequestPayment", "GetBucketRequestPayment",
      [](const Json& value) { return one_member("RequestPaymentConfiguration", one_member("Payer", value)); },
-     [](const Json& answer) { return Json(text_at(answer, "Payer")); }},
+     [](const Json& response) { return Json(text_at(response, "Payer")); }},
     {"server_side_encryption_configuration", "PutBucketEncryption", "GetBucketEncryption", whole_request<encryption>,
-     whole_answer<encryption>},
-    {"website", "PutBucketWebsite", "GetBucketWebsite", website_request, website_answer},
-    // Last: it may forbid the others.
+     whole_response<encryption>},
+    {"website", "PutBucketWebsite", "GetBucketWebsite", website_request, website_response},
+    // The policy comes last, because it may deny the other requests.
     {"policy", "PutBucketPolicy", "GetBucketPolicy", [](const Json& value) { return one_member("Policy", value); },
-     [](const Json& answer) { return Json(text_at(answer, "Policy")); }},
+     [](const Json& response) { return Json(text_at(response, "Policy")); }},
 };
 
 }  // namespace

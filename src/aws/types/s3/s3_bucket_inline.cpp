@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "aws/provider/nothing.h"
+#include "aws/provider/unset.h"
 #include "aws/types/common.h"
 #include "aws/types/together.h"
 
@@ -11,7 +11,7 @@ namespace terrace::aws::types {
 namespace {
 
 bool is_as_in_new_bucket(std::string_view argument, const Json& value) {
-  if (is_nothing(value)) return true;
+  if (is_unset(value)) return true;
   if (argument == "request_payer") return value == "BucketOwner";
   if (argument == "grant") return value.size() == 1 && text_at(value[0], "type") == "CanonicalUser";
   if (argument == "versioning") return !flag_at(value[0], "enabled");
@@ -23,13 +23,13 @@ bool is_as_in_new_bucket(std::string_view argument, const Json& value) {
 
 Task<bool> read_inline(Context& c, const InlineSetting& setting) {
   const Json params = one_member("Bucket", c.state["id"]);
-  ApiResult answer = co_await c.backend.batches().share("s3", setting.get, params, c.region);
-  if (!answer && answer.error().status != 404) {
-    // The state may have it from a resource of its own, which someone else is allowed to manage.
-    if (is_code(answer.error(), {"AccessDenied", "NotImplemented", "MethodNotAllowed"})) co_return true;
-    co_return c.fail(answer.error(), fmt::format("reading {} of", setting.argument));
+  ApiResult response = co_await c.backend.batches().share("s3", setting.get, params, c.region);
+  if (!response && response.error().status != 404) {
+    // The setting may belong to a separate resource, which somebody else is allowed to manage.
+    if (is_code(response.error(), {"AccessDenied", "NotImplemented", "MethodNotAllowed"})) co_return true;
+    co_return c.fail(response.error(), fmt::format("reading {} of", setting.argument));
   }
-  c.state[setting.argument] = setting.from_answer(answer ? *answer : Json::object());
+  c.state[setting.argument] = setting.from_response(response ? *response : Json::object());
   co_return true;
 }
 
@@ -50,7 +50,8 @@ Task<bool> put_inline(Context& c, const InlineSetting& setting) {
   co_return true;
 }
 
-// A new bucket is so already, and S3 would refuse the request or suspend versioning that was never on.
+// Returns true if a new bucket already has the setting. S3 would reject the request, or suspend versioning that was
+// never enabled.
 bool needs_no_request(std::string_view argument, const Json& value) {
   if (argument == "acl") return value == "private";
   return (argument == "versioning" || argument == "object_lock_configuration") && is_as_in_new_bucket(argument, value);
@@ -60,9 +61,9 @@ bool needs_no_request(std::string_view argument, const Json& value) {
 
 Task<bool> put_inline_settings(Context& context) {
   for (const InlineSetting& setting : inline_settings()) {
-    const Json& said = context.config[setting.argument];
-    if (said.empty() || said == "") continue;
-    if (context.prior.is_null() ? needs_no_request(setting.argument, said) : !context.changed(setting.argument))
+    const Json& configured = context.config[setting.argument];
+    if (configured.empty() || configured == "") continue;
+    if (context.prior.is_null() ? needs_no_request(setting.argument, configured) : !context.changed(setting.argument))
       continue;
     const bool ok = co_await put_inline(context, setting);
     if (!ok) co_return false;
@@ -73,7 +74,7 @@ Task<bool> put_inline_settings(Context& context) {
 Task<bool> read_inline_settings(Context& context) {
   std::vector<Task<bool>> parts;
   for (const InlineSetting& setting : inline_settings()) {
-    if (setting.from_answer != nullptr && !is_as_in_new_bucket(setting.argument, context.state[setting.argument]))
+    if (setting.from_response != nullptr && !is_as_in_new_bucket(setting.argument, context.state[setting.argument]))
       parts.push_back(read_inline(context, setting));
   }
   return together(context, std::move(parts));
@@ -92,7 +93,7 @@ Task<bool> read_first_settings(Context& context) {
 std::vector<ArgumentCalls> inline_setting_calls() {
   std::vector<ArgumentCalls> calls;
   for (const InlineSetting& setting : inline_settings())
-    calls.push_back({setting.argument, setting.from_answer == nullptr ? "" : fmt::format("s3:{}", setting.get),
+    calls.push_back({setting.argument, setting.from_response == nullptr ? "" : fmt::format("s3:{}", setting.get),
                      fmt::format("s3:{}", setting.put)});
   return calls;
 }

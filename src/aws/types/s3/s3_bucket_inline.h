@@ -7,23 +7,23 @@
 
 namespace terrace::aws::types {
 
-// One argument or block of the bucket, and the document of S3 that it stands for.
+// One argument or block of the bucket, and the S3 document that it maps to.
 struct InlineSetting {
   const char* argument;
   const char* put;
-  const char* get;                          // empty where it can't be read back
-  Json (*to_request)(const Json& value);    // members of the put; grant also needs the owner
-  Json (*from_answer)(const Json& answer);  // also of an empty object, for a bucket without the setting
+  const char* get;                              // empty if it cannot be read back
+  Json (*to_request)(const Json& value);        // the members of the put request; grant also needs the owner
+  Json (*from_response)(const Json& response);  // gets an empty object for a bucket without the setting
 };
 
-// In the order in which S3 needs them.
+// Returns the settings in the order that S3 requires.
 std::span<const InlineSetting> inline_settings();
 
-// Writes those that are configured and new or changed.
+// Writes the configured settings that are new or changed.
 Task<bool> put_inline_settings(Context& context);
-// Reads those in which the state differs from a new bucket, so that other buckets cost no requests.
+// Reads only the settings whose state differs from a new bucket's, so that other buckets cost no requests.
 Task<bool> read_inline_settings(Context& context);
-// For a bucket that was just created or imported: what every bucket has, so that the state is as hashicorp/aws has it.
+// Reads the settings that every bucket has, after a create or an import, so that the state matches hashicorp/aws.
 Task<bool> read_first_settings(Context& context);
 std::vector<ArgumentCalls> inline_setting_calls();
 

@@ -8,15 +8,15 @@ namespace terrace::aws::types {
 
 namespace {
 
-constexpr std::size_t kMostParts = 10'000;  // of an object, for AWS
+constexpr std::size_t kMaxParts = 10'000;  // AWS's limit per object
 constexpr int kAtOnce = 4;
 
 struct Upload {
   Context& context;
-  Json target;  // members that every request has
+  Json target;  // members common to all requests
   Json::binary_t body;
   std::size_t part_size;
-  Json parts;  // as CompleteMultipartUpload wants them
+  Json parts;  // in the format of CompleteMultipartUpload
   std::size_t next = 0;
   std::optional<ApiError> error;
 };
@@ -41,15 +41,15 @@ Task<void> send_parts(Upload& upload) {
   }
 }
 
-// What uploads of a run that was killed left behind is paid for until somebody takes it away.
-Task<void> abort_unfinished(Context& c, const Json& place) {
-  Json params = one_member("Bucket", place["Bucket"]);
-  params["Prefix"] = place["Key"];
+// Aborts the unfinished uploads of a killed run, whose parts AWS keeps billing.
+Task<void> abort_unfinished(Context& c, const Json& location) {
+  Json params = one_member("Bucket", location["Bucket"]);
+  params["Prefix"] = location["Key"];
   ApiResult all = co_await c.call("s3", "ListMultipartUploads", std::move(params));
   if (!all) co_return;  // the permission may be missing, and the upload does not need it
   for (const Json& each : all->value("Uploads", Json::array())) {
-    if (each.value("Key", Json()) != place["Key"]) continue;
-    Json one = place;
+    if (each.value("Key", Json()) != location["Key"]) continue;
+    Json one = location;
     one["UploadId"] = each["UploadId"];
     (void)co_await c.call("s3", "AbortMultipartUpload", std::move(one));
   }
@@ -58,30 +58,30 @@ Task<void> abort_unfinished(Context& c, const Json& place) {
 }  // namespace
 
 Task<ApiResult> put_in_parts(Context& c, Json params) {
-  Json place = one_member("Bucket", params["Bucket"]);
-  place["Key"] = params["Key"];
-  co_await abort_unfinished(c, place);
+  Json location = one_member("Bucket", params["Bucket"]);
+  location["Key"] = params["Key"];
+  co_await abort_unfinished(c, location);
   Json::binary_t body = std::move(params["Body"].get_binary());
   params.erase("Body");
   const Json algorithm = params.value("ChecksumAlgorithm", Json());
   ApiResult begun =
       co_await call_while(c, "s3", "CreateMultipartUpload", std::move(params), "OperationAborted", kPropagation);
   if (!begun) co_return begun;
-  place["UploadId"] = (*begun)["UploadId"];
-  const std::size_t part_size = std::max(kPartSize, body.size() / kMostParts + 1);
+  location["UploadId"] = (*begun)["UploadId"];
+  const std::size_t part_size = std::max(kPartSize, body.size() / kMaxParts + 1);
   const std::size_t count = (body.size() + part_size - 1) / part_size;
-  Upload upload{c, place, std::move(body), part_size, Json::array(), 0, std::nullopt};
+  Upload upload{c, location, std::move(body), part_size, Json::array(), 0, std::nullopt};
   if (!algorithm.is_null()) upload.target["ChecksumAlgorithm"] = algorithm;
   upload.parts.get_ref<Json::array_t&>().resize(count);
   TaskGroup group(c.backend.loop());
   for (int i = 0; i < kAtOnce; ++i) group.add(send_parts(upload));
   co_await group.join();
   if (upload.error) {
-    (void)co_await c.call("s3", "AbortMultipartUpload", std::move(place));
+    (void)co_await c.call("s3", "AbortMultipartUpload", std::move(location));
     co_return Failure<ApiError>{*upload.error};
   }
-  place["MultipartUpload"] = one_member("Parts", std::move(upload.parts));
-  ApiResult done = co_await c.call("s3", "CompleteMultipartUpload", std::move(place));
+  location["MultipartUpload"] = one_member("Parts", std::move(upload.parts));
+  ApiResult done = co_await c.call("s3", "CompleteMultipartUpload", std::move(location));
   co_return done;
 }
 

@@ -1,15 +1,14 @@
-// Objects of Amazon S3 that are too large for one request.
+// Multipart uploads to Amazon S3.
 #pragma once
 
 #include "aws/types/common.h"
 
 namespace terrace::aws::types {
 
-// The least that a part of an object has, but the last. An object that is larger than one is sent in parts.
+// The minimum size of every part but the last. A larger object is uploaded in parts.
 inline constexpr std::size_t kPartSize = 16UL << 20;
 
-// PutObject of a body that is larger than a part, which is bytes: parts go side by side, and one that is lost is sent
-// again by itself.
+// Performs PutObject for a binary body larger than one part. Parts upload concurrently and are retried separately.
 Task<ApiResult> put_in_parts(Context& context, Json params);
 
 }  // namespace terrace::aws::types

@@ -1,4 +1,4 @@
-#include "plugins/answers.h"
+#include "plugins/diagnostics.h"
 
 #include <algorithm>
 
@@ -16,7 +16,7 @@ void collect_secrets(const Value& value, bool within, std::vector<std::string>& 
   const bool is_secret = within || value.has(lang::kSecret);
   if (!value.has_content()) return;
   const lang::TypeKind kind = value.type().kind();
-  // Shorter ones stand in every text by chance.
+  // Shorter secrets would match unrelated text.
   constexpr size_t kShortest = 4;
   if (kind == lang::TypeKind::kString && is_secret && value.as_string().size() >= kShortest)
     secrets.push_back(value.as_string());
@@ -59,16 +59,16 @@ Diagnostic read_diagnostic(std::string_view message) {
     if (fields.field() == 4) path = read_path(fields.bytes());
   }
   if (path.empty()) return diagnostic;
-  const std::string place = lang::path_text(path).substr(1);
+  const std::string location = lang::path_text(path).substr(1);
   if (diagnostic.detail.find(path[0].name) == std::string::npos &&
       diagnostic.summary.find(path[0].name) == std::string::npos)
-    diagnostic.detail += (diagnostic.detail.empty() ? "" : "\n\n") + ("This is about the argument " + place + ".");
+    diagnostic.detail += (diagnostic.detail.empty() ? "" : "\n\n") + ("This is about the argument " + location + ".");
   return diagnostic;
 }
 
-Diagnostics read_diagnostics(std::string_view answer, int field) {
+Diagnostics read_diagnostics(std::string_view response, int field) {
   Diagnostics diagnostics;
-  MessageReader fields(answer);
+  MessageReader fields(response);
   while (fields.next()) {
     if (fields.field() == field) diagnostics.add(read_diagnostic(fields.bytes()));
   }
@@ -79,7 +79,7 @@ void hide_secrets(Diagnostics& diagnostics, const Value& value) {
   if (diagnostics.empty() || !any(value.marks_deep() & lang::kSecret)) return;
   std::vector<std::string> secrets;
   collect_secrets(value, false, secrets);
-  // One may be a part of another.
+  // One secret may contain another.
   std::sort(secrets.begin(), secrets.end(), [](const auto& a, const auto& b) { return a.size() > b.size(); });
   for (Diagnostic& diagnostic : diagnostics.items()) {
     for (const std::string& secret : secrets) {

@@ -1,4 +1,4 @@
-#include "aws/silence.h"
+#include "aws/slow_call_log.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 
 namespace terrace::aws {
 
-struct Waiting::Call {
+struct SlowCallLog::Call {
   Log& log;
   std::string service;
   int attempt = 1;
@@ -14,7 +14,7 @@ struct Waiting::Call {
   bool is_long = false;
   bool is_over = false;
 
-  void tell() const {
+  void log_wait() const {
     log.write(LogLevel::kWarn,
               fmt::format("waiting for AWS ({}), attempt {}{}", service, attempt, reason.empty() ? "" : ": " + reason));
   }
@@ -25,27 +25,27 @@ struct Waiting::Call {
     co_await pause;
     if (call->is_over) co_return;
     call->is_long = true;
-    call->tell();
+    call->log_wait();
   }
 };
 
-Waiting::Waiting(Loop& loop, Log& log, std::string service) {
+SlowCallLog::SlowCallLog(Loop& loop, Log& log, std::string service) {
   if (!log.enabled(LogLevel::kWarn)) return;
   call_ = std::make_shared<Call>(Call{log, std::move(service), 1, {}});
   loop.spawn(Call::watch(loop, call_));
 }
 
-Waiting::~Waiting() {
+SlowCallLog::~SlowCallLog() {
   if (!call_) return;
   call_->is_over = true;
   if (call_->is_long) call_->log.write(LogLevel::kWarn, fmt::format("done waiting for AWS ({})", call_->service));
 }
 
-void Waiting::try_again(int attempt, std::string reason) {
+void SlowCallLog::try_again(int attempt, std::string reason) {
   if (!call_) return;
   call_->attempt = attempt;
   call_->reason = std::move(reason);
-  if (call_->is_long) call_->tell();
+  if (call_->is_long) call_->log_wait();
 }
 
 }  // namespace terrace::aws
