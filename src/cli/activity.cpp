@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLook = std::chrono::milliseconds(500);
 constexpr Duration kQuiet = std::chrono::seconds(2);
-// Where nothing can be drawn over, lines are rare: after 10 s, 20 s, 40 s, then each minute.
+// Without a terminal, the status is printed as plain lines: after 10 s, 20 s and 40 s, then every minute.
 constexpr Duration kFirstLine = std::chrono::seconds(10);
 constexpr Duration kLongestPause = std::chrono::minutes(1);
 
@@ -72,7 +72,7 @@ std::string Activity::line() const {
   const auto width = static_cast<std::size_t>(std::max(terminal_.width() - 1, 20));
   if (!terminal_.is_live() || text.size() <= width) return text;
   std::size_t end = width - 3;
-  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // not within a character
+  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // do not split a UTF-8 character
   return text.substr(0, end) + "...";
 }
 

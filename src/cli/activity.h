@@ -1,5 +1,5 @@
-// What a command says of itself while it waits: on a terminal a line at the foot of the screen when nothing was printed
-// for two seconds, elsewhere a line of its own when that goes on. Commands name what they do with a Doing.
+// The status line of a command that waits. On a terminal it appears at the bottom of the screen after two seconds
+// without output. Elsewhere it is printed as a plain line after a longer silence. Commands set its text with a Doing.
 #pragma once
 
 #include <string>
@@ -11,21 +11,21 @@
 
 namespace terrace::cli {
 
-// "42s", "3m07s".
+// Formats a duration as "42s" or "3m07s".
 std::string elapsed_text(Duration elapsed);
 
-// One a process.
+// Draws the status line. A process has one.
 class Activity {
  public:
-  // Both outlive it.
+  // `terminal` and `loop` must outlive the Activity.
   Activity(Terminal& terminal, Loop& loop) : terminal_(terminal), loop_(loop) {}
   Activity(const Activity&) = delete;
   Activity& operator=(const Activity&) = delete;
 
-  // From now on, until end(). `what` is said where no Doing says more.
+  // Shows the status line until end(). `text` is the default, which a Doing overrides.
   void begin(std::string what);
   void end();
-  // What AWS lets the command wait for, as the log has it.
+  // Adds the slow request that the command waits for to the status line.
   void note(std::string_view entry);
 
  private:
@@ -47,20 +47,20 @@ class Activity {
   bool is_watched_ = false;
   What what_;
   std::string note_;
-  std::size_t outputs_ = 0;  // of the terminal when it was looked at last
+  std::size_t outputs_ = 0;  // the terminal's count of writes at the last refresh
   Duration quiet_since_{0};
-  Duration next_line_{0};  // elsewhere than on a terminal: how long it has to be quiet for the next line
+  Duration next_line_{0};  // without a terminal: the silence after which the next line is printed
 };
 
-// What a command does from here to the end of the scope.
+// Sets the text of the status line until the end of the scope.
 class Doing {
  public:
-  // `is_shown_at_once`: without waiting for silence.
+  // With `is_shown_at_once`, the line appears without a period of silence.
   Doing(const Context& context, std::string what, bool is_shown_at_once = false);
   ~Doing();
   Doing(const Doing&) = delete;
   Doing& operator=(const Doing&) = delete;
-  // The same activity in other words: how far it is.
+  // Changes the text, for example to show progress. The elapsed time keeps running.
   void say(std::string what);
 
  private:
@@ -68,7 +68,7 @@ class Doing {
   Activity::What before_;
 };
 
-// The log of a run, which shows entries of the level kWarn as what AWS lets the command wait for.
+// Forwards entries to another log, and shows those about slow requests in the status line.
 class ShownLog final : public Log {
  public:
   ShownLog(Log& log, Activity& activity) : log_(log), activity_(activity) {}

@@ -19,7 +19,7 @@ struct ScalingActivity {
 // Returns the latest activities, the newest first.
 Task<Result<std::vector<ScalingActivity>, aws::ApiError>> read_activities(aws::Backend& backend, std::string group);
 
-// Returns the launches that failed since the last one that did not: the newest first, and each reason once.
+// Returns the launches that failed since the last successful one: the newest first, and each reason once.
 std::vector<ScalingActivity> failed_launches(const std::vector<ScalingActivity>& activities);
 
 }  // namespace terrace::cluster

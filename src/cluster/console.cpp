@@ -17,7 +17,7 @@ Task<Result<std::string, aws::ApiError>> read_console(aws::Backend& backend, std
   nlohmann::json latest = params;
   latest["Latest"] = true;
   aws::ApiResult answer = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(latest));
-  // Only Nitro instances that run have a latest output. For the others EC2 keeps what they printed at the last boot.
+  // Only running Nitro instances have a latest output. For the others, EC2 keeps the output of the last boot.
   if (!answer && answer.error().status == 400)
     answer = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(params));
   if (!answer) co_return Failure<aws::ApiError>{answer.error()};

@@ -8,7 +8,7 @@
 
 namespace terrace::cluster {
 
-// Returns what EC2 has of the console, as plain_console_text(). Empty where it has nothing yet.
+// Returns the console output, cleaned by plain_console_text(). It is empty if EC2 has none yet.
 Task<Result<std::string, aws::ApiError>> read_console(aws::Backend& backend, std::string instance);
 
 // Removes escape sequences, and all control characters but line feeds and tabs. The result is valid UTF-8.

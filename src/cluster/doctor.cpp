@@ -75,12 +75,12 @@ class Examination {
                                               std::move(options));
   }
 
-  // Of a limit of the account that stops these stacks.
+  // Returns the level of an account limit that blocks these stacks: a warning if they are all optional.
   Level level_for(const std::set<std::string>& stopped) const {
     return std::ranges::includes(optional_, stopped) ? Level::kWarning : Level::kError;
   }
 
-  // The stacks that launch each instance type.
+  // Returns the stacks that launch each instance type.
   std::map<std::string, std::set<std::string>> wanted_types() const {
     std::map<std::string, std::set<std::string>> types;
     for (const WantedGroup& group : groups_) {
@@ -189,7 +189,7 @@ class Examination {
     if (all_there) found(Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
   }
 
-  // One request a type: EC2 refuses a whole request for one name that it does not know.
+  // Describes one type per request, because EC2 rejects a whole request that has an unknown name.
   Task<void> describe_type(std::string name) {
     if (types_.contains(name)) co_return;
     Json params = Json::object();
@@ -251,7 +251,7 @@ class Examination {
             "Set rds_instance_class = \"db.t3.micro\" in cluster.tfvars.");
   }
 
-  // DryRunOperation is the only answer that says yes. `stacks` are those that would send the request.
+  // Reports a dry run unless it succeeded, which only DryRunOperation shows. `stacks` would send the real request.
   void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& answer) {
     if (answer)
       return found(Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
@@ -278,7 +278,7 @@ class Examination {
     found(level, "dry-run", fmt::format("the dry run of {} failed: {}", what, cause), std::move(fix));
   }
 
-  // EC2 tells whether a change would be allowed without doing it; of the other services only reads can be tried.
+  // Tests permissions. EC2 has dry runs for changes; for the other services only reads can be tried.
   Task<void> permissions() {
     struct Trial {
       const char* stack;
@@ -327,7 +327,7 @@ class Examination {
       found(Level::kError, "permissions", fmt::format("missing permissions: {}", fmt::join(denied, ", ")), kPolicy);
   }
 
-  // What the account may have of a thing, or nothing where AWS does not tell.
+  // Returns a quota of the account, or nullopt if it cannot be read.
   Task<std::optional<double>> quota(std::string service, std::string code) {
     for (const char* operation : {"GetServiceQuota", "GetAWSDefaultServiceQuota"}) {
       Json params = {{"ServiceCode", service}, {"QuotaCode", code}};
@@ -385,7 +385,7 @@ class Examination {
     }
   }
 
-  // Names that the stacks will use, of things that another cluster or somebody else may have already.
+  // Checks that the names that the stacks will use are free.
   Task<void> names() {
     struct Name {
       const char* stack;
@@ -393,7 +393,7 @@ class Examination {
       const char* operation;
       Json params;
       std::string text;
-      const char* list;  // where an answer without an error may be empty
+      const char* list;  // a list in the response that is empty if the name is free
     };
     const std::string& cluster = values_.name;
     std::vector<Name> names;
@@ -431,7 +431,7 @@ class Examination {
       ++asked;
       const bool is_bucket = std::string_view(name.service) == "s3";
       const aws::ApiResult answer = co_await ask(name.service, name.operation, std::move(name.params));
-      // A bucket of somebody else answers that access is denied.
+      // S3 denies access to a bucket that another account owns.
       const bool is_taken = answer ? *name.list == '\0' || !answer->value(name.list, Json::array()).empty()
                                    : is_bucket && answer.error().status == 403;
       if (is_taken) taken.push_back(std::move(name.text));
@@ -449,8 +449,8 @@ class Examination {
   std::set<std::string> created_;
   std::set<std::string> optional_;
   std::vector<WantedGroup> groups_;
-  std::map<std::string, Json> types_;    // what EC2 says of instance types
-  std::set<std::string> refused_types_;  // a finding says already that these can't be launched
+  std::map<std::string, Json> types_;  // EC2's descriptions of instance types
+  std::set<std::string> refused_types_;  // already reported as impossible to launch
   std::vector<std::string> zones_;
   std::string image_;
   std::vector<Finding> findings_;

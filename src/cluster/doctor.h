@@ -1,4 +1,4 @@
-// What would stop the first apply of a cluster, found without changing anything. `terrace doctor` shows it.
+// Finds the problems that would stop a cluster's first apply, without changing anything. `terrace doctor` prints them.
 #pragma once
 
 #include <set>
@@ -14,12 +14,12 @@ struct Finding {
   enum class Level : uint8_t { kOk, kWarning, kError };
   Level level = Level::kOk;
   std::string name;  // "quota"
-  std::string text;  // what was found
-  std::string fix;   // what to do about it; empty where nothing is to be done
+  std::string text;  // the observation
+  std::string fix;  // the advice; empty if no action is needed
 };
 
-// Looks at the account and the region that `backend` leads to. `stacks` are those that are to be made, `created` those
-// of them that exist. A quota or the account's plan that stops only `optional` ones is a warning and no error.
+// Checks the account and region of `backend`. `stacks` are to be applied, and `created` are those that already exist. A
+// quota or account plan that blocks only `optional` stacks is a warning instead of an error.
 Task<std::vector<Finding>> examine_account(aws::Backend& backend, const Values& values, std::set<std::string> stacks,
                                            std::set<std::string> created, std::set<std::string> optional = {});
 

@@ -17,7 +17,7 @@ struct FamilyQuota {
   std::string_view on_demand;
   std::string_view spot;
 };
-// The first row that fits counts.
+// The first matching row applies.
 constexpr FamilyQuota kFamilyQuotas[] = {
     {"dl", "DL", "L-6E869C2A", "L-85EED4F7"},      {"f", "F", "L-74FC7D96", "L-88CF9481"},
     {"g", "G and VT", "L-DB2E81BA", "L-3819A6DF"}, {"hpc", "HPC", "L-F7808C92", ""},
@@ -27,7 +27,7 @@ constexpr FamilyQuota kFamilyQuotas[] = {
     {"x", "X", "L-7295265B", "L-E3A00192"},        {"", "", "L-1216C47A", "L-34B43A08"},
 };
 
-// An empty demand on the quota that such an instance counts against.
+// Returns an empty demand on the quota that applies to such an instance.
 VcpuDemand quota_of(const std::string& type, bool is_spot) {
   const FamilyQuota& family =
       *std::ranges::find_if(kFamilyQuotas, [&](const FamilyQuota& each) { return type.starts_with(each.prefix); });
@@ -69,7 +69,7 @@ class VcpuCounter {
  private:
   int size(const std::string& type) const { return vcpus_.contains(type) ? vcpus_.at(type) : 0; }
 
-  // By all instances, or by the nodes of one role.
+  // Returns the vCPUs in use under a quota: by all instances, or by the nodes of `role`.
   int used(const std::string& code, const std::string* role) const {
     int sum = 0;
     for (const RunningInstance& each : running_) {
@@ -87,14 +87,14 @@ class VcpuCounter {
     VcpuDemand& demand = demands_.try_emplace(code, empty).first->second;
     (is_optional ? demand.needed_optional : demand.needed) += missing * size(type);
     if (is_optional) return;
-    // A roll gives the running nodes the wanted type, and launches each before it terminates an old one.
+    // A roll changes the running nodes to the desired type, and launches each before it terminates an old one.
     demand.roll += std::max(0, (wanted - missing) * size(type) - used(code, &role));
     largest_node_[code] = std::max(largest_node_[code], size(type));
   }
 
   const std::vector<RunningInstance>& running_;
   const std::map<std::string, int>& vcpus_;
-  std::map<std::string, VcpuDemand> demands_;  // by quota, as is the next
+  std::map<std::string, VcpuDemand> demands_;  // both maps are keyed by quota code
   std::map<std::string, int> largest_node_;
 };
 

@@ -1,4 +1,4 @@
-// Whether the account's vCPU quotas have room for the nodes that the values ask for. Pure; doctor.cpp asks AWS.
+// Decides whether the account's vCPU quotas have room for the configured nodes. Pure: doctor.cpp calls AWS.
 #pragma once
 
 #include <map>
@@ -16,13 +16,13 @@ inline constexpr const char* kIncreaseQuota =
 
 struct WantedGroup {
   std::string role;
-  std::string variable;            // where the operator sets its types
+  std::string variable;  // the variable that sets its types
   std::vector<std::string> types;  // on-demand nodes get the first, spot nodes any
   int on_demand = 0;
   int spot = 0;
 };
 
-// The node groups of these stacks.
+// Returns the node groups that these stacks configure.
 std::vector<WantedGroup> wanted_groups(const Values& values, const std::set<std::string>& stacks);
 
 struct RunningInstance {
@@ -31,22 +31,22 @@ struct RunningInstance {
   std::string role;  // empty unless it is a node of this cluster
 };
 
-// What the groups ask of one quota, in vCPUs.
+// The demand of the groups on one quota, in vCPUs.
 struct VcpuDemand {
   std::string quota_code;
   std::string what;  // "vCPUs", "spot vCPUs"
   int in_use = 0;
-  int needed = 0;           // by the nodes that are missing
+  int needed = 0;  // for the nodes that are not running yet
   int needed_optional = 0;  // the same for the groups of optional stacks
-  int roll = 0;             // what a roll needs beyond `needed`
+  int roll = 0;  // for a roll, in addition to `needed`
 };
 
-// One for each quota that a group uses. Instance types that are missing in `vcpus` are not counted.
+// Returns a demand for each quota that a group uses. Instance types that are missing in `vcpus` are not counted.
 std::vector<VcpuDemand> vcpu_demands(const std::vector<WantedGroup>& groups, const std::set<std::string>& optional,
                                      const std::vector<RunningInstance>& running,
                                      const std::map<std::string, int>& vcpus);
 
-// `allowed` is empty where AWS does not tell the quota.
+// `allowed` is nullopt if the quota could not be read.
 Finding quota_finding(const std::string& what, int in_use, int needed, std::optional<double> allowed);
 std::vector<Finding> vcpu_findings(const VcpuDemand& demand, std::optional<double> allowed);
 

@@ -24,7 +24,7 @@ constexpr int64_t kBootTimeout_s = 5 * 60;
 // Nodes round their clocks' offsets to minutes, so a smaller limit would be noise.
 constexpr int64_t kClockLimit_s = 2 * 60;
 
-// The facts, indexed for questions about single nodes.
+// An index of the facts, for looking up single nodes.
 class Observed {
  public:
   explicit Observed(const HealthFacts& facts) : facts_(facts) {
@@ -38,7 +38,7 @@ class Observed {
   }
 
   // Returns when a report was written, by AWS's clock. Neither a copy of an old report nor a clock that is ahead makes
-  // it younger. Only etcd's nodes write reports; one whose clock is behind says so in the registry.
+  // it younger. Only etcd's nodes write reports, and the registry shows if their clocks are behind.
   int64_t reported_s(const std::string& time, int64_t stored_s) const {
     const std::optional<Duration> written = aws::parse_timestamp(time);
     if (!written) return 0;
@@ -87,7 +87,7 @@ std::string console_command(const std::string& id) {
   return "terrace nodes -console " + id;
 }
 
-// "The worker node i-1 is" or "3 worker nodes are", with `verb` and `plural` in the place of "is" and "are".
+// Returns "The worker node i-1 is" or "3 worker nodes are", with `verb` and `plural` instead of "is" and "are".
 std::string subject(const std::string& role, const std::vector<std::string>& ids, const char* verb,
                     const char* plural) {
   return ids.size() == 1 ? fmt::format("The {} node {} {}", role, ids[0], verb)
@@ -161,7 +161,7 @@ class Judge {
 
   bool is_running(const std::string& id) const { return std::count(running_.begin(), running_.end(), id) > 0; }
 
-  // Adds a critical problem of etcd, whose first step is the console of a node that does not serve.
+  // Adds a critical problem of etcd. By default, it advises reading the console of an unhealthy node.
   void add_outage(const char* code, std::string summary, std::string cause, std::string command = {}) {
     std::vector<std::string> nodes = running_;
     std::stable_partition(nodes.begin(), nodes.end(), [&](const auto& id) { return !observed_.is_healthy_voter(id); });
@@ -204,7 +204,7 @@ class Judge {
     }
     const int64_t reported_s = observed_.etcd_reported_s();
     const std::string counted = fmt::format("{} of {} healthy", healthy, count_text(voters, "member"));
-    // After a restore the marker names the new cluster before its first report is there.
+    // After a restore, the cluster record names the new cluster before its first report arrives.
     const bool is_replaced =
         facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id;
     if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s) && !is_replaced) {

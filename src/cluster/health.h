@@ -1,5 +1,5 @@
-// The verdict on a cluster's health: one pure function from what was observed to a list of problems. status, the
-// dashboard, etcd status, up and selftest all use it.
+// The verdict on a cluster's health: a pure function from observations to a list of problems. `status`, `dashboard`,
+// `etcd status`, `up` and `selftest` all use it.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct Problem {
   std::string summary;  // one sentence without its period
   std::string cause;
   std::string command;
-  std::vector<std::string> nodes = {};  // the instances that it is about
+  std::vector<std::string> nodes = {};  // the affected instances
 };
 
 // The code of the one problem that does not go away by waiting.
@@ -39,7 +39,7 @@ struct Verdict {
   std::string observed;           // "etcd has 3 of 3 members healthy (reported 9 seconds ago). ..."
 
   HealthState state() const;
-  // For monitors: 0 healthy, 2 a problem, 1 can't tell.
+  // Returns the exit code for monitors: 0 if healthy, 2 after a problem, 1 if unknown.
   int exit_code() const;
   // Returns the verdict on these areas alone.
   Verdict about(std::initializer_list<HealthArea> areas) const;
@@ -50,18 +50,18 @@ const char* to_string(HealthState state);     // "healthy", "degraded", "critica
 
 Verdict judge_health(const HealthFacts& facts);
 
-// How far a node has come since its launch.
+// The progress of a node since its launch.
 enum class NodeStage : uint8_t {
   kLaunching,
   kTerminating,
-  kFailed,  // stopped, or its group calls it unhealthy
+  kFailed,  // stopped, or unhealthy according to its group
   kUnregistered,
-  kUnreported,  // it has registered, but etcd's last report is too old to say more
+  kUnreported,  // registered, but etcd's last report is too old to tell more
   kJoiningEtcd,
   kJoiningSwarm,
   kReady,
 };
-// "launching", "in service, not registered", ...
+// Returns "launching", "in service, not registered" and so on.
 const char* to_string(NodeStage stage);
 // Returns the stage of each node, by its id.
 std::map<std::string, NodeStage> node_stages(const HealthFacts& facts);

@@ -45,7 +45,7 @@ class FactReader {
     std::optional<aws::StoredObject> object = co_await read(Part::kEtcd, node::kStatusObject);
     facts.etcd = parsed(Part::kEtcd, object, node::parse_cluster_report);
     facts.etcd_stored_s = stored_s(object);
-    // The members write a broken marker again by themselves.
+    // A damaged cluster record is ignored, because the members rewrite it.
     if (facts.has(Part::kEtcd)) object = co_await read(Part::kEtcd, node::kMarkerKey);
     if (Result<node::Marker, std::string> marker = node::parse_marker(object ? object->body : ""))
       facts.marker = std::move(*marker);
@@ -145,7 +145,7 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
     co_await reader.read_snapshots();
     co_await reader.read_ca();
   }
-  // Last, so that slow requests before them do not make them look old.
+  // Read the reports last, so that slow requests do not make them look old.
   co_await reader.read_reports();
   reader.facts.now_s = aws_time_s(backend);
   co_return std::move(reader.facts);

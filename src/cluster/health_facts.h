@@ -1,4 +1,4 @@
-// Everything that the verdict on a cluster's health rests on, and reading it from AWS.
+// The facts behind the verdict on a cluster's health, and how they are read from AWS.
 #pragma once
 
 #include <cstdint>
@@ -20,21 +20,21 @@
 
 namespace terrace::cluster {
 
-// Leaders report every 30 seconds. After this time three reports are missing, and a monitor still learns of it within
-// two minutes.
+// Leaders report every 30 seconds. After this timeout three reports are missing, and a monitor still learns of it
+// within two minutes.
 inline constexpr int64_t kReportTimeout_s = 100;
-// Returns whether a report with this RFC 3339 time is younger than that, by AWS's clock.
+// Returns whether a report with this RFC 3339 time is within the timeout, by AWS's clock.
 bool is_recent_report(const std::string& time, aws::Backend& backend);
 
-// The first three say whether the cluster has formed.
+// The first three areas decide whether the cluster has formed.
 enum class HealthArea : uint8_t { kEtcd, kNodes, kSwarm, kEtcdUpkeep, kApplications, kUpkeep };
 
-// What could not be read or parsed. The verdict says nothing that depends on it.
+// A part that could not be read or parsed. The verdict leaves out everything that depends on it.
 struct Unreadable {
   enum class Part : uint8_t { kGroups, kActivities, kEtcd, kMachines, kSwarm, kSnapshots, kCa, kImages };
   Part part = Part::kGroups;
   std::string why;
-  bool is_denied = false;  // reading it again will not help
+  bool is_denied = false;  // a retry will not help
 };
 
 struct HealthFacts {
@@ -43,11 +43,11 @@ struct HealthFacts {
 
   std::vector<Group> groups;
   std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
-  std::map<std::string, Image> images;                             // that are still published, by id
+  std::map<std::string, Image> images;  // those that are still published, by ID
 
   std::optional<node::Marker> marker;
   std::optional<node::ClusterReport> etcd;
-  int64_t etcd_stored_s = 0;  // when the bucket got the report
+  int64_t etcd_stored_s = 0;  // when S3 stored the report
   std::vector<node::Machine> machines;
   std::vector<std::string> snapshots;  // keys in the bucket
   bool is_ca_published = false;
@@ -56,11 +56,11 @@ struct HealthFacts {
   std::optional<node::AppsReport> swarm;
   int64_t swarm_stored_s = 0;
 
-  // From the cluster's directory; read_health_facts() leaves them empty.
+  // These come from the cluster directory. read_health_facts() leaves them empty.
   std::vector<CertificateReport> certificates;
   std::vector<StackStatus> stacks;
 
-  bool has(Unreadable::Part part) const;  // it was read
+  bool has(Unreadable::Part part) const;  // whether the part was read without an error
   const Group* group(std::string_view role) const;
 };
 
@@ -69,7 +69,7 @@ enum class HealthDepth : uint8_t {
   kAll,
 };
 
-// Never fails: what cannot be read is listed in `unreadable`. `bucket` is the cloudinit bucket.
+// Never fails: parts that cannot be read are listed in `unreadable`. `bucket` is the cloudinit bucket.
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket, HealthDepth depth);
 
 }  // namespace terrace::cluster

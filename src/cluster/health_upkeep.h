@@ -1,4 +1,4 @@
-// The part of the verdict about what breaks a cluster later: snapshots, certificates, images and stacks.
+// The part of the verdict on problems that would break a cluster later: snapshots, certificates, images and stacks.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace terrace::cluster {
 
-// `etcd_works`: etcd was seen to have a quorum, so it must have a CA and take snapshots.
+// `etcd_works` means that etcd has a quorum, so it must have a CA and take snapshots.
 std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works);
 
 }  // namespace terrace::cluster

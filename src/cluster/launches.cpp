@@ -30,7 +30,7 @@ std::optional<GroupSize> size_of(const Json& note, const char* member) {
   return GroupSize{desired.get<int64_t>(), max.get<int64_t>()};
 }
 
-// The objects of the same bucket that a configuration has nodes fetch.
+// Returns the keys of the objects in `bucket` that a node configuration refers to.
 std::vector<std::string> fetched_keys(const std::string& configuration, const std::string& bucket) {
   std::vector<std::string> keys;
   const std::string prefix = "s3://" + bucket + "/";
@@ -90,7 +90,7 @@ Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws:
     if (text_at(version, "Key") != key) continue;
     const std::optional<Duration> changed = aws::parse_timestamp(text_at(version, "LastModified"));
     const int64_t seconds = changed ? std::chrono::duration_cast<std::chrono::seconds>(*changed).count() : 0;
-    // AWS lists the newest first; two of one second stay in its order.
+    // AWS lists the newest first. The stable sort keeps that order within one second.
     found.push_back({text_at(version, "VersionId"), seconds});
   }
   std::stable_sort(found.begin(), found.end(),
@@ -109,7 +109,7 @@ Task<Status<aws::ApiError>> use_template(aws::Backend& backend, std::string grou
   Json params = Json::object({{"AutoScalingGroupName", group}});
   const auto set_version = [&](Json& source) {
     source["Version"] = version;
-    source.erase("LaunchTemplateName");  // AWS takes the id or the name
+    source.erase("LaunchTemplateName");  // AWS accepts the ID or the name, not both
   };
   if (groups[0].contains("MixedInstancesPolicy")) {
     params["MixedInstancesPolicy"] = groups[0]["MixedInstancesPolicy"];

@@ -1,5 +1,5 @@
-// What a role's nodes are launched from: a version of the launch template, which names the image, and the configuration
-// in the bucket. `terrace roll` notes what was there before, goes back to it, and resizes the group for its time.
+// The launch settings of a role's nodes: a version of the launch template, which names the image, and a version of the
+// configuration in the bucket. `terrace roll` records them, rolls them back, and resizes the group during a roll.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace terrace::cluster {
 
-// A version of the object ROLE/ignition.json. AWS keeps one for 30 days after the next has come.
+// A version of the object ROLE/ignition.json. S3 keeps it for 30 days after it is replaced.
 struct Configuration {
   std::string version_id;
   int64_t changed_s = 0;  // since 1970
@@ -20,7 +20,7 @@ struct Configuration {
 
 struct Launch {
   std::string template_version;
-  std::string configuration;  // the object's version; empty where it is not known
+  std::string configuration;  // the S3 version ID; empty if unknown
   bool operator==(const Launch&) const = default;
 };
 
@@ -30,33 +30,33 @@ struct GroupSize {
   bool operator==(const GroupSize&) const = default;
 };
 
-// What a roll leaves in the bucket, for one that goes on after it and for `roll -back`.
+// The record that a roll stores in the bucket, for resuming it and for `roll -back`.
 struct RollNote {
-  std::optional<Launch> before;    // what nodes were launched from until the last roll began
-  std::optional<GroupSize> usual;  // of a group that has more nodes for the time of a roll
-  std::optional<GroupSize> grown;  // what it was given then
+  std::optional<Launch> before;  // the launch settings before the last roll
+  std::optional<GroupSize> usual;  // the group's size before a surge
+  std::optional<GroupSize> grown;  // the group's size during the surge
   bool operator==(const RollNote&) const = default;
 };
 
 std::string to_text(const RollNote& note);
-// An empty note for text that is none.
+// Returns an empty record if the text is invalid.
 RollNote parse_roll_note(const std::string& text);
 
-// What the node was launched from, as far as `configurations` (newest first) tell.
+// Returns the launch settings of a node. `configurations` is sorted newest first.
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations);
 
-// The object of a role's note.
+// Returns the S3 key of a role's record.
 std::string roll_note_key(const std::string& role);
 
-// Newest first; empty where there is none.
+// Returns the versions of a role's configuration, newest first.
 Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws::Backend& backend, std::string bucket,
                                                                             std::string role);
 
-// Has the group launch from another version of its launch template.
+// Sets the version of the launch template that the group uses.
 Task<Status<aws::ApiError>> use_template(aws::Backend& backend, std::string group, std::string version);
 
-// Makes an earlier version of the role's configuration the one that nodes get, by deleting those after it. The text
-// says why that can't be: it is gone, or names an agent that is.
+// Restores an earlier version of the role's configuration by deleting the later ones. Returns an empty string on
+// success, or the reason if that version or its agent no longer exists.
 Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend, std::string bucket, std::string role,
                                                            std::string version_id);
 

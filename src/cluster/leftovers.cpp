@@ -17,7 +17,7 @@ struct Listing {
   Json params;
   const char* list;
   const char* name;
-  std::string prefix;  // of the names that count
+  std::string prefix;  // only names with this prefix count
 };
 
 Json filtered(const char* list, Json filter) {

@@ -1,4 +1,4 @@
-// What AWS still has of a cluster, found without its states.
+// Finds the remaining AWS objects of a cluster, without its states.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace terrace::cluster {
 
-// Returns a description of each object: "VPC vpc-0123". Whatever lives in a VPC is gone when the VPC is.
+// Returns a description of each object, such as "VPC vpc-0123". Objects in a VPC are not listed separately.
 Task<Result<std::vector<std::string>, aws::ApiError>> find_leftovers(aws::Backend& backend, std::string cluster);
 
 }  // namespace terrace::cluster

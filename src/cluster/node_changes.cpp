@@ -26,7 +26,7 @@ std::string what_changes(const NodeChange& change) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-// Null where the role has no nodes.
+// Returns the group of a role, or null if the role has no nodes.
 const Group* running_group(const std::vector<Group>& groups, const std::string& role) {
   const auto group = std::find_if(groups.begin(), groups.end(), [&](const Group& each) { return each.role == role; });
   return group == groups.end() || group->nodes.empty() ? nullptr : &*group;

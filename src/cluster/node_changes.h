@@ -1,5 +1,5 @@
-// What a plan changes for nodes that run already: they keep what they were launched with until they are replaced. The
-// commands that show plans across stacks say which, and how.
+// The effect of a plan on running nodes, which keep their launch settings until they are replaced. Plans across stacks
+// list these nodes and the commands that replace them.
 #pragma once
 
 #include <map>
@@ -13,20 +13,20 @@ namespace terrace::cluster {
 
 struct NodeChange {
   std::string role;                    // the stack's name
-  std::string image_before;            // empty where the image stays
-  std::string image_after;             // empty where only the apply will tell
+  std::string image_before;  // empty if the image does not change
+  std::string image_after;  // empty if it is unknown until the apply
   bool is_launched_otherwise = false;  // another instance type, disks and so on
   bool is_configured_otherwise = false;
 };
 
-// Of the stacks whose plans change the launch template or the configuration of a group that is there.
+// Returns a change for each stack whose plan updates the launch template or configuration of an existing group.
 std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Plan*>& plans);
 
-// Those of `changes` whose running nodes a roll can replace: etcd needs three members for it.
+// Returns the roles in `changes` whose running nodes a roll can replace. etcd needs three members for that.
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups);
 
-// For a person, with the nodes of `groups`; empty where no node runs with what changes. `rolls`: they are replaced
-// after the apply.
+// Describes the changes and the affected nodes. Returns an empty string if no running node is affected. `rolls` means
+// that the nodes are replaced after the apply.
 std::string node_changes_text(const std::vector<NodeChange>& changes, const std::vector<Group>& groups, bool rolls);
 
 }  // namespace terrace::cluster

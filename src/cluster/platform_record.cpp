@@ -12,7 +12,7 @@
 
 namespace terrace::cluster {
 
-// src/cluster/released/*.gz; the build makes it.
+// Returns the files src/cluster/released/*.gz, which the build embeds.
 std::span<const EmbeddedFile> released_platforms();
 
 namespace {

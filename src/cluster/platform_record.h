@@ -1,5 +1,5 @@
-// The platform's files as one version of the program had them. A cluster directory keeps those that it was written
-// from, so that `terrace upgrade` can tell the operator's edits from what is new.
+// The platform's files in one version of terrace. A cluster directory records the version that it was written from, so
+// that `terrace upgrade` can tell the operator's edits from changes of the platform.
 #pragma once
 
 #include <map>
@@ -9,18 +9,18 @@
 
 namespace terrace::cluster {
 
-// Where a cluster directory keeps them. Directories of 83f99f6 have no such file.
+// The path of the record in a cluster directory. Directories of the first release have none.
 inline constexpr const char* kPlatformRecord = ".terrace/platform.gz";
 
-// By path, as platform_files() names them: "stacks/vpc/main.tf", "cluster/Makefile".
+// File contents by their paths in platform_files(), such as "stacks/vpc/main.tf" or "cluster/Makefile".
 using PlatformText = std::map<std::string, std::string>;
 
 PlatformText current_platform();
-// What directories without a record were written from.
+// Returns the files of the first release, for directories without a record.
 PlatformText first_platform();
 
 std::string pack(const PlatformText& files);
-// Nothing for what pack() did not write.
+// Returns nullopt if `packed` is not a valid result of pack().
 std::optional<PlatformText> unpack(std::string_view packed);
 
 }  // namespace terrace::cluster

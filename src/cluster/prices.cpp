@@ -26,7 +26,7 @@ constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
 
-// The hour of a "large" of each family. Other sizes are multiples of it.
+// The hourly price of the size "large" in each family. Other sizes are multiples of it.
 const std::map<std::string, double, std::less<>> kLarge = {
     {"t2", 0.0928}, {"t3", 0.0832}, {"t3a", 0.0752}, {"m5", 0.096},        {"m6i", 0.096},      {"m7i", 0.1008},
     {"c5", 0.085},  {"c6i", 0.085}, {"r5", 0.126},   {"c7i-flex", 0.0848}, {"m7i-flex", 0.0958}};
@@ -35,7 +35,7 @@ const std::map<std::string, double, std::less<>> kSizes = {
     {"xlarge", 2},      {"2xlarge", 4},     {"4xlarge", 8},     {"8xlarge", 16},     {"9xlarge", 18},
     {"12xlarge", 24},   {"16xlarge", 32},   {"18xlarge", 36},   {"24xlarge", 48}};
 
-// The hour of a PostgreSQL and of a MySQL server.
+// The hourly prices of a PostgreSQL and a MySQL server.
 const std::map<std::string, std::pair<double, double>, std::less<>> kDatabases = {
     {"db.t3.micro", {0.018, 0.017}}, {"db.t3.small", {0.036, 0.034}}, {"db.t3.medium", {0.072, 0.068}}};
 

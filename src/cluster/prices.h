@@ -1,4 +1,4 @@
-// What the platform's stacks cost a month, from one dated table of AWS's prices. new and plan print the sum.
+// Estimates the monthly costs of the platform's stacks from a dated table of AWS's prices. `new` and `plan` print them.
 #pragma once
 
 #include <string>
@@ -17,21 +17,21 @@ struct StackCost {
 };
 
 struct Costs {
-  std::vector<StackCost> stacks;            // those that cost more than what is stored and sent
-  std::vector<std::string> no_prices;       // instance types that the table does not have; their disks are counted
-  std::vector<StackCost> unused_balancers;  // of `stacks`: load balancers without nodes behind them
+  std::vector<StackCost> stacks;  // those with a fixed cost, apart from storage and traffic
+  std::vector<std::string> no_prices;  // instance types without a price; their disks still count
+  std::vector<StackCost> unused_balancers;  // those of `stacks` whose load balancer has no nodes
 
   double total() const;
 };
 
-// Of the stacks `names`, as far as they are the platform's, with the sizes that `values` give and the defaults for the
-// others. `has_certificate`: certs/ holds the site's, without which there is no balancer for the registry.
-// The nodes of a role in `running` are priced as they are, not as `values` have them.
+// Returns the costs of the platform's stacks among `names`, with the sizes in `values` or their defaults.
+// `has_certificate` means that certs/ has the site's certificate, which the registry's load balancer needs. The nodes
+// of a role in `running` are priced as they run, not as `values` configures them.
 Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
                     const std::vector<Group>& running = {});
 
-// "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", and a line for each unused
-// load balancer; empty where they cost nothing that the table has.
+// Returns "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", and a line for each
+// unused load balancer. Returns an empty string if the total is zero.
 std::string costs_text(const Costs& costs);
 
 }  // namespace terrace::cluster

@@ -27,7 +27,7 @@ void each_destroyed(const Destructions& plans, const std::string& type, const Fo
   }
 }
 
-// The keys in a bucket that are not in `known`; `more` where only a part of the bucket was looked at.
+// The keys in a bucket that no stack manages. `more` is set if only a part of the bucket was listed.
 struct Contents {
   std::set<std::string> keys;
   bool more = false;

@@ -1,5 +1,5 @@
-// What AWS refuses to delete as it is: databases with deletion protection, and buckets that hold what no stack made.
-// `terrace down` finds them before it changes anything.
+// Objects that AWS refuses to delete: databases with deletion protection, and buckets with objects that no stack
+// created. `terrace down` finds them before it changes anything.
 #pragma once
 
 #include <map>
@@ -20,20 +20,20 @@ struct Protection {
   std::string why;  // "is protected from deletion", "contains 3 objects that no stack created"
 };
 
-// Plans that destroy, by stack.
+// Destroy plans, by stack.
 using Destructions = std::map<std::string, const plan::Plan*>;
 
-// Of what the plans destroy. A bucket that can't be looked into counts as empty: its deletion says what is wrong.
+// Returns the protected objects that the plans destroy. An unreadable bucket counts as empty: deleting it reports the
+// error.
 Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans);
 
-// The names of the snapshots that databases leave behind when the plans are carried out.
+// Returns the names of the final snapshots that destroying the databases leaves behind.
 std::vector<std::string> final_snapshots(const Destructions& plans);
 
-// Has AWS let go of the databases among them.
+// Turns off the deletion protection of the databases in `protections`.
 Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vector<Protection> protections);
 
-// Notes in a stack's state that its buckets among them may be deleted with all that they hold, as applying
-// force_destroy = true does. False where there is none.
+// Sets force_destroy in a stack's state for the buckets in `protections`. Returns false if the state has none of them.
 bool let_buckets_be_emptied(state::State& state, const std::vector<Protection>& protections);
 
 }  // namespace terrace::cluster

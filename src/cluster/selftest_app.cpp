@@ -60,7 +60,7 @@ std::string compose_file(const SelftestApp& app) {
     services["client"] = service(app, kFetch, on_node(app.pair[1]));
   }
   for (Json& each : services) each["deploy"]["endpoint_mode"] = app.uses_routing_mesh ? "vip" : "dnsrr";
-  // Logs name the tasks of a global service alike, so each worker of a pair has a service of its own.
+  // Logs do not tell the tasks of a global service apart, so each worker of a pair gets its own service.
   const std::vector<std::string> places =
       app.pair.empty() ? std::vector<std::string>{kOnWorkers} : std::vector{on_node(app.pair[0]), on_node(app.pair[1])};
   for (std::size_t i = 0; i < places.size(); ++i) {

@@ -1,5 +1,5 @@
-// The application that `terrace selftest` deploys, and reading its logs. An operator has no way into the nodes'
-// network, so a probe on each worker makes the requests and logs what it got.
+// The application that `terrace selftest` deploys, and a parser for its logs. The operator cannot reach the nodes'
+// network, so a probe on each worker sends the requests and logs the responses.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ inline constexpr int64_t kLargeFileBytes = 1 << 20;
 struct SelftestApp {
   std::string image;  // with BusyBox
   bool uses_routing_mesh = true;
-  // Two workers by their ids, or none. A container on the second fetches a large file from one on the first.
+  // The IDs of two workers, or empty. A container on the second fetches a large file from one on the first.
   std::vector<std::string> pair = {};
 };
 
@@ -24,7 +24,7 @@ std::string compose_file(const SelftestApp& app);
 struct ProbeLine {
   std::string task;
   int64_t time_s = 0;
-  int64_t writes = 0;  // how often etcd says that the probe's key was written before; 0 where the write failed
+  int64_t writes = 0;  // earlier writes of the probe's key, according to etcd; 0 if this write failed
   bool web_answers = false;
   int64_t free_kib = 0;
   int64_t fetched_bytes = 0;  // from the other worker

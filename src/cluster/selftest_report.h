@@ -10,7 +10,7 @@ namespace terrace::cluster {
 struct CheckResult {
   enum class Outcome : uint8_t { kPassed, kFailed, kLeftOut };
   Outcome outcome = Outcome::kPassed;
-  std::string text;          // what was seen, or why the check failed or was left out
+  std::string text;  // the observation, or why the check failed or was left out
   std::string details = {};  // lines for the report, such as the output of a command that failed
   std::string name = {};
   int64_t seconds = 0;
@@ -18,11 +18,11 @@ struct CheckResult {
 
 const char* to_string(CheckResult::Outcome outcome);  // "passed", "failed", "left out"
 
-// One line for each check, then their details.
+// Returns one line for each check, then their details.
 std::string selftest_report(const std::string& heading, const std::vector<CheckResult>& results);
 
-// Replaces what identifies an account or a person, or could be a secret: account and key ids, the names of users and
-// sessions in ARNs, e-mail and public IPv4 addresses, PEM blocks, long tokens, and each of `literals`.
+// Replaces possible secrets and anything that identifies an account or a person: account and key IDs, the names of
+// users and sessions in ARNs, e-mail and public IPv4 addresses, PEM blocks, long tokens, and each of `literals`.
 std::string redacted(std::string text, const std::vector<std::string>& literals);
 
 }  // namespace terrace::cluster

@@ -1,4 +1,4 @@
-// How a stack compares with its files and with AWS.
+// The status of a stack, compared with its configuration and with AWS.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ struct StackStatus {
   Condition condition = Condition::kInStep;
   std::size_t objects = 0;
   plan::Counts counts;
-  std::vector<std::string> drifted;  // addresses with what differs
+  std::vector<std::string> drifted;  // the address and changed attributes of each drifted object
   std::vector<std::string> errors;
   std::optional<state::LockInfo> lock;
 };

@@ -17,7 +17,7 @@ namespace terrace::cluster {
 
 namespace {
 
-// Variables need no resources.
+// A stub for evaluating variables, which cannot refer to resources.
 class NoResources final : public config::ResourceValues {
  public:
   lang::Value resource_value(const config::ModuleInstance&, const config::Resource&) override {
@@ -31,7 +31,7 @@ class Checker {
           const std::vector<config::VariableOption>& options, std::vector<SourceFilePtr>& sources)
       : files_(files), environment_(environment), options_(options), sources_(sources) {}
 
-  // False where cluster.tfvars is no well-formed file, which is said then.
+  // Parses cluster.tfvars. Records the error and returns false if it is unreadable or malformed.
   bool read_lines() {
     Result<std::string, FileError> text = files_.read(kValuesFile);
     if (!text) {
@@ -42,7 +42,7 @@ class Checker {
     sources_.push_back(source);
     file_ = hcl::parse_file(source);
     for (Diagnostic diagnostic : file_.diagnostics.items()) {
-      // An address without quotes is read as a number that goes wrong in its middle, and every error after it is noise.
+      // An unquoted IP address parses as a malformed number, and every error after that is noise.
       std::string address;
       if (RE2::PartialMatch(line_of(*source, diagnostic.subject.start), R"([=\[,]\s*(\d+\.\d+\.\d+\.\d+(?:/\d+)?))",
                             &address))
@@ -90,7 +90,7 @@ class Checker {
     return file.text.substr(begin, file.text.find('\n', at) - begin);
   }
 
-  // Against this machine's database, where it has the area at all.
+  // Checks a time zone against this machine's database, if that has the zone's area.
   void check_time_zone(const config::Variable& variable, const std::string& zone) {
     const std::string path = "/usr/share/zoneinfo/" + zone;
     const Result<std::vector<DirectoryEntry>, FileError> area = files_.list(directory_of(path));
@@ -104,12 +104,12 @@ class Checker {
     add(at_its_value(variable, std::move(unknown)));
   }
 
-  // Several stacks declare a variable alike: what is wrong with it is said once.
+  // Adds a diagnostic once, even if several stacks declare the same variable.
   void add(Diagnostic diagnostic) {
     if (said_.insert(diagnostic.summary + diagnostic.detail).second) found_.add(std::move(diagnostic));
   }
 
-  // The option or environment variable that gives a value in place of cluster.tfvars; empty where that one does.
+  // Returns the option or environment variable that sets a value, or an empty string if cluster.tfvars does.
   std::string origin_of(const std::string& name) const {
     for (auto option = options_.rbegin(); option != options_.rend(); ++option) {
       if (option->kind == config::VariableOption::Kind::kValue && option->text.starts_with(name + "="))
@@ -129,12 +129,12 @@ class Checker {
     } else if (line != lines_.end() && !variable.sensitive) {
       diagnostic.subject = line->second.range;
       diagnostic.context = {};
-      diagnostic.values.clear();  // the line shows it
+      diagnostic.values.clear();  // the quoted line shows the value
     }
     return diagnostic;
   }
 
-  // What is usually meant where a value is of another type, or a word stands without quotes.
+  // Adds a hint to the error for a value of the wrong type, or for a word without quotes.
   Diagnostic with_hint(const config::Module& root, Diagnostic diagnostic) const {
     for (const auto& [name, attribute] : lines_) {
       const SourceRange& place = attribute.expression->range;
@@ -155,7 +155,7 @@ class Checker {
     return diagnostic;
   }
 
-  // A member that the variable's type does not have would be dropped without a word.
+  // Rejects attributes that the variable's type lacks. The type conversion would drop them silently.
   void check_members(const config::Variable& variable) {
     const auto line = lines_.find(variable.name);
     const lang::Type& type = variable.constraint.type;

@@ -1,5 +1,5 @@
-// Whether the operator's values are what the stacks' variables take: said once, at the line of cluster.tfvars, before
-// anything is planned. plan, apply, up and down ask; so does doctor.
+// Validates the operator's values against the stacks' variables before anything is planned. Each error is reported
+// once, at its line in cluster.tfvars. `plan`, `apply`, `up`, `down` and `doctor` use it.
 #pragma once
 
 #include <map>
@@ -13,8 +13,8 @@
 
 namespace terrace::cluster {
 
-// What is wrong with the values of the variables that the stacks `names` declare, their validation rules included. The
-// arguments are those of read_values(). `sources` keeps the files that the diagnostics point into.
+// Checks the types and validation rules of the variables that the stacks `names` declare. The arguments are those of
+// read_values(). `sources` keeps the files alive that the diagnostics point into.
 Diagnostics check_values(FileSystem& files, const stacks::StackGraph& stacks, const std::vector<std::string>& names,
                          const std::map<std::string, std::string>& environment,
                          const std::vector<config::VariableOption>& options, std::vector<SourceFilePtr>& sources);

@@ -6,7 +6,7 @@ namespace terrace::cli {
 
 namespace {
 
-// The place in words: the backend's type, and where the default workspace's state lies.
+// Describes a backend by its type and the location of the default workspace's state.
 std::string place_of(const state::Backends& backends, const state::BackendChoice& choice) {
   return fmt::format("the backend \"{}\" ({})", choice.type, backends.state_name(choice, state::kDefaultWorkspace));
 }
@@ -18,7 +18,7 @@ Diagnostics BackendSetup::run(const config::Module& root) {
   Diagnostics diagnostics = std::move(wanted.diagnostics);
   Checked<std::optional<state::BackendChoice>> record = backends_.recorded(files_);
   const bool was_set = record.value.has_value() || record.diagnostics.has_errors();
-  // With -reconfigure the record is written anew, whatever it says.
+  // -reconfigure ignores the recorded backend and overwrites it.
   if (flags_.reconfigure)
     record.value.reset();
   else

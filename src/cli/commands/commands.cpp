@@ -74,12 +74,12 @@ constexpr Command kCommands[] = {
     {"workspace", "List, create, select and delete workspaces", workspace_command, false, Place::kRoot},
 };
 
-// Those whose first argument is a command of their own.
+// The commands whose first argument is a subcommand.
 constexpr std::array<std::string_view, 13> kWithSubcommands = {
     "apps", "backend",  "certs",     "cloudtrail", "config", "etcd",     "keys",
     "lab",  "metadata", "providers", "session",    "state",  "workspace"};
 
-std::array<char, 64> g_running{};  // for running_command(), which must not need memory
+std::array<char, 64> g_running{};  // for running_command(), which must not allocate
 
 void set_running(const std::string& name, const Arguments& arguments) {
   std::string words = name;
@@ -120,7 +120,7 @@ bool is_help(std::string_view argument) {
   return argument == "-help" || argument == "--help" || argument == "-h" || argument == "help";
 }
 
-// The words of TF_CLI_ARGS, split as a shell would: quotes and backslashes.
+// Splits the value of TF_CLI_ARGS into words, with a shell's quotes and backslashes.
 Arguments shell_words(std::string_view text) {
   Arguments words;
   std::string word;
@@ -152,7 +152,7 @@ Arguments shell_words(std::string_view text) {
   return words;
 }
 
-// Takes the flag that every command knows, wherever it stands.
+// Removes -no-color from any position in the arguments, and applies it.
 void take_no_color(Context& context, Arguments& arguments) {
   const auto is_no_color = [](const std::string& argument) {
     return argument == "-no-color" || argument == "--no-color" || argument == "-no-color=true";
@@ -160,8 +160,8 @@ void take_no_color(Context& context, Arguments& arguments) {
   if (std::erase_if(arguments, is_no_color) > 0) context.terminal.set_color(false);
 }
 
-// The arguments with those of TF_CLI_ARGS and TF_CLI_ARGS_COMMAND in front of them. A subcommand has a variable of its
-// own: TF_CLI_ARGS_state_mv.
+// Prepends the words of TF_CLI_ARGS and TF_CLI_ARGS_COMMAND to the arguments. A subcommand has its own variable, such
+// as TF_CLI_ARGS_state_mv.
 Arguments with_environment(const Context& context, const std::string& name, Arguments arguments) {
   std::string variable = "TF_CLI_ARGS_" + name;
   Arguments all;
@@ -180,7 +180,7 @@ Arguments with_environment(const Context& context, const std::string& name, Argu
   return all;
 }
 
-// Has `arguments` a flag of one of these names, or the name of a file that is here?
+// Returns whether the arguments tie the command to the working directory, by a flag or the name of a file.
 bool is_about_here(Context& context, const Arguments& arguments) {
   return std::any_of(arguments.begin(), arguments.end(), [&](std::string_view argument) {
     if (!argument.starts_with('-')) {
@@ -198,7 +198,7 @@ bool is_cluster(Context& context, const std::string& directory) {
   return stacks && stacks->is_directory && context.files.exists(join_path(directory, cluster::kValuesFile));
 }
 
-// The cluster directory around this one; empty where there is none.
+// Returns the cluster directory that contains the working directory, or an empty string.
 std::string cluster_around(Context& context) {
   std::error_code error;
   for (std::filesystem::path at = std::filesystem::current_path(error); at.has_relative_path(); at = at.parent_path()) {
@@ -207,7 +207,7 @@ std::string cluster_around(Context& context) {
   return {};
 }
 
-// "terrace plan all" in the folder of a stack means the cluster.
+// Returns whether the arguments name stacks, as in "terrace plan all". Such a command applies to the whole cluster.
 bool names_stacks(Context& context, const Command& command, const Arguments& arguments, const std::string& cluster) {
   constexpr std::array<std::string_view, 4> kOnStacks = {"plan", "apply", "destroy", "refresh"};
   if (arguments.empty() || std::find(kOnStacks.begin(), kOnStacks.end(), command.name) == kOnStacks.end()) return false;
@@ -215,7 +215,8 @@ bool names_stacks(Context& context, const Command& command, const Arguments& arg
   return last == "all" || (hcl::is_identifier(last) && has_configuration(context, cluster + "/stacks/" + last));
 }
 
-// Changes to the cluster's directory from a folder in it, as git does. False after an error was shown.
+// Changes from a subfolder to the cluster directory, as git does. Prints the error and returns false if the command
+// needs a single stack.
 bool enter_cluster(Context& context, const Command& command, const Arguments& arguments) {
   if (command.place == Place::kHere || is_about_here(context, arguments)) return true;
   if (is_cluster_directory(context)) {
@@ -244,7 +245,7 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
 
 int run_command(Context& context, const Command& command, const Arguments& arguments) {
   if (!enter_cluster(context, command, arguments)) return 1;
-  // These draw on the terminal by themselves; what a program reads has no place for more lines.
+  // No status line for JSON output, or for commands that draw on the terminal themselves.
   const bool is_for_programs = std::any_of(arguments.begin(), arguments.end(), [](const std::string& argument) {
     return argument == "-json" || argument == "--json" || argument == "-json=true";
   });

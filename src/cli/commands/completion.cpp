@@ -18,7 +18,7 @@ namespace terrace::cli {
 
 namespace {
 
-// The help text of a command.
+// Returns the help text of a command.
 std::string help_of(const Context& context, const Command& command, const Arguments& words) {
   TextTerminal terminal;
   Context quiet{terminal,       context.environment, context.clock,   context.files,
@@ -29,7 +29,7 @@ std::string help_of(const Context& context, const Command& command, const Argume
   return terminal.text();
 }
 
-// What stands first in the lines of a help text from `heading` on: "  list      List objects", "  -json    Print ...".
+// Returns the first word of each entry after `heading` in a help text, such as "list" or "-json".
 std::set<std::string> listed(const std::string& help, std::string_view heading) {
   std::set<std::string> names;
   const std::size_t begin = help.find(heading);
@@ -42,13 +42,13 @@ std::set<std::string> listed(const std::string& help, std::string_view heading) 
   return names;
 }
 
-// A shell's setting in one of the user's files.
+// The lines that enable completion in one of the user's shell files.
 struct ShellFile {
   std::string path;
-  std::string text;  // as it stands in the file
+  std::string text;
 };
 
-// Of the shells that the user has a file or folder of.
+// Returns the settings for each shell whose configuration file or folder exists.
 std::vector<ShellFile> shell_files(Context& context) {
   const std::string home = context.environment.get("HOME");
   const std::string program = shell_word(own_program());
@@ -68,7 +68,7 @@ std::vector<ShellFile> shell_files(Context& context) {
   return files;
 }
 
-// Written through links: many keep these files elsewhere.
+// Rewrites a file. Follows symbolic links, which are common for shell files.
 Status<FileError> replace(Context& context, const std::string& path, const std::string& text) {
   std::error_code error;
   const std::string real = std::filesystem::weakly_canonical(path, error).string();
@@ -115,7 +115,7 @@ std::vector<std::string> completions(Context& context, const std::string& line) 
   }
   std::vector<std::string> fitting;
   for (const std::string& each : found) {
-    // Flags only where one is begun.
+    // Offer flags only after a "-".
     if (each.starts_with(last) && (each[0] == '-') == last.starts_with("-")) fitting.push_back(each);
   }
   return fitting;

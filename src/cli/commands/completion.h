@@ -1,5 +1,4 @@
-// Completion of the command line. Shells run the program for it, with what was typed in COMP_LINE;
-// -install-autocomplete tells them to.
+// Shell completion. The shell runs terrace with the typed text in COMP_LINE, as set up by -install-autocomplete.
 #pragma once
 
 #include <string>
@@ -9,13 +8,13 @@
 
 namespace terrace::cli {
 
-// Commands, subcommands, flags and stacks that go on from `line`, which begins with the program's name; sorted.
+// Returns the sorted commands, subcommands, flags and stacks that complete `line`, which begins with "terrace".
 std::vector<std::string> completions(Context& context, const std::string& line);
 
-// Answers a shell: prints them, a line each.
+// Prints the completions of COMP_LINE, one per line.
 int complete(Context& context);
 
-// Writes the setting for bash, zsh and fish into the user's files, or takes it out of them.
+// Add completion to the user's files for bash, zsh and fish, or remove it.
 int install_autocomplete(Context& context);
 int uninstall_autocomplete(Context& context);
 

@@ -25,7 +25,7 @@ namespace terrace::cli {
 
 namespace {
 
-// Fetches the modules that are not there; `say` is given a line for each step, `show` what went wrong. False after
+// Installs the missing modules. Calls `print` for each step and `show` with the diagnostics. Returns false after
 // errors.
 bool install_modules(Context& context, const RunFlags& run, bool again,
                      const std::function<void(const std::string&)>& say,
@@ -50,15 +50,15 @@ struct InitOptions {
   RunFlags run;
 };
 
-// What Terraform's `init -json` says, message code by message code; a tool that follows it finds the same milestones.
+// Prints a line of `init -json`. The message codes are Terraform's, so that tools recognize the same steps.
 void print_init_line(Context& context, const char* code, const std::string& message) {
   print_json_line(context, "info", message, "init_output",
                   {{"@timestamp", rfc3339(context.clock.wall())}, {"message_code", code}});
 }
 
-// The rest of it, once the configuration is loaded without errors.
+// Prints the remaining lines of `init -json` after the configuration has loaded.
 void end_json_init(Context& context, const apply::Operation& operation, schema::ProviderRegistry& built_in) {
-  // "module.a.module.b" is called a.b here.
+  // "module.a.module.b" is printed as "a.b".
   for (const config::ModulePath& path : operation.graph().paths()) {
     if (path.call == nullptr) continue;
     std::string name = path.call->name;
@@ -87,7 +87,7 @@ void end_json_init(Context& context, const apply::Operation& operation, schema::
 
 namespace {
 
-// Sets up the root module of the working directory.
+// Initializes the root module in the working directory.
 int init_here(Context& context, const InitOptions& options) {
   const bool json = options.json;
   if (!has_configuration(context)) {
@@ -103,7 +103,7 @@ int init_here(Context& context, const InitOptions& options) {
   }
   Providers providers(context, nullptr);
   apply::Effects effects = providers.effects(working_directory());
-  effects.prepare_providers = nullptr;  // what is installed already is chosen again
+  effects.prepare_providers = nullptr;  // init selects the providers again, even if they are installed
   apply::Operation operation(effects, options.run.settings(context, ""));
   std::unique_ptr<RunView> view = json ? make_json_view(context) : make_text_view(context, false);
   if (json) {
@@ -142,7 +142,7 @@ int init_here(Context& context, const InitOptions& options) {
   return 0;
 }
 
-// Where a module from elsewhere than this disk lies once it is fetched; empty after an error was shown.
+// Downloads a module and returns its directory. Prints the error and returns an empty string on failure.
 std::string fetched_module(Context& context, const std::string& source, const std::string& folder) {
   const std::filesystem::path here = std::filesystem::current_path();
   std::filesystem::create_directories(folder);
@@ -156,7 +156,7 @@ std::string fetched_module(Context& context, const std::string& source, const st
   return fetched ? join_path(folder, join_path(data_directory(context.environment), "modules/root")) : std::string();
 }
 
-// -from-module: fills an empty directory with a copy of a module. False after an error was shown.
+// Copies the module of -from-module into an empty directory. Prints the error and returns false on failure.
 bool copy_module(Context& context, const std::string& source) {
   const Result<std::vector<DirectoryEntry>, FileError> there = context.files.list(".");
   const bool is_empty = there && std::all_of(there->begin(), there->end(),

@@ -1,4 +1,4 @@
-// terrace modules and terrace metadata functions: what programs ask that work with configurations.
+// terrace modules and terrace metadata functions: information for tools that work with configurations.
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -25,7 +25,7 @@ void add_calls(const config::Module& module, const std::string& parent, Json& li
 
 Json signature_of(const std::string& name) {
   const lang::Function* function = lang::find_function(name);
-  // try, can and the like take expressions.
+  // try, can and similar functions take expressions instead of values.
   if (function == nullptr)
     return {{"return_type", "dynamic"}, {"variadic_parameter", {{"name", "expressions"}, {"type", "dynamic"}}}};
   return json_format::signature_json(*function);

@@ -17,12 +17,13 @@ struct Span {
   std::size_t begin = 0, size = 0;
 };
 
-// The start of the line before the one that starts at `begin`, which is not the first.
+// Returns the start of the line before the one at `begin`, which must not be the first line.
 std::size_t line_before(const std::string& text, std::size_t begin) {
   return begin < 2 ? 0 : text.rfind('\n', begin - 2) + 1;
 }
 
-// The blocks with labels, the last one first: whole lines, with the comments right above. Nothing after syntax errors.
+// Returns the labelled blocks in reverse order, as whole lines with the comments directly above them. Returns nullopt
+// after a syntax error.
 std::optional<std::vector<Span>> blocks_of(const std::string& text) {
   const Checked<hcl::File> file = hcl::parse_file(std::make_shared<SourceFile>(SourceFile{"", text}));
   if (file.diagnostics.has_errors()) return std::nullopt;
@@ -37,7 +38,7 @@ std::optional<std::vector<Span>> blocks_of(const std::string& text) {
   return spans;
 }
 
-// Empty where there is no such block.
+// Returns the text of a block, or an empty string if there is no such block.
 std::string block_text(const std::string& text, const std::vector<Span>& spans, const std::string& name) {
   const auto found = std::ranges::find(spans, name, &Span::name);
   return found == spans.end() ? std::string() : text.substr(found->begin, found->size);

@@ -1,4 +1,4 @@
-// An operator's edits follow a block that a new version of the platform has in another file.
+// Preserves an operator's edits to blocks that a new version of the platform has moved to another file.
 #pragma once
 
 #include <optional>
@@ -6,11 +6,11 @@
 
 namespace terrace::cli {
 
-// `base` is a file as it was written, and `own` as the operator has it now. For each block with labels that `base` has
-// and `destination` has now, `destination` gets what the operator did to it. Gives the count of conflicts marked there.
+// Merges the operator's edits into `destination`, for each labelled block that moved there. `base` is the old file as
+// terrace wrote it, and `own` is the operator's version. Returns the number of conflicts.
 int carry_edits(const std::string& base, const std::string& own, std::string& destination);
 
-// `text` without the blocks that `destination` has, and without the comments right above them.
+// Returns `text` without the blocks that `destination` has, and without the comments directly above them.
 std::string without_blocks_of(const std::string& destination, std::string text);
 
 }  // namespace terrace::cli

@@ -1,4 +1,4 @@
-// providers: which providers a configuration and its state need, and what the built-in ones know.
+// terrace providers: shows the providers that a configuration and its state need, and their schemas.
 #include <map>
 #include <set>
 
@@ -23,7 +23,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// The tree of what a module and its children require, as Terraform draws it.
+// The providers that a module and its children require.
 struct Requirements {
   std::map<std::string, std::string> providers;  // source to version constraint
   std::map<std::string, Requirements> children;  // by the call's name
@@ -96,7 +96,7 @@ Json types_json(const schema::TypeSchemas& types) {
   return json;
 }
 
-// What the directory's configuration requires; false after errors were shown.
+// Reads the requirements of the configuration. Prints the errors and returns false on failure.
 bool read_requirements(Context& context, const RunFlags& run, Requirements* found) {
   Checked<std::shared_ptr<config::Configuration>> loaded = run.load_configuration(context);
   context.show(loaded.diagnostics);
@@ -110,7 +110,7 @@ void collect(const Requirements& requirements, std::set<std::string>* sources) {
   for (const auto& [name, child] : requirements.children) collect(child, sources);
 }
 
-// The providers of the objects in the state. False after an error was shown.
+// Adds the providers of the objects in the state. Prints the error and returns false on failure.
 bool read_state_providers(Context& context, std::set<std::string>* sources) {
   std::optional<state::State> state = read_state(context);
   if (!state) return false;
@@ -166,7 +166,7 @@ int schema_subcommand(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// lock and mirror. Programs call them before a commit: that there is nothing to do is no error.
+// Runs `providers lock` or `providers mirror`. Commit hooks call them, so having nothing to do is not an error.
 int keep_providers(Context& context, const std::string& name, const Arguments& arguments) {
   std::string ignored;
   ProviderSetup setup;

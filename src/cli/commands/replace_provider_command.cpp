@@ -1,5 +1,4 @@
-// terrace state replace-provider: another provider for the objects of one, as states need it that another program
-// wrote.
+// terrace state replace-provider: changes the provider of objects, for example in a state that another tool wrote.
 #include <algorithm>
 #include <optional>
 
@@ -13,7 +12,7 @@ namespace terrace::cli {
 
 namespace {
 
-// "registry.terraform.io/hashicorp/null" of "hashicorp/null" or "null"; nothing where it is no provider's address.
+// Expands "hashicorp/null" or "null" to "registry.terraform.io/hashicorp/null". Returns nullopt for an invalid address.
 std::optional<std::string> full_source(const std::string& text) {
   const auto is_part = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.' || c == '/';
@@ -26,7 +25,7 @@ std::optional<std::string> full_source(const std::string& text) {
   return slashes == 1 ? "registry.terraform.io/" + text : text;
 }
 
-// As a state has it once it is read: OpenTofu's names of these providers are taken for Terraform's.
+// Normalizes a source as the state parser does: OpenTofu's hashicorp providers get Terraform's names.
 std::string as_read(const std::string& source) {
   constexpr std::string_view kTheirs = "registry.opentofu.org/hashicorp/";
   return source.starts_with(kTheirs) ? "registry.terraform.io/hashicorp/" + source.substr(kTheirs.size()) : source;
@@ -80,7 +79,7 @@ int state_replace_provider(Context& context, const Arguments& arguments) {
     context.print("Cancelled replacing providers.\n");
     return 0;
   }
-  // Where only the name in the file differs, the content is the same, and is written all the same.
+  // If only the spelling in the file differs, save() would see no change. Write the state anyway.
   if (known == *to) ++edit.state().serial;
   if (known == *to ? !edit.replace(state::serialize_state(edit.state())) : !edit.save()) return 1;
   context.print(fmt::format("\nSuccessfully replaced provider for {} resources.\n", count));

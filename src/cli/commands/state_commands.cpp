@@ -31,7 +31,7 @@ bool has_id(const state::Instance& instance, const std::string& id) {
   return instance.current && text_at(checked_json(to_utf8(instance.current->attributes)), "id") == id;
 }
 
-// The objects of all stacks of a cluster.
+// Lists the objects in the named stacks of a cluster.
 int list_stacks(Context& context, const Arguments& names, const std::string& id) {
   ClusterAccess access(context);
   if (!access.read()) return 1;
@@ -145,7 +145,7 @@ int state_pull(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// The instances that an address holds.
+// Returns the instances that an address matches.
 std::vector<std::pair<state::ResourceAddress, state::InstanceKey>> instances_of(const state::State& state,
                                                                                 const state::Address& wanted) {
   std::vector<std::pair<state::ResourceAddress, state::InstanceKey>> found;
@@ -202,7 +202,7 @@ int state_rm(Context& context, const Arguments& arguments) {
   return dry_run && removed > 0 ? 0 : code;
 }
 
-// What speaks against replacing `state` by `pushed`; empty where nothing does.
+// Returns why `pushed` must not replace `state`, or an empty string if it may.
 std::string against_push(const state::State& pushed, const state::State& state) {
   if (pushed.lineage != state.lineage)
     return fmt::format("Cannot import state with lineage \"{}\" over unrelated state with lineage \"{}\".",
@@ -249,7 +249,7 @@ int state_push(Context& context, const Arguments& arguments) {
       return context.fail("Failed to write state",
                           wrong + " Nothing was changed. To replace the state anyway, use -force.");
   }
-  // The serial is the file's, so that an older copy is refused later on, too. One that is forced becomes the newest.
+  // Keep the file's serial, so that older copies are still rejected later. A forced push gets the newest serial.
   if (pushed.value.lineage == state.lineage && pushed.value.serial <= state.serial)
     pushed.value.serial = state.serial + (state::same_content(state, pushed.value) ? 0 : 1);
   return pushing.replace(state::serialize_state(pushed.value)) ? 0 : 1;

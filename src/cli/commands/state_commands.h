@@ -1,4 +1,4 @@
-// The commands of `state` that have files of their own; state_commands.cpp lists them.
+// The subcommands of `state` that have their own files. state_commands.cpp lists all of them.
 #pragma once
 
 #include "cli/context.h"

@@ -1,5 +1,4 @@
-// One change of a stored state by hand: locked, backed up, written whole. The commands of `state`, taint and untaint
-// use it.
+// A manual edit of a stored state: locks it, backs it up and rewrites it. `state`, `taint` and `untaint` use it.
 #pragma once
 
 #include <functional>
@@ -15,29 +14,29 @@ namespace terrace::cli {
 
 // Flags of the commands that change a state.
 struct StateEditFlags {
-  std::string path;  // empty: where the configuration keeps it
+  std::string path;  // empty for the configured backend
   std::string backup;
   bool lock = true;
   Duration lock_timeout{0};
   void add_to(Flags& flags);
 
  private:
-  bool ignore_remote_version_ = false;  // of HCP Terraform; taken without effect
+  bool ignore_remote_version_ = false;  // an option of HCP Terraform; has no effect
 };
 
 class StateEdit {
  public:
   StateEdit(Context& context, const StateEditFlags& flags, std::string operation);
-  // Unlocks.
+  // Unlocks the state.
   ~StateEdit();
 
-  // Locks and reads. False after an error was shown.
+  // Locks and reads the state. Prints the error and returns false on failure.
   bool open();
   state::State& state() { return session_->edit(); }
-  // Writes the state. The one before is kept beside it under the name Terraform gives it
-  // (terraform.tfstate.SECONDS.backup). False after an error was shown.
+  // Writes the state, and keeps the previous one as terraform.tfstate.SECONDS.backup, as Terraform does. Prints the
+  // error and returns false on failure.
   bool save();
-  // The same with this text, serial and lineage included.
+  // Like save(), but writes `text` unchanged, including its serial and lineage.
   bool replace(std::string text);
 
  private:
@@ -52,11 +51,11 @@ class StateEdit {
   std::unique_ptr<state::StateSession> session_;
 };
 
-// Opens the state, lets `change` work on it and saves it where `change` gives true. Gives the exit code.
+// Opens the state, lets `change` edit it, and saves it if `change` returns true. Returns the exit code.
 int edit_state(Context& context, const StateEditFlags& flags, const std::string& operation,
                const std::function<bool(state::State&)>& change);
 
-// Terraform needs -var and -var-file to load the modules. To find the state, the root module is enough.
+// Accepts and ignores -var and -var-file. Terraform needs them to load modules; terrace needs only the root module.
 void accept_variables(Flags& flags);
 
 }  // namespace terrace::cli

@@ -16,7 +16,7 @@ std::size_t objects_in(const state::State& state) {
   return count;
 }
 
-// What becomes of `mine` where `there` is already.
+// Decides how to migrate `source` when the new backend already has the state `destination`.
 Fate fate_of(const state::State& mine, const state::State& there) {
   if (state::same_content(mine, there)) return Fate::kSame;
   if (mine.lineage != there.lineage) {

@@ -1,5 +1,5 @@
-// Takes the states of one root module from one place to another, one for each workspace. `init` and `backend` use it.
-// A state is never replaced by an older one of the same lineage.
+// Copies the states of one root module to another backend, one for each workspace. `init` and `backend` use it. A state
+// is never replaced by an older one of the same lineage.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,17 @@ namespace terrace::cli {
 class StateMigration {
  public:
   enum class Fate : uint8_t {
-    kCopied,         // the new place has none
-    kReplacesOlder,  // the new place has an older one
-    kReplacesOther,  // the new place has one that this one does not follow from: another lineage, or the same serial
-    kNewerStays,     // the new place has a newer one
-    kSame,           // the new place has it already
+    kCopied,  // the destination has no state
+    kReplacesOlder,  // the destination has an older state
+    kReplacesOther,  // the destination has a diverged state: another lineage, or the same serial
+    kNewerStays,  // the destination has a newer state
+    kSame,  // the destination has the same state
   };
   struct Workspace {
     std::string name;
     Fate fate = Fate::kCopied;
-    std::size_t objects = 0;        // of the state that the new place has afterwards
-    int64_t serial = 0, there = 0;  // of both states
+    std::size_t objects = 0;  // in the destination after the migration
+    int64_t serial = 0, there = 0;
     std::string text;
     std::unique_ptr<state::StateStore> from, to;
 
@@ -34,22 +34,21 @@ class StateMigration {
     bool is_replaced() const { return fate == Fate::kReplacesOlder || fate == Fate::kReplacesOther; }
   };
 
-  // `files` shows the directory of the root module. Both outlive it.
+  // `files` is the directory of the root module. It and `backends` must outlive the migration.
   StateMigration(Context& context, FileSystem& files, state::Backends& backends, state::BackendChoice from,
                  state::BackendChoice to)
       : context_(context), files_(files), backends_(backends), from_(std::move(from)), to_(std::move(to)) {}
 
-  // Reads the states of both places, and changes nothing. Where the new place can't have any yet, with `to_is_new`, it
-  // is not asked.
+  // Reads and compares the states of both backends, and changes nothing. With `to_is_new`, assumes that the destination
+  // is empty and does not read it.
   Diagnostics look(bool to_is_new = false);
-  // Those that have a state at the old place.
+  // Returns the workspaces that have a state in the old backend.
   const std::vector<Workspace>& workspaces() const { return workspaces_; }
   std::size_t copied() const;
 
-  // Locks what is to be copied, and copies it. The locks are held until finish().
+  // Locks and copies the states. The locks are held until finish().
   Diagnostics copy(bool lock, Duration lock_timeout);
-  // Unlocks. Where `moved`, states in files whose place is another now become backups: no run may take them for the
-  // newest.
+  // Releases the locks. If `moved`, renames the old local state files to backups, so that no later run uses them.
   Diagnostics finish(bool moved);
 
  private:
@@ -65,7 +64,7 @@ class StateMigration {
   std::vector<Workspace> workspaces_;
 };
 
-// "36 objects": what a state holds.
+// Formats a count: "36 objects".
 std::string objects_text(std::size_t count);
 
 }  // namespace terrace::cli

@@ -1,5 +1,5 @@
-// terrace state mv: other addresses for objects, in the same state or in another file. What Terraform refuses is
-// refused.
+// terrace state mv: moves objects to other addresses, in the same state or to another file. It rejects the same moves
+// as Terraform.
 #include "cli/commands/state_commands.h"
 
 #include <algorithm>
@@ -23,7 +23,7 @@ struct Refusal {
   std::string detail;
 };
 
-// Each object's place and where it goes.
+// The source and destination of each object.
 using Moves = std::vector<std::pair<Place, Place>>;
 using Planned = Result<Moves, Refusal>;
 
@@ -33,7 +33,7 @@ bool is_in_module(const state::ResourceAddress& address, const std::string& modu
 
 class MovePlan {
  public:
-  // `there` is the state that the objects go to; it may be the same one.
+  // `destination` may be the same state as `source`.
   MovePlan(const state::State& here, const state::State& there, state::Address from, state::Address to)
       : here_(here), there_(there), from_(std::move(from)), to_(std::move(to)) {}
 
@@ -72,7 +72,7 @@ class MovePlan {
                                          from_.text(), to_.text())}};
   }
 
-  // One instance of a module, with the modules in it.
+  // Plans the move of one module instance, including its child modules.
   Planned module() const {
     const std::string& module = from_.resource.module;
     Moves moves;
@@ -170,7 +170,7 @@ int state_mv(Context& context, const Arguments& arguments) {
                             nlohmann::json(rest[1]).dump()));
   if (dry_run) return 0;
   carry_out(*moves, here.state(), there.state());
-  // Where they go first: what is killed in between stands in both states and not in none.
+  // Save the destination first: after a crash in between, the objects are in both states instead of neither.
   if ((other && !other->save()) || !here.save()) return 1;
   context.print("Successfully moved 1 object(s).\n");
   return 0;

@@ -22,7 +22,7 @@ struct TestFlags {
   bool json = false, verbose = false;
 };
 
-// The files that are asked for; nothing after errors were shown.
+// Reads the test files that the filters select. Prints the errors and returns nullopt on failure.
 std::optional<std::vector<tftest::TestFile>> read_files(Context& context, const TestFlags& flags, TestView& view) {
   std::vector<tftest::TestFile> files;
   Diagnostics diagnostics;

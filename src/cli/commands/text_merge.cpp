@@ -13,7 +13,7 @@ namespace {
 
 using Lines = std::vector<std::string_view>;
 
-// Lines with their line breaks: the last one may have none.
+// Splits a text into lines that keep their line breaks. The last line may have none.
 Lines lines_of(std::string_view text) {
   Lines lines;
   while (!text.empty()) {
@@ -24,7 +24,7 @@ Lines lines_of(std::string_view text) {
   return lines;
 }
 
-// Where each line of `base` is in `other`, of those that both have.
+// Maps the index of each common line in `base` to its index in `other`.
 std::map<std::size_t, std::size_t> places_in(const Lines& other, const Lines& base) {
   std::map<std::size_t, std::size_t> places;
   for (const auto& [before, after] :
@@ -60,7 +60,7 @@ MergedText merge_texts(std::string_view base, std::string_view own, std::string_
   const std::map<std::size_t, std::size_t> in_mine = places_in(mine, from), in_theirs = places_in(theirs, from);
   MergedText merged;
   std::size_t at = 0, at_mine = 0, at_theirs = 0;
-  // What stands between two lines that all three have was changed by one side, by both alike, or by both.
+  // Merges one hunk: the lines between two that all three texts share.
   const auto take = [&](std::size_t end, std::size_t end_mine, std::size_t end_theirs) {
     const std::string before = joined(from, at, end), left = joined(mine, at_mine, end_mine),
                       right = joined(theirs, at_theirs, end_theirs);

@@ -1,4 +1,4 @@
-// Two edits of one text brought together line by line, as git merges files.
+// A three-way merge of texts by lines, as in git.
 #pragma once
 
 #include <string>
@@ -8,17 +8,17 @@ namespace terrace::cli {
 
 struct MergedText {
   std::string text;
-  int conflicts = 0;  // places where both changed the same lines
+  int conflicts = 0;  // hunks that both sides changed differently
 };
 
 enum class OnConflict { kMark, kKeepOwn };
 
-// `own` and `incoming` both come from `base`. Conflicts are left as git marks them, with these names, or as `own` has
-// them. Line ends are those of `own`.
+// Merges `own` and `incoming`, which are both edits of `base`. A conflict gets git's markers with the given names, or
+// keeps the lines of `own`. The result has the line endings of `own`.
 MergedText merge_texts(std::string_view base, std::string_view own, std::string_view incoming, OnConflict on_conflict,
                        const std::string& own_name, const std::string& incoming_name);
 
-// Whether a text has the marks of a conflict that nobody resolved.
+// Returns whether a text has unresolved conflict markers.
 bool has_conflict_marks(std::string_view text);
 
 }  // namespace terrace::cli

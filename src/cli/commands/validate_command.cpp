@@ -1,4 +1,4 @@
-// terrace validate: one configuration, or those of all stacks of a cluster.
+// terrace validate: checks one configuration, or every stack of a cluster.
 #include <filesystem>
 #include <set>
 
@@ -20,12 +20,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Checks configurations one after the other. Of stacks that share a module each of its errors is shown once.
+// Validates configurations one after the other. An error in a module that stacks share is printed once.
 class Validation {
  public:
   Validation(Context& context, bool json) : context_(context), json_(json) {}
 
-  // The configuration in `directory`, empty for the working directory. False where it has errors.
+  // Validates `directory`, or the working directory if it is empty. Returns false after errors.
   bool check(const RunFlags& run, const std::string& directory) {
     Providers providers(context_, nullptr);
     const std::string path = join_path(working_directory(), directory);

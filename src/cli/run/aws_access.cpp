@@ -10,13 +10,13 @@ namespace terrace::cli {
 
 namespace {
 
-// This process, which says whom it waits for.
+// Returns this process's identity for locks, with a callback that prints who holds a lock that it waits for.
 state::Identity waiting_identity(Context& context) {
   state::Identity identity = process_identity();
   identity.on_wait = [&context](const std::string& who) {
     const std::string line =
         fmt::format("Waiting for the state lock{}...\n", who.empty() ? "" : ", which " + visible(who) + " holds");
-    // Many stacks may wait for one run.
+    // Print it once, even if many stacks wait for the same run.
     if (context.shown_once.insert(line).second) context.terminal.print_error(line);
   };
   return identity;

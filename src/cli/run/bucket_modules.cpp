@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// An object, and the file that it becomes.
+// An S3 object and the file to download it to.
 struct Copy {
   std::string key;
   std::string path;
@@ -37,7 +37,7 @@ Json provider_config(const config::BucketSource& source) {
   return config;
 }
 
-// The members of a request that choose the archive's version.
+// Returns the request parameters that select the archive's version.
 Json version_of(const modules::BucketDownload& download) {
   return download.is_archive && !download.source.version.empty() ? Json{{"VersionId", download.source.version}}
                                                                  : Json::object();

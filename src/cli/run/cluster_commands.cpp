@@ -44,7 +44,7 @@ bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& ru
   const Diagnostics& unused = access.values().unused;
   if (unused.has_errors() || !flags.json) context.show(unused);
   if (unused.has_errors()) return false;
-  if (flags.json) return true;  // the plans say what is wrong with a value, in lines for a program
+  if (flags.json) return true;  // the plans report invalid values, as JSON lines
   std::vector<SourceFilePtr> sources;
   const Diagnostics wrong = cluster::check_values(context.files, access.stacks(), run.selected(),
                                                   context.environment.all(), flags.variables, sources);
@@ -72,11 +72,11 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
 
 namespace {
 
-// What an apply leaves for the steps after it.
+// The result of an apply, for the steps after it.
 struct Applied {
   std::vector<std::string> stacks;
-  std::vector<std::string> roles_to_roll;  // their nodes keep what they were launched with
-  bool has_failed = false;                 // in the apply itself, and not by an interrupt
+  std::vector<std::string> roles_to_roll;  // roles whose running nodes are now out of date
+  bool has_failed = false;  // the apply itself failed, and was not interrupted
 };
 
 int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,

@@ -7,29 +7,30 @@
 
 namespace terrace::cli {
 
-// Has the directory files of a configuration?
+// Returns whether the directory has .tf or .tf.json files.
 bool has_configuration(Context& context, const std::string& directory = ".");
-// True in a directory that has a cluster.tfvars and a folder stacks/.
+// Returns whether the directory has a cluster.tfvars and a folder stacks/.
 bool is_cluster_directory(Context& context);
-// Says that the working directory is none. Gives exit code 1.
+// Prints that the working directory is not a cluster directory. Returns exit code 1.
 int not_a_cluster(Context& context);
 
-// Chooses the stacks of a run and checks the operator's values. False after an error was shown.
+// Selects the stacks of a run and validates the operator's values. Prints the errors and returns false on failure.
 bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names);
 
-// The archive of terraced: next to the program where it was built, in share/ where it was installed. Empty where
-// neither is.
+// Returns the path of the agent's archive: next to terrace in a build, or in share/ in an installation. Returns an
+// empty string if there is none.
 std::string agent_archive(FileSystem& files);
 
-// The region that the environment names, or us-west-2.
+// Returns the region from the environment, or us-west-2.
 std::string default_region(const Environment& environment);
 
 int new_command(Context& context, const Arguments& arguments);
-// plan, and apply, destroy and refresh, of the named stacks (none, or "all": every one) with those they need.
+// Plan or apply the named stacks and their dependencies. No name, or "all", selects every stack. apply_stacks() also
+// runs destroy and refresh.
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names);
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing = Listing::kFull);
-// Destroys the named stacks after those that need them; with `force` also what is protected from deletion.
+// Destroys the named stacks, after the stacks that depend on them. With `force`, also destroys protected objects.
 int take_down_stacks(Context& context, RunFlags flags, const Arguments& names, Listing listing, bool force);
 int output_stacks(Context& context, bool json, const Arguments& names);
 int show_stacks(Context& context, bool json, const Arguments& names);

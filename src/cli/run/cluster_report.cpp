@@ -1,4 +1,4 @@
-// What a run across stacks says: its plans, the question, and in the end what came of it.
+// The output of a run across stacks: the plans, the approval prompt and the summary.
 #include <algorithm>
 #include <utility>
 
@@ -23,12 +23,12 @@ namespace terrace::cli {
 
 namespace {
 
-// The outputs of the platform's stacks that say where something can be reached.
+// The outputs of the platform's stacks that hold addresses.
 constexpr const char* kAddresses[] = {"dns_name", "endpoints", "name_servers", "nat_address"};
 
 constexpr std::size_t kShortSummary = 80;
 
-// An output as one line: "a, b" of a list, "mysql = a, postgres = b" of a map.
+// Formats an output as one line: "a, b" for a list, "mysql = a, postgres = b" for a map.
 std::string one_line(const nlohmann::json& value) {
   if (value.is_string()) return value.get<std::string>();
   std::string text;
@@ -53,7 +53,7 @@ std::string first_error(const Diagnostics& diagnostics) {
   std::string text = first->summary;
   const std::string& cause = first->brief.empty() ? first->detail : first->brief;
   const std::string detail = cause.substr(0, cause.find('\n'));
-  // AWS's own errors are long, and say all that fits into a line.
+  // A long summary, such as that of an AWS error, already fills the line.
   if (!detail.empty() && text.size() < kShortSummary) text += ": " + detail;
   if (more > 0) text += fmt::format(" (and {} more error{})", more, more == 1 ? "" : "s");
   return text;
@@ -74,7 +74,7 @@ std::size_t ClusterRun::changed_stacks() const {
 void ClusterRun::show_errors(const std::string& name, std::map<std::string, std::string>& said) {
   const StackRun& run = *runs_.at(name);
   Diagnostics shown;
-  std::map<std::string, int> repeated;  // by the stack that had them first
+  std::map<std::string, int> repeated;  // counts by the first stack that had the error
   for (const Diagnostic& each : run.diagnostics.items()) {
     const auto [before, is_new] = said.try_emplace(cause_of(each), name);
     if (is_new || before->second == name)
@@ -87,7 +87,7 @@ void ClusterRun::show_errors(const std::string& name, std::map<std::string, std:
     context_.print(fmt::format("{} as in {}.\n", count == 1 ? "Same error" : "Same errors", stack));
 }
 
-// The last lines of a run that failed: a person does not look for an error thousands of lines above.
+// Repeats the errors at the end of a failed run, because they may be thousands of lines above.
 void ClusterRun::show_failures() const {
   std::size_t widest = 0, failed = 0;
   for (const std::string& name : selected_) {
@@ -125,7 +125,7 @@ int ClusterRun::show_plans(Listing listing) {
     if (flags_.json) return failed ? 1 : 0;
   }
   plan::Counts total;
-  std::map<std::string, std::string> said;  // what an error says, and the first stack that had it
+  std::map<std::string, std::string> said;  // the first stack that had each error, by its cause
   bool color = context_.terminal.color();
   for (const std::string& name : selected_) {
     StackRun& run = *runs_.at(name);
@@ -166,7 +166,7 @@ int ClusterRun::show_plans(Listing listing) {
                                total.update, total.destroy, changed, selected_.size()));
   }
   if (changed > 0) show_costs();
-  // They were shown before the plans, too, which may be thousands of lines above.
+  // Repeat these warnings, which were printed before the plans.
   if (!access_.values().unused.empty() && (failed || changed > 0)) context_.show(access_.values().unused);
   if (failed) show_failures();
   return failed ? 1 : 0;

@@ -1,4 +1,4 @@
-// What Terraform's commands on one root module do in a cluster directory: the same in the folder of each stack.
+// Runs Terraform's commands for one root module in each stack of a cluster directory.
 #pragma once
 
 #include <functional>
@@ -9,17 +9,17 @@
 
 namespace terrace::cli {
 
-// The folders of stacks/ with configuration files, whether they can be read or not.
+// Returns the folders in stacks/ that have configuration files, valid or not.
 std::vector<std::string> stack_names(Context& context);
-// The named ones of them, or all; nothing after an error was shown.
+// Returns the named stacks, or all. Prints the error and returns an empty list if a name is unknown.
 std::vector<std::string> chosen_stacks(Context& context, const Arguments& names);
-// Runs `command` with the stack's folder as the working directory. The exit code is 1 where one of them failed, and the
-// last line says which. With `json` nothing is printed beside what the command prints.
+// Runs `command` with each stack's folder as the working directory. If any fails, prints which and returns exit code 1.
+// With `json`, adds nothing to the command's own output.
 int in_each_stack(Context& context, const Arguments& names, bool json, const std::function<int()>& command);
-// "12 stacks: vpc, s3, ..." of what failed, as the last line of a command.
+// Prints "2 of 12 stacks failed: vpc, s3" if any stack failed.
 void print_failed(Context& context, const std::vector<std::string>& failed, std::size_t all);
 
-// For commands that take stacks in a cluster directory and nothing elsewhere. Gives exit code 1.
+// Rejects an argument of a command that takes stack names only in a cluster directory. Returns exit code 1.
 int too_many_arguments(Context& context, const std::string& command, const std::string& argument);
 
 }  // namespace terrace::cli

@@ -12,7 +12,7 @@ namespace terrace::cli {
 
 namespace {
 
-// Whether the group has nodes; nothing after an error was shown.
+// Returns whether the group has nodes. Prints the error and returns nullopt if AWS cannot be read.
 std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access, const std::string& name) {
   if (!access.connect()) return std::nullopt;
   const auto groups = run_until_signal(context, cluster::read_groups(access.aws(), access.values().name, "etcd"));

@@ -1,4 +1,4 @@
-// etcd's data is on its nodes, so a plan that replaces their autoscaling group needs an approval of its own.
+// etcd's data is on its nodes, so a plan that replaces their Auto Scaling group needs a separate approval.
 #pragma once
 
 #include "cli/context.h"
@@ -7,9 +7,9 @@
 
 namespace terrace::cli {
 
-// Asks if `plan`, that of the stack etcd, deletes the group; with `auto_approve` it only warns, but refuses to replace
-// a group that has nodes and is merely tainted. False if the plan must not be applied. What it has to say beside the
-// question is added to `said`.
+// Asks for approval if `plan`, the plan of the stack etcd, deletes the group. With `auto_approve` it only warns, but
+// rejects replacing a group that has nodes and is merely tainted. Adds warnings and errors to `diagnostics`. Returns
+// false if the plan must not be applied.
 bool approve_etcd_replacement(Context& context, ClusterAccess& access, const plan::Plan& plan, bool auto_approve,
                               Diagnostics& said);
 

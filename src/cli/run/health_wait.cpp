@@ -33,13 +33,13 @@ class ClusterWait {
 
   int run() {
     Doing doing(context_, "Waiting for the cluster");
-    // The first poll sets the verdict; until then it is not known.
+    // The verdict is unknown until the first poll finishes.
     verdict_.problems.push_back({cluster::Problem::Level::kUnknown, cluster::HealthArea::kEtcd, "unreadable",
                                  "AWS does not answer", "No poll of the cluster has finished.", "terrace status"});
     for (Duration pause = kFirstPoll;; pause = std::min(pause + pause / 4, kLongestPoll)) {
       poll(std::max(left(), kReadTimeout));
       if (signals_.interrupt.requested) return interrupted();
-      // A cluster that works already gets one line.
+      // If the cluster is healthy at the first poll, print only the result.
       if (verdict_.state() != cluster::HealthState::kHealthy || !shown_.empty()) show_progress();
       if (verdict_.state() == cluster::HealthState::kHealthy) return succeed();
       if (is_denied()) return fail("terrace cannot tell whether the cluster works", "AWS denies a request.");
@@ -77,7 +77,7 @@ class ClusterWait {
     ended->set();
   }
 
-  // Runs `task` until it ends, `limit` has passed or a signal arrives. Signals::run() would say that nothing was
+  // Runs `task` until it ends, `limit` has passed or a signal arrives. Signals::run() would print that nothing was
   // changed, which is false after an apply.
   template <typename T>
   std::optional<T> within(Duration limit, Task<T> task) {
@@ -86,7 +86,7 @@ class ClusterWait {
     return run_until(context_.loop, std::move(task), ended);
   }
 
-  // Keeps the earlier verdict if AWS does not answer within `limit`.
+  // Updates the verdict. Keeps the previous one if AWS does not respond within `limit`.
   void poll(Duration limit) {
     std::optional<cluster::HealthFacts> facts =
         within(limit, cluster::read_health_facts(access_.aws(), access_.values(), access_.bucket("cloudinit"),
@@ -152,7 +152,7 @@ class ClusterWait {
     return 1;
   }
 
-  // The nodes of the worst problems first.
+  // Returns the nodes whose consoles are worth showing, those of the worst problems first.
   std::vector<std::string> silent_nodes() const {
     const std::map<std::string, cluster::NodeStage> stages = cluster::node_stages(facts_);
     std::vector<std::string> ids;
@@ -219,7 +219,7 @@ bool has_nodes(ClusterAccess& access, const std::vector<std::string>& stacks) {
 }  // namespace
 
 bool is_emulated(aws::Backend& backend) {
-  // VPC endpoints and FIPS endpoints are set the same way, but lie in AWS's own domains.
+  // VPC endpoints and FIPS endpoints are custom endpoints, too, but are in AWS's own domains.
   const std::string origin = origin_of(aws::custom_endpoint(backend.client().config(), "autoscaling", "auto_scaling"));
   const std::string host = origin.substr(0, origin.rfind(':'));
   return !origin.empty() && !host.ends_with("." + backend.partition().dns_suffix) && !host.ends_with(".api.aws");

@@ -1,4 +1,4 @@
-// Waiting until a cluster has formed: etcd has a quorum, the nodes have registered and the swarm has a leader.
+// Waits until a cluster has formed: etcd has a quorum, the nodes have registered and the swarm has a leader.
 #pragma once
 
 #include <string>
@@ -10,20 +10,20 @@
 namespace terrace::cli {
 
 struct HealthWait {
-  std::vector<std::string> stacks;  // that were applied: the nodes of these count, and etcd's
+  std::vector<std::string> stacks;  // the applied stacks; only their nodes and etcd's count
   Duration timeout{0};
-  bool also_emulated = false;  // wait with an emulator's endpoint, too
+  bool also_emulated = false;  // wait even if the endpoint is an emulator
   bool json = false;
 };
 
 // Returns whether requests go to something other than AWS, where instances usually do not boot.
 bool is_emulated(aws::Backend& backend);
 
-// Shows each node's progress and changes nothing. Returns the exit code: 1 after the timeout or an interrupt. Does
-// not wait where none of the stacks has nodes.
+// Prints each node's progress and changes nothing. Returns the exit code: 1 after the timeout or an interrupt. Does not
+// wait if none of the stacks has nodes.
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options);
 
-// After an apply that failed: shows the verdict if a group lacks instances, and else nothing.
+// Prints the verdict if a group lacks instances. Called after a failed apply.
 void show_missing_nodes(Context& context, ClusterAccess& access, const HealthWait& options);
 
 }  // namespace terrace::cli

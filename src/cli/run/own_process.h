@@ -1,4 +1,4 @@
-// What the system tells of this process.
+// Information about this process from the operating system.
 #pragma once
 
 #include <string>
@@ -8,9 +8,9 @@
 namespace terrace::cli {
 
 std::string working_directory();
-// The path of the program that runs; empty where the system does not tell.
+// Returns the path of the running program, or an empty string if it is unknown.
 std::string own_program();
-// Who runs this process, for locks.
+// Returns the user, host and process that locks record as their holder.
 state::Identity process_identity();
 
 }  // namespace terrace::cli

@@ -15,7 +15,7 @@ namespace terrace::cli {
 
 namespace {
 
-// The objects of the state, which may need a provider that the configuration doesn't name any more.
+// Adds the types in the state, which may need a provider that the configuration no longer names.
 void add_uses_of_state(Context& context, const config::Module& root, std::vector<schema::TypeUse>* uses) {
   AwsAccess aws(context);
   RootState::Place place;
@@ -27,7 +27,7 @@ void add_uses_of_state(Context& context, const config::Module& root, std::vector
   uses->insert(uses->end(), found.begin(), found.end());
 }
 
-// The built-in provider is one version, whatever the configuration asks for.
+// Warns if the configuration requires an older hashicorp/aws than the built-in provider implements.
 Diagnostics warn_of_older_provider(const config::ObjectGraph& graph) {
   Diagnostics diagnostics;
   for (const config::ModulePath& path : graph.paths()) {

@@ -1,4 +1,4 @@
-// Installs what a configuration needs beyond the built-in providers: for init, `providers lock` and `providers mirror`.
+// Installs the external providers of a configuration, for `init`, `providers lock` and `providers mirror`.
 #pragma once
 
 #include <functional>
@@ -14,11 +14,11 @@ namespace terrace::cli {
 
 struct ProviderSetup {
   plugins::InstallOptions install;
-  bool reads_state = true;  // objects of the state may need a provider that the configuration doesn't name any more
-  std::optional<plugins::MirrorOptions> mirror = {};  // copy them there instead
+  bool reads_state = true;  // also install the providers that only the state needs
+  std::optional<plugins::MirrorOptions> mirror = {};  // if set, mirror the providers instead of installing them
 };
 
-// `say` is given a line for each step; `is_external` says whether there was anything to install.
+// Calls `print` with a line for each step. Sets `is_external` if the configuration needs an external provider.
 Diagnostics install_providers(Context& context, apply::Operation& operation, schema::ProviderRegistry& built_in,
                               const ProviderSetup& setup, const std::function<void(const std::string&)>& say,
                               bool* is_external);

@@ -53,8 +53,8 @@ struct Providers::Impl {
   AwsAccess& aws;
   CurlTlsPeer tls_peer;
   std::map<std::string, providers::Registry> registries;
-  std::optional<Checked<plugins::CliConfig>> cli_config;       // once a run needs it
-  std::map<std::string, plugins::ExternalProviders> external;  // by directory, as the registries
+  std::optional<Checked<plugins::CliConfig>> cli_config;  // read on first use
+  std::map<std::string, plugins::ExternalProviders> external;  // by directory
 };
 
 Providers::Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws)

@@ -1,4 +1,4 @@
-// The providers and backends of the process, as the commands on root modules and across stacks get them.
+// The providers and backends that commands use.
 #pragma once
 
 #include <memory>
@@ -14,18 +14,18 @@
 
 namespace terrace::cli {
 
-// The providers of a run. One a process, so that equal configurations share their way to AWS.
+// Owns the providers of a run. A process has one, so that equal provider configurations share an AWS client.
 class Providers {
  public:
-  // `siblings` may be null; without `aws` they open a way of their own. Both outlive the providers.
+  // `siblings` may be null. If `aws` is null, the providers create their own. Both must outlive the providers.
   Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws = nullptr);
   ~Providers();
-  // The registry for a root module in `directory`, which its relative paths to other states start from.
+  // Returns the registry for the root module in `directory`. Relative paths to other states start there.
   schema::ProviderRegistry& registry(const std::string& directory);
-  // The same with the external providers that the objects of `state` need. What goes wrong is shown.
+  // Also starts the external providers that the objects in `state` need, and prints any errors.
   schema::ProviderRegistry& registry(const std::string& directory, const state::State& state);
   state::Backends& backends();
-  // What a run on that root module is given. `observer` may be null.
+  // Returns the effects for a run on the root module in `directory`. `observer` may be null.
   apply::Effects effects(const std::string& directory, plan::PlanObserver* observer = nullptr);
 
  private:

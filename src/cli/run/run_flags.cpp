@@ -119,7 +119,7 @@ bool RunFlags::open_json_file(Context& context) const {
   if (json)
     return context.refuse("Invalid combination of arguments",
                           "-json and -json-into can't be used together. Use one of them.");
-  std::error_code of_a_pipe;  // or of a file that is not there yet
+  std::error_code of_a_pipe;  // the file may be a pipe, or not exist yet
   std::filesystem::resize_file(json_into, 0, of_a_pipe);
   Result<std::unique_ptr<AppendFile>, FileError> file = context.files.open_append(json_into);
   if (!file)

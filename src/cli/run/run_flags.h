@@ -15,7 +15,7 @@ struct RunFlags {
   std::vector<std::string> targets;
   std::vector<std::string> excludes;
   bool warns_of_targets = true;
-  std::string unchanged;  // said where nothing is to be done; empty: that everything is as configured
+  std::string unchanged;  // replaces the message for a plan without changes
   std::vector<std::string> replaces;
   bool destroy = false;
   bool refresh_only = false;
@@ -23,7 +23,7 @@ struct RunFlags {
   bool minimal_refresh = false;
   bool lock = true;
   Duration lock_timeout{0};
-  int parallelism = 0;  // 0 where it is not given
+  int parallelism = 0;  // 0 if not given
   bool input = true;
   bool json = false;
   std::string json_into;
@@ -31,28 +31,29 @@ struct RunFlags {
   bool auto_approve = false;
   bool detailed_exitcode = false;
   bool only = false;
-  bool roll = false;  // replace the nodes that the apply changes
+  bool roll = false;  // after the apply, replace the nodes that are out of date
   std::string out;
-  std::string html;         // where plan writes a page
-  std::string generated;    // where plan writes blocks for what import blocks name
-  bool is_destroy = false;  // the command destroy, whose last words are its own
+  std::string html;  // the file of -html
+  std::string generated;  // the file of -generate-config-out
+  bool is_destroy = false;  // the command is `destroy`, which has its own summary
   std::string state;
   std::string state_out;
   std::string backup;
 
   void add_to(Flags& flags, bool planning, bool applying);
-  void add_variables_to(Flags& flags);    // -var and -var-file alone
-  void add_state_files_to(Flags& flags);  // -backup and -state-out alone
-  // That of the working directory. The sources of its modules may depend on variables.
+  void add_variables_to(Flags& flags);  // only -var and -var-file
+  void add_state_files_to(Flags& flags);  // only -backup and -state-out
+  // Loads the configuration in the working directory. The sources of its modules may depend on variables.
   Checked<std::shared_ptr<config::Configuration>> load_configuration(Context& context) const;
-  // What is wrong with the addresses of -target and -replace, and with flags that exclude each other. Addresses are
-  // put into the one form that plans have. One that names nothing is no error, in Terraform neither.
-  // Tells `context` the parallelism.
+  // Validates the addresses of -target and -replace, and rejects flags that exclude each other. Normalizes the
+  // addresses to the form that plans use. As in Terraform, an address that matches nothing is not an error. Also sets
+  // the parallelism of `context`.
   Diagnostics check(Context& context);
-  // Gives `context` the file of -json-into, empty and for its owner alone. False after an error was shown.
+  // Opens the file of -json-into for `context`. The file is truncated, or created readable only by its owner. Prints
+  // the error and returns false on failure.
   bool open_json_file(Context& context) const;
   plan::PlanOptions plan_options() const;
-  // Settings for a run in `directory`; empty for the working directory.
+  // Returns the settings for a run in `directory`, or in the working directory if it is empty.
   apply::OperationSettings settings(Context& context, const std::string& directory) const;
 };
 

@@ -12,7 +12,7 @@ namespace terrace::cli {
 
 namespace {
 
-// A signal handler can reach nothing but globals: how many came, and the pipe that wakes the loop.
+// A signal handler can use only globals: the number of signals, and the pipe that wakes the loop.
 volatile sig_atomic_t g_signals = 0;
 int g_signal_pipe = -1;
 

@@ -1,4 +1,4 @@
-// Running a task until it ends, a signal comes or time is up.
+// Runs a task until it ends, a signal arrives or a timeout passes.
 #pragma once
 
 #include <memory>
@@ -9,8 +9,8 @@
 
 namespace terrace::cli {
 
-// The value of a task when it has ended; nothing when `until` was set first. What is left of it then stays in the loop,
-// for Loop::drop_tasks() before what it works on goes.
+// Returns the task's result, or nullopt if `until` is set first. The unfinished task then stays in the loop: call
+// Loop::drop_tasks() before destroying anything that it uses.
 template <typename T>
 std::optional<T> run_until(Loop& loop, Task<T> task, const std::shared_ptr<Event>& until) {
   auto value = std::make_shared<std::optional<T>>();
@@ -25,7 +25,7 @@ std::optional<T> run_until(Loop& loop, Task<T> task, const std::shared_ptr<Event
   return std::move(*value);
 }
 
-// The same with a limit in time: for what is only polite, as letting go of a lock while a service does not answer.
+// Like run_until(), with a timeout. For best-effort work, such as releasing a lock while a service does not respond.
 template <typename T>
 std::optional<T> run_within(Loop& loop, Duration limit, Task<T> task) {
   auto ended = std::make_shared<Event>(loop);
@@ -37,8 +37,8 @@ std::optional<T> run_within(Loop& loop, Duration limit, Task<T> task) {
 }
 inline constexpr Duration kUnlockingTime = std::chrono::seconds(5);
 
-// Ctrl-C and SIGTERM. While run() works, which has nothing to save, the first one ends it. Else it asks what changes
-// something to finish what is in flight. The second one ends the process. Context::signals is the one there is.
+// Handles Ctrl-C and SIGTERM. The first signal cancels a task in run(), which has nothing to save. Outside of run(), it
+// requests a graceful shutdown. The second signal ends the process. Context::signals points to the current handler.
 class Signals {
  public:
   explicit Signals(Context& context);
@@ -46,9 +46,9 @@ class Signals {
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
   apply::Interrupt interrupt;
-  bool is_changing = false;  // something is being made: said to who interrupts
+  bool is_changing = false;  // an interrupt prints that running operations finish first
 
-  // As run_until(): nothing where a signal came first.
+  // Runs a task that changes nothing. Returns nullopt if a signal arrives first.
   template <typename T>
   std::optional<T> run(Task<T> task) {
     if (interrupt.requested) {
@@ -66,12 +66,11 @@ class Signals {
   void say_interrupted();
 
   Context& context_;
-  std::shared_ptr<Event> ended_;  // of a run()
+  std::shared_ptr<Event> ended_;  // set to end the current run()
   bool was_said_ = false;
 };
 
-// As Loop::run() for what changes nothing and is asked for before or after a run that changes something. Nothing where
-// a signal ended it.
+// Like Loop::run(), for a read-only task before or after an apply. Returns nullopt if a signal cancels it.
 template <typename T>
 std::optional<T> run_until_signal(Context& context, Task<T> task) {
   if (context.signals == nullptr) return context.loop.run(std::move(task));

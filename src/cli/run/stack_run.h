@@ -1,5 +1,5 @@
-// What a run across stacks knows of one of them. ClusterRun's two files share it: cluster_run.cpp, which plans and
-// applies, and cluster_report.cpp, which says what comes of it.
+// The progress of one stack in a run across stacks. cluster_run.cpp plans and applies it, and cluster_report.cpp prints
+// the result.
 #pragma once
 
 #include <memory>
@@ -19,19 +19,19 @@ struct StackRun {
   std::unique_ptr<apply::Operation> operation;
   Diagnostics diagnostics;
   Event planned;
-  Event finished;     // its apply is over, or will not begin
+  Event finished;  // its apply has ended, or will not start
   bool made = false;  // there is a plan, perhaps with errors
   bool failed = false;
   std::string needs_failed;  // the stack whose failed plan kept this one from being planned
   bool changed = false;      // by this run
-  bool not_applied = false;  // what needs it cannot begin
+  bool not_applied = false;  // the stacks that depend on it cannot start
   std::string outcome;       // of the apply, for the summary
-  int added = 0;             // by this run, and the next two
+  int added = 0;  // the objects that this run added, updated and destroyed
   int updated = 0;
   int destroyed = 0;
 };
 
-// The first error in one line, and how many more there are.
+// Returns the first error as one line, with the number of further errors.
 std::string first_error(const Diagnostics& diagnostics);
 
 }  // namespace terrace::cli

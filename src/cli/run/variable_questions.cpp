@@ -15,7 +15,7 @@ std::vector<config::VariableOption> ask_for_variables(Context& context, const co
   std::vector<SourceFilePtr> kept;
   sources.directory = ".";
   const Diagnostics wrong = config::collect_variables(context.files, root, sources, kept).diagnostics;
-  // What is wrong with a value that was given ends the run: nothing is asked before.
+  // An invalid value ends the run anyway, so do not prompt first.
   const auto is_of_given = [](const Diagnostic& each) {
     return each.severity == Severity::kError && each.code != Code::kVariableNotSet;
   };

@@ -1,4 +1,4 @@
-// Asks for variables that have no value, as Terraform does on a terminal and through a pipe.
+// Prompts for variables that have no value, on a terminal or through a pipe, as Terraform does.
 #pragma once
 
 #include <vector>
@@ -9,10 +9,10 @@
 
 namespace terrace::cli {
 
-// False with TF_INPUT=0 or false: then nothing is asked, as with -input=false.
+// Returns false if TF_INPUT is 0 or false, which disables prompts like -input=false.
 bool may_ask(const Context& context);
 
-// The answers, as -var options. Ends with the input.
+// Returns the entered values as -var options. Stops at the end of the input.
 std::vector<config::VariableOption> ask_for_variables(Context& context, const config::Module& root,
                                                       config::VariableSources sources);
 

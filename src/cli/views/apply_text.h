@@ -1,4 +1,4 @@
-// What an apply prints while it runs and when it has ended.
+// The text output of an apply: its progress and its summary.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace terrace::cli {
 
-// Prints what an apply does, a line each. `prefix` stands before every address: the stack's name.
+// Prints a line for each event of an apply. `prefix`, the stack's name, goes before every address.
 class ApplyPrinter : public apply::Observer {
  public:
   ApplyPrinter(Context& context, std::string prefix = {}) : context_(context), prefix_(std::move(prefix)) {}
@@ -21,7 +21,7 @@ class ApplyPrinter : public apply::Observer {
   void provisioner_said(const std::string& address, const std::string& provisioner, const std::string& line) override;
 
  protected:
-  // One line, with its line break.
+  // Prints one line, which includes its line break.
   virtual void print(const std::string& line) { context_.print(line); }
   Context& context_;
 
@@ -30,10 +30,10 @@ class ApplyPrinter : public apply::Observer {
   std::string prefix_;
 };
 
-// "Apply complete! Resources: 1 added, 0 changed, 0 destroyed."
+// Returns "Apply complete! Resources: 1 added, 0 changed, 0 destroyed."
 std::string apply_summary(const apply::ApplyResult& result, bool destroy);
 
-// `name = value` for each output of a state, as `terrace output` prints them; sensitive ones hidden.
+// Formats each output as `name = value`, as `terrace output` prints it. Sensitive values are hidden.
 std::string outputs_text(const state::State& state, Context& context);
 
 }  // namespace terrace::cli

@@ -13,12 +13,12 @@ namespace {
 
 constexpr std::size_t kNone = SIZE_MAX;
 
-// A block, or an object or array of JSON. It has the bytes behind `begin`, up to `end`.
+// A block, or a JSON object or array. It covers the bytes after `begin`, up to `end`.
 struct Region {
   uint32_t begin = 0;
-  uint32_t end = UINT32_MAX;  // one that is never closed has all that follows
+  uint32_t end = UINT32_MAX;  // an unclosed region extends to the end of the file
   std::size_t around = kNone;
-  std::string name;  // a block's header, or the step from the region around it
+  std::string name;  // a block's header, or the JSON path from the parent
 };
 
 std::vector<Region> native_regions(const SourceFile& file) {
@@ -74,7 +74,7 @@ std::vector<Region> json_regions(const std::string& text) {
   return regions;
 }
 
-// The regions of the file that was asked about last: errors come by the thousand, and from one file in a row.
+// Returns the regions of a file. Caches the last file, because thousands of errors may come from it in a row.
 const std::vector<Region>& regions_of(const SourceFile& file) {
   struct Known {
     SourceFile file;

@@ -17,9 +17,9 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr const char* kFileName = "generated-by-terrace.tf";  // as the configuration sees it
+constexpr const char* kFileName = "generated-by-terrace.tf";  // the name under which it is loaded
 
-// A value as an expression of the language.
+// Formats a value as an expression of the Terraform language.
 std::string expression_text(const lang::Value& value) {
   if (value.has(lang::Marks::kSensitive)) return "null # sensitive";
   if (!value.has_content()) return "null";
@@ -41,7 +41,7 @@ std::string expression_text(const lang::Value& value) {
   return text + (is_mapping ? "}" : "]");
 }
 
-// The arguments of a block, as whoever wrote it could have written them.
+// Formats the configurable arguments and nested blocks of an object.
 std::string block_text(const schema::Block& block, const lang::Value& value) {
   std::string text;
   for (const schema::Attribute& attribute : block.attributes) {
@@ -105,7 +105,7 @@ bool GeneratedConfiguration::make() {
   Providers providers(context_, nullptr, &aws);
   const std::string& data = aws.backends.data_directory();
   Checked<std::shared_ptr<config::Configuration>> loaded = config::load_configuration(context_.files, ".", data);
-  if (loaded.diagnostics.has_errors()) return true;  // the plan says it
+  if (loaded.diagnostics.has_errors()) return true;  // the plan reports the errors
   const std::string blocks = empty_blocks(*loaded.value->root);
   if (blocks.empty()) return true;
 
@@ -124,7 +124,7 @@ bool GeneratedConfiguration::make() {
   text = hcl::format(text);
   const Status<FileError> written = context_.files.write_atomic(path_, text, 0644);
   if (!written.ok()) return context_.refuse("Failed to write generated config", written.error().message + ".");
-  // A file of this directory is read as it is.
+  // A .tf file in the working directory is loaded anyway. Any other file needs an overlay.
   if (clean_path(directory_of(path_)) != "." || !path_.ends_with(".tf")) files_ = with(text);
   return true;
 }

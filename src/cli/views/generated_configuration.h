@@ -1,4 +1,4 @@
-// plan -generate-config-out: blocks for objects that `import` blocks name and the configuration does not have yet.
+// plan -generate-config-out: writes resource blocks for `import` blocks whose targets are not configured yet.
 #pragma once
 
 #include <map>
@@ -14,19 +14,19 @@ namespace terrace::cli {
 
 class GeneratedConfiguration {
  public:
-  // `path`: where the blocks are written. Nothing is there yet.
+  // `path` is the file to write. It must not exist.
   GeneratedConfiguration(Context& context, const RunFlags& flags, std::string path)
       : context_(context), flags_(flags), path_(std::move(path)) {}
 
-  // Reads the objects and writes their blocks. False after an error was shown; then nothing was written.
+  // Reads the objects and writes their blocks. On failure, prints the error, writes nothing and returns false.
   bool make();
-  // The directory with the blocks in it, wherever they were written; null where there was nothing to write.
+  // Returns the working directory overlaid with the generated blocks, or null if no overlay is needed.
   FileSystem* files() { return files_.get(); }
 
  private:
-  // The files of the working directory, with `generated` as one more.
+  // Returns the working directory overlaid with a file that holds `generated`.
   std::unique_ptr<apply::DirectoryView> with(const std::string& generated) const;
-  // Empty where every import block has its resource.
+  // Returns an empty resource block for each import block that has none.
   std::string empty_blocks(const config::Module& root) const;
   Task<Diagnostics> read_objects(const config::Configuration& configuration, const config::ObjectGraph& graph,
                                  Providers& providers, AwsAccess& aws, std::string& text);

@@ -19,7 +19,7 @@ using cluster::Problem;
 
 constexpr std::size_t kProblemIndent = 12;
 
-// Breaks `text` into lines of at most 120 columns, all of them indented but the first.
+// Wraps `text` at 120 columns, and indents every line but the first.
 std::string hanging(const std::string& text) {
   std::string plain = visible(text);
   std::replace(plain.begin(), plain.end(), '\n', ' ');

@@ -9,10 +9,10 @@
 
 namespace terrace::cli {
 
-// "Healthy", "Degraded: 2 problems", ...
+// Returns "Healthy", "Degraded: 2 problems" or similar.
 std::string verdict_headline(const cluster::Verdict& verdict);
 
-// The headline and what was observed, then each problem with its cause and command.
+// Returns the headline and the observations, then each problem with its cause and command.
 std::string verdict_text(const cluster::Verdict& verdict, bool color);
 
 nlohmann::ordered_json verdict_json(const cluster::Verdict& verdict);

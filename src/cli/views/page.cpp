@@ -24,7 +24,7 @@ std::string hash_source(std::string_view content) {
   return "'sha256-" + base64_encode(sha256(content)) + "'";
 }
 
-// The code point of a character that turns the direction of what follows, at the begin of `text`; 0 for any other.
+// Returns the code point if `text` begins with a bidirectional control character, otherwise 0.
 int direction_at(std::string_view text) {
   if (text.size() < 3 || text[0] != '\xE2') return 0;
   const int last = static_cast<unsigned char>(text[2]);
@@ -46,7 +46,7 @@ struct GridPlace {
   int row = 0;
 };
 
-// Columns by the longest way to a stack that needs nothing; in each, what belongs together lies at one height.
+// Lays out the graph. A stack's column is its longest dependency chain. Rows put a stack near its dependencies.
 std::vector<GridPlace> places_of(const std::vector<GraphStack>& stacks, const Drawing& drawing) {
   std::vector<GridPlace> places(stacks.size());
   for (std::size_t round = 0; round < stacks.size(); ++round) {

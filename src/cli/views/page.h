@@ -1,5 +1,5 @@
-// Pages for a browser: each is one file with its style and script in it, loads nothing, and can be attached to
-// anything. What users wrote goes through html_text().
+// HTML pages. Each is one self-contained file that loads nothing, so it can be attached anywhere. All text from users
+// goes through html_text().
 #pragma once
 
 #include <cstdint>
@@ -13,36 +13,36 @@
 
 namespace terrace::cli {
 
-// What lies in src/cli/views/pages.
+// Returns the embedded files of src/cli/views/pages.
 std::span<const EmbeddedFile> page_files();
 
-// Text as HTML, within an attribute's quotes, too. What can't be seen, or turns the direction of writing, is written as
+// Escapes text for HTML content and quoted attributes. Control characters, including bidirectional ones, are written as
 // "\u202e".
 std::string html_text(std::string_view text);
 
-// The same for what was written for a terminal: its colours stay.
+// Like html_text(), for terminal output. Keeps its colours.
 std::string html_of_terminal(std::string_view text);
 
-// Stacks as boxes from left to right, each right of those it needs.
+// A box in the graph of stacks. Each stack is drawn to the right of its dependencies.
 struct GraphStack {
   std::string name;
-  std::vector<std::string> needs;  // others than those of the graph don't count
+  std::vector<std::string> needs;  // dependencies outside of the graph are ignored
   std::string note;                // below the name: "+36"
-  std::string kind;                // a class of page.css: its colour
-  std::string anchor;              // the id of the part of the page that it leads to
-  std::string description = {};    // the note in words, where it has none
+  std::string kind;  // a class of page.css, which sets the colour
+  std::string anchor;  // the ID of the element that the box links to
+  std::string description = {};  // the tooltip; defaults to the note
 };
 std::string stack_graph(const std::vector<GraphStack>& stacks);
 
 enum class PageKind : uint8_t {
   kFile,
-  kLive,  // served: it asks for itself again and again
+  kLive,  // served by the dashboard; the page polls for updates
 };
 
-// The whole page. `subtitle` and `body` are HTML.
+// Returns a complete page. `subtitle` and `body` are HTML.
 std::string page_text(const std::string& title, const std::string& subtitle, const std::string& body,
                       PageKind kind = PageKind::kFile);
-// False after an error was shown.
+// Prints the error and returns false if the file cannot be written.
 bool write_page(const Context& context, const std::string& path, const std::string& text);
 
 }  // namespace terrace::cli

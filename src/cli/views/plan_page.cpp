@@ -15,7 +15,7 @@ namespace {
 
 using plan::Action;
 
-// A kind of change: a class of page.css, with the sign and the words of it.
+// A kind of change: its class in page.css, its sign and its label.
 struct Kind {
   const char* name;
   const char* sign;
@@ -113,7 +113,7 @@ class PlanPage {
     return fmt::format("{} to add, {} to change, {} to destroy", counts.create, counts.update, counts.destroy);
   }
 
-  // "+36 ~1 -2".
+  // Formats counts as "+36 ~1 -2".
   static std::string signs(const plan::Counts& counts) {
     std::string text;
     for (const auto& [sign, count] :
@@ -158,7 +158,7 @@ class PlanPage {
     return text;
   }
 
-  // Hidden until the script shows it: without one there is nothing to filter with.
+  // Renders the filters. They need the script, so they are hidden until it runs.
   std::string filters() const {
     std::string boxes;
     for (std::size_t i = 0; i < kKinds.size(); ++i) {

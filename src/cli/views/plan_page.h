@@ -1,4 +1,4 @@
-// Plans as a page for a browser: plan -html writes it, for a pull request or to look at.
+// Renders plans as an HTML page for `plan -html`, for example to attach to a pull request.
 #pragma once
 
 #include <string>
@@ -12,15 +12,15 @@
 namespace terrace::cli {
 
 struct PagePlan {
-  std::string name;  // of the stack; of a root module that of its directory
+  std::string name;  // of the stack, or of a root module's directory
   std::vector<std::string> needs;
-  const plan::Plan* plan = nullptr;              // null where there is none
+  const plan::Plan* plan = nullptr;  // null if the stack was not planned
   schema::ProviderRegistry* registry = nullptr;  // of its providers
   Diagnostics diagnostics;
-  std::string directory;  // for places in the diagnostics
+  std::string directory;  // the base of the paths in the diagnostics
 };
 
-// Writes the plans of `subject`, a cluster or a directory. False after an error was shown.
+// Writes the plans of `subject`, a cluster or a directory. Prints the error and returns false on failure.
 bool write_plan_page(Context& context, const std::string& path, const std::string& subject,
                      const std::vector<PagePlan>& plans);
 

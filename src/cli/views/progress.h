@@ -1,4 +1,4 @@
-// How far every stack of a run is, as the line at the foot of the screen says it.
+// Shows the progress of each stack of a run in the status line.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ class Progress {
  public:
   explicit Progress(Context& context) : doing_(context, "", true) {}
 
-  // Every stack is named once, in the order they are shown; `total` steps are to be done.
+  // Adds a stack with `total` steps. Stacks are shown in the order in which they are added.
   void add(const std::string& stack, int total);
   void begin(const std::string& stack);
   void step(const std::string& stack);

@@ -1,4 +1,4 @@
-// Text for a person and JSON lines for a program from one run.
+// Sends the events of one run to two views, for text and JSON lines at once.
 #include <array>
 
 #include "cli/views/run_view.h"

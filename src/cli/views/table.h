@@ -1,4 +1,4 @@
-// Rows with aligned columns, as the commands that list things print them.
+// Tables with aligned columns, for the commands that list things.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace terrace::cli {
 
-// The first row is the heading, in bold where `color`. Columns are two spaces apart; cells are plain text in UTF-8,
-// made visible().
+// Formats a table. The first row is the heading, in bold if `color` is set. Columns are two spaces apart. Cells are
+// plain UTF-8 text, escaped with visible().
 std::string table_text(std::vector<std::vector<std::string>> rows, bool color);
 
 }  // namespace terrace::cli

@@ -27,7 +27,7 @@ const char* word_of(Status status) {
   return kWords[static_cast<int>(status)];
 }
 
-// People read "fail" for an error, too.
+// Returns the status for people, who see an error as "fail".
 const char* shown(Status status) {
   return status == Status::kError ? "fail" : word_of(status);
 }
@@ -178,7 +178,7 @@ class JsonLines final : public TestView {
     say("info", fmt::format("  \"{}\"... {}", run.name, words), "test_run",
         {{"@testfile", file.path}, {"@testrun", run.name}, {"test_run", std::move(body)}});
   }
-  // `where` names the run.
+  // Prints diagnostics. `where` holds the fields that identify the run.
   void show(const Json& where, const Diagnostics& diagnostics) {
     const Diagnostics arranged = arrange(diagnostics);
     for (const Diagnostic& one : arranged.items()) {
@@ -189,7 +189,7 @@ class JsonLines final : public TestView {
           more);
     }
   }
-  // The changes of a plan; the whole form wants its configuration.
+  // Returns only the changes of a plan. The full JSON format would need its configuration.
   static Json plan_json(const plan::Plan& plan) {
     Json changes = Json::array();
     for (const plan::ResourceChange& change : plan.changes)
@@ -219,7 +219,7 @@ std::string xml_text(std::string_view text) {
         out += "&quot;";
         break;
       default:
-        // XML has no form for the other control characters.
+        // XML cannot represent the other control characters.
         if (static_cast<unsigned char>(c) >= 0x20 || c == '\n' || c == '\t') out += c;
     }
   }
@@ -277,7 +277,7 @@ void TestReport::run_done(const TestFile& file, const Run& run, const RunResult&
 
 void TestReport::torn_down(const TestFile& file, const Run& run, const Diagnostics& diagnostics,
                            const std::vector<std::string>& left) {
-  // What stays behind is no success, whatever the runs say.
+  // A failed cleanup fails the test, even if every run passed.
   if (diagnostics.has_errors()) ++counts_.errors;
   view_.torn_down(file, run, diagnostics, left);
 }

@@ -1,4 +1,4 @@
-// What `terrace test` says: as text, as JSON lines, and as a JUnit report. The command test_command.cpp makes them.
+// The output of `terrace test`: text, JSON lines and a JUnit report.
 #pragma once
 
 #include <memory>
@@ -14,22 +14,22 @@ namespace terrace::cli {
 struct TestCounts {
   int passed = 0, failed = 0, errors = 0, skipped = 0;
   bool is_good() const { return failed + errors == 0; }
-  // "Failure! 1 passed, 2 failed, 1 skipped."
+  // Returns "Failure! 1 passed, 2 failed, 1 skipped." or similar.
   std::string text() const;
 };
 
 class TestView : public tftest::Observer {
  public:
-  virtual void diagnostics(const Diagnostics& diagnostics) = 0;  // of no run
+  virtual void diagnostics(const Diagnostics& diagnostics) = 0;  // those that belong to no run
   virtual void found(const std::vector<tftest::TestFile>& files) = 0;
   virtual void done(const TestCounts& counts) = 0;
 };
 
-// `verbose`: the plan or the state of each run, too. Everything outlives the view.
+// With `verbose`, the view also prints the plan or state of each run. The arguments must outlive the view.
 std::unique_ptr<TestView> make_test_text_view(Context& context, schema::ProviderRegistry& providers, bool verbose);
 std::unique_ptr<TestView> make_test_json_view(Context& context, schema::ProviderRegistry& providers, bool verbose);
 
-// Hands everything on to `view`, counts, and keeps what a JUnit report wants.
+// Forwards events to `view`, counts the results, and collects them for a JUnit report.
 class TestReport final : public tftest::Observer {
  public:
   TestReport(TestView& view, RenderOptions options) : view_(view), options_(std::move(options)) {}
@@ -50,7 +50,7 @@ class TestReport final : public tftest::Observer {
     std::string name;
     TestCounts counts;
     std::string cases;
-    std::string broken_by;  // the run whose error had the rest skipped
+    std::string broken_by;  // the run whose error caused the rest to be skipped
   };
 
   TestView& view_;

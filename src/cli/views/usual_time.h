@@ -1,4 +1,4 @@
-// How long AWS usually needs for the slow kinds of objects: rough figures, for a person who wonders if a run hangs.
+// Rough durations of slow AWS operations, so that users can tell whether a run hangs.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace terrace::cli {
 
-// ", usually a few minutes" for the object at this address; empty for what is quick or unknown.
+// Returns a suffix such as ", usually a few minutes", or an empty string for a fast or unknown type.
 std::string usual_time(std::string_view address);
 
 }  // namespace terrace::cli

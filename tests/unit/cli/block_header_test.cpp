@@ -1,4 +1,4 @@
-// Which block or JSON path an error is said to be in.
+// Tests the block or JSON path that an error is attributed to.
 #include "cli/views/block_header.h"
 
 #include <gtest/gtest.h>

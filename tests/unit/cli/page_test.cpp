@@ -36,7 +36,7 @@ TEST(Page, StacksLieRightOfThoseTheyNeed) {
   std::size_t arrows = 0;
   for (std::size_t at = graph.find("marker-end"); at != std::string::npos; at = graph.find("marker-end", at + 1))
     ++arrows;
-  EXPECT_EQ(arrows, 2u);  // worker's to vpc says nothing new
+  EXPECT_EQ(arrows, 2u);  // the arrow from worker to vpc is redundant
 }
 
 TEST(Page, LoadsNothing) {

@@ -1,4 +1,4 @@
-// Which running nodes a plan concerns, and what is said of them.
+// Tests which running nodes a plan affects, and the text about them.
 #include "cluster/node_changes.h"
 
 #include <gmock/gmock.h>

@@ -70,7 +70,7 @@ TEST(Costs, ALoadBalancerWithoutNodesIsNamed) {
   EXPECT_THAT(unused(values, true), ElementsAre("elb-ci", "elb-dockerhub"));
 }
 
-// What a stack is taken to have where cluster.tfvars says nothing.
+// The price table must assume the platform's defaults for values that cluster.tfvars does not set.
 TEST(Costs, TheDefaultsAreThePlatforms) {
   const PlatformText platform = current_platform();
   for (const char* role : {"etcd", "worker", "admiral"}) {
@@ -89,7 +89,7 @@ TEST(Costs, TheDefaultsAreThePlatforms) {
   EXPECT_THAT(platform.at("stacks/rds/variables.tf"), HasSubstr("\"db.t3.micro\""));
 }
 
-// "| etcd | $21 a member |" of the guide, and its two sums.
+// Compares with the guide: rows such as "| etcd | $21 a member |", and its two sums.
 TEST(Costs, TheGuideNamesTheSame) {
   SystemFileSystem files;
   const std::string guide = files.read("docs/getting-started.md").value();

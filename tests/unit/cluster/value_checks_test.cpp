@@ -1,4 +1,4 @@
-// What is said of values that the stacks' variables do not take: once, at their line of cluster.tfvars.
+// Tests that an invalid value is reported once, at its line in cluster.tfvars.
 #include "cluster/value_checks.h"
 
 #include <gmock/gmock.h>

@@ -13,7 +13,7 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr int kTries = 5;  // against others who change the same
+constexpr int kTries = 5;  // to write the desired state while others change it
 
 }  // namespace
 
@@ -84,7 +84,7 @@ int AppsAccess::no_answer(const node::AppsReport& report, int code) const {
   return code;
 }
 
-// A version, or a number of tasks, that did not run is not asked for again by the way.
+// Resets a version or scale that was rolled back, so that an unrelated change does not request it again.
 bool AppsAccess::leave_out_failed(const std::string& app, node::WantedApp* wanted) {
   const std::optional<node::AppsReport> all = report();
   if (!all) return false;

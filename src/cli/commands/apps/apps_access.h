@@ -1,5 +1,5 @@
-// A command's way to the cluster's applications: the cloudinit bucket, where the keeper listens and publishes. Each
-// `terrace apps` command opens one.
+// Gives the `terrace apps` commands access to the cloudinit bucket, where the swarm leader reads the desired state and
+// publishes its report.
 #pragma once
 
 #include <functional>
@@ -18,26 +18,25 @@ class AppsAccess {
  public:
   explicit AppsAccess(Context& context) : context_(context), cluster_(context) {}
 
-  // False after an error was shown: no way to AWS, or containers are off. One that `changes` something honours the
-  // session lock.
+  // Connects to AWS. Prints the error and returns false if that fails or containers are off. With `changes`, also fails
+  // if another user holds the session lock.
   bool open(bool changes);
 
-  // What the keeper published last; nothing after an error was shown.
+  // Returns the swarm leader's latest report. Prints the error and returns nullopt if it cannot be read.
   std::optional<node::AppsReport> report();
-  // Of one application; says that there is none.
+  // Returns the report of one application. Prints the error and returns nullopt if there is none.
   std::optional<node::AppReport> report_of(const std::string& app);
-  // Whether the keeper publishes still.
+  // Returns whether the report is recent, which shows that the swarm still has a leader.
   bool is_fresh(const node::AppsReport& report);
-  // Says that nobody answers, and which nodes are away. Gives `code`.
+  // Prints that the swarm does not respond, and which nodes are unreachable. Returns `code`.
   int no_answer(const node::AppsReport& report, int code) const;
 
-  // Writes what is wanted of `app`: `change` is given what was wanted before and says whether to go on. Where somebody
-  // else was faster it is called again. Gives the request's id; nothing after an error was shown.
+  // Updates the desired state of `app` and returns the ID of the request. `change` edits the stored state, or returns
+  // false to cancel. It is called again after a concurrent write. Prints the error and returns nullopt on failure.
   std::optional<std::string> ask(const std::string& app, const std::function<bool(node::WantedApp&)>& change);
-  // Has the keeper look at once.
+  // Notifies the swarm leader of a change, so that it reconciles at once.
   bool ring();
 
-  // The versions that the bucket has, the newest first, with the time of each.
   struct Version {
     std::string name;
     std::string time;  // RFC 3339
@@ -64,7 +63,7 @@ class AppsAccess {
   bool has_asked_ = false;  // this command has stored a request
 };
 
-// How a command follows what it asked for.
+// Flags that control how a command waits for its request.
 struct AppsWaitOptions {
   bool detach = false;
   bool json = false;
@@ -73,12 +72,12 @@ struct AppsWaitOptions {
   void add_to(Flags& flags);
 };
 
-// Waits until the request is carried out, and shows how it goes. Gives the exit code: 0 done, 1 failed or replaced, 2
-// the cluster goes on alone.
+// Waits for the request to finish and prints its progress. Returns the exit code: 0 if it succeeded, 1 if it failed or
+// another request replaced it, 2 if it is still running in the cluster.
 int await_app(AppsAccess& access, const std::string& app, const std::string& request, const AppsWaitOptions& options,
               const std::string& heading = "");
 
-// One function a subcommand.
+// The subcommands.
 int apps_deploy_command(Context& context, const Arguments& arguments);
 int apps_rollback_command(Context& context, const Arguments& arguments);
 int apps_scale_command(Context& context, const Arguments& arguments);

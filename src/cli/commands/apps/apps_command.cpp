@@ -1,4 +1,4 @@
-// apps: the applications of the cluster, as its keeper publishes them.
+// terrace apps: lists the cluster's applications from the swarm leader's report.
 #include <algorithm>
 
 #include <fmt/format.h>

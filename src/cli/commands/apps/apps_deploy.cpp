@@ -1,4 +1,4 @@
-// What changes applications: deploy, rollback, scale and remove. Each writes what is wanted and follows the keeper.
+// terrace apps deploy, rollback, scale and remove. Each writes the desired state and waits for the swarm leader.
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
@@ -17,7 +17,7 @@ namespace terrace::cli {
 
 namespace {
 
-// A folder of the command line, as the working directory is now.
+// Resolves a folder from the command line. terrace may have changed to the cluster directory since it started.
 std::string folder_at(const std::string& given) {
   std::string folder;
   Flags place("", "");
@@ -32,10 +32,10 @@ std::string name_of(const std::string& folder) {
   return path.filename().string();
 }
 
-// One `terrace apps deploy`.
+// Runs one `terrace apps deploy`.
 class Deploy {
  public:
-  // `place` is a folder, or the Compose file in it.
+  // `path` is a folder, or the Compose file in it.
   Deploy(Context& context, const std::string& place, std::string name)
       : context_(context),
         access_(context),
@@ -101,7 +101,7 @@ class Deploy {
         node::platform_variables(access_.cluster().values().name, access_.cluster().account(), region);
     Result<node::Composition, node::AppProblem> composition = node::read_composition(name_, read, variables);
     if (!composition.ok()) return composition;
-    // What else can be wrong shows when it is rendered.
+    // Rendering finds the remaining errors.
     node::Stamps stamps;
     for (const auto& [key, secret] : composition->secrets) stamps[secret.parameter] = "";
     const Result<node::Rendering, node::AppProblem> rendering = render(name_, "", *composition, {}, stamps);
@@ -118,7 +118,7 @@ class Deploy {
     return context_.refuse(fmt::format("{} comes from the repository", name_), "Change it there.");
   }
 
-  // Before anything is sent.
+  // Checks, before anything is uploaded, that the repository does not manage this application.
   bool check_wanted() {
     const Result<std::optional<node::StoredObject>, std::string> object =
         context_.loop.run(access_.store().get(node::wanted_key(name_)));
@@ -128,9 +128,9 @@ class Deploy {
     return !wanted.ok() || may_deploy(*wanted);
   }
 
-  // Secrets that the Compose file takes from files go to SSM, never to the bucket.
+  // Stores the secrets that the Compose file reads from files. They go to SSM, never to the bucket.
   bool store_secrets(const node::Composition& composition) {
-    node::FolderReader reader(context_.files, folder_);  // of its own: what it reads is not sent
+    node::FolderReader reader(context_.files, folder_);  // not reader_, whose files are uploaded
     aws::Backend& aws = access_.cluster().aws();
     const std::string& cluster = access_.cluster().values().name;
     for (const auto& [key, secret] : composition.secrets) {
@@ -174,9 +174,9 @@ class Deploy {
   AppsAccess access_;
   bool is_file_;
   std::string folder_;
-  std::string file_;  // where one was named
+  std::string file_;  // the Compose file, if the command line named it
   std::string name_;
-  node::FolderReader reader_;  // what it has read is the version
+  node::FolderReader reader_;  // the files that it has read make up the version
 };
 
 }  // namespace
@@ -221,7 +221,7 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
   auto wanted = std::find_if(versions->begin(), versions->end(), [&](const AppsAccess::Version& each) {
     return rest.size() == 2 ? each.name.starts_with(rest[1]) : each.name == current;
   });
-  // Of one that was removed the newest comes back.
+  // A removed application rolls back to its newest version.
   if (rest.size() == 1) wanted = wanted == versions->end() ? versions->begin() : std::next(wanted);
   if (wanted == versions->end())
     return context.fail(rest.size() == 2 ? fmt::format("{} has no version {}", app, rest[1])

@@ -1,4 +1,4 @@
-// apps logs: asks the keeper, again and again with -follow.
+// terrace apps logs: requests logs from the swarm leader. With -follow it polls.
 #include <algorithm>
 #include <set>
 #include <tuple>
@@ -44,7 +44,7 @@ class Logs {
   }
 
  private:
-  // Nothing after an error was shown, or where the operator has seen enough.
+  // Requests one batch of lines. Returns nullopt after Ctrl-C, or after printing an error.
   std::optional<node::LogAnswer> ask() {
     const std::string id = context_.random.uuid() + ".json";
     const std::string key = node::kLogRequests + id;
@@ -62,7 +62,7 @@ class Logs {
         return std::nullopt;
       }
       if (!*object) continue;
-      (void)context_.loop.run(access_.store().erase(answer_key));  // the keeper removes it within the hour, too
+      (void)context_.loop.run(access_.store().erase(answer_key));  // else the leader deletes it within an hour
       Result<node::LogAnswer, std::string> answer = node::parse_log_answer((*object)->content);
       if (answer.ok()) return std::move(*answer);
       access_.fail("Reading the logs", answer.error());
@@ -74,7 +74,7 @@ class Logs {
     return std::nullopt;
   }
 
-  // The next question reaches back a little: lines of other nodes may come late.
+  // Starts the next request shortly before `newest`, because lines of other nodes may arrive late.
   void look_after(const std::string& newest) {
     const std::optional<Duration> time = aws::parse_timestamp(newest);
     if (!time) return;
@@ -98,7 +98,7 @@ class Logs {
   node::LogRequest request_;
   bool json_;
   Signals signals_;
-  std::set<std::tuple<std::string, std::string, std::string>> shown_;  // of the last seconds: time, task, text
+  std::set<std::tuple<std::string, std::string, std::string>> shown_;  // recent lines: time, task, text
   size_t width_ = 0;
 };
 

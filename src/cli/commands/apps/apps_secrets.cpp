@@ -1,5 +1,5 @@
-// Secrets of applications, and passwords of private registries: values come from standard input and go to SSM, and are
-// never shown.
+// terrace apps secret, login and logout. Secrets and registry passwords are read from standard input and stored in SSM.
+// They are never printed.
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -19,9 +19,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kLongestValue = 4096;  // SSM's
+constexpr size_t kLongestValue = 4096;  // the limit of SSM
 
-// One line without its end, or a text of several as it is. Nothing after an error was shown.
+// Reads a value. A single line loses its line break; several lines stay as they are. Prints the error and returns
+// nullopt if the value is empty or too long.
 std::optional<std::string> read_value(Context& context, const std::string& question) {
   std::optional<std::string> value;
   if (context.terminal.input_is_terminal()) {
@@ -43,7 +44,7 @@ std::optional<std::string> read_value(Context& context, const std::string& quest
   return std::nullopt;
 }
 
-// Writes a parameter and lets the keeper know.
+// Writes a parameter and notifies the swarm leader. Returns the exit code.
 int store(AppsAccess& access, const std::string& parameter, const std::string& value, const std::string& description) {
   Context& context = access.context();
   aws::Backend& aws = access.cluster().aws();
@@ -56,7 +57,7 @@ int store(AppsAccess& access, const std::string& parameter, const std::string& v
   return access.ring() ? 0 : 1;
 }
 
-// NAME and KEY, where they can be such; false after an error was shown.
+// Prints the error and returns false if the argument NAME or KEY is invalid.
 bool check_names(AppsAccess& access, const Arguments& names) {
   const Status<node::AppProblem> app = node::check_app_name(names[0]);
   if (!app.ok()) return access.refuse(app.error());
@@ -135,7 +136,7 @@ int remove(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// As Docker's config.json names it.
+// Returns the key of a registry in Docker's config.json.
 std::string registry_key(std::string host) {
   for (const char* scheme : {"https://", "http://"}) {
     if (host.starts_with(scheme)) host.erase(0, std::string(scheme).size());
@@ -145,7 +146,7 @@ std::string registry_key(std::string host) {
   return is_hub ? "https://index.docker.io/v1/" : host;
 }
 
-// Changes the passwords of registries; `change` gives false where there is nothing to do.
+// Lets `change` edit the registry passwords, and stores them unless it returns false. Returns the exit code.
 int change_logins(Context& context, const std::function<bool(AppsAccess&, Json&)>& change) {
   AppsAccess access(context);
   if (!access.open(true)) return 1;

@@ -1,4 +1,4 @@
-// Following a request to the keeper: lines as the services get there, and how it ended.
+// Waits for the swarm leader to apply a request. Prints the progress of each service, then the result.
 #include <algorithm>
 #include <set>
 
@@ -70,7 +70,7 @@ class Wait {
   }
 
   bool is_silent(const node::AppsReport& report) {
-    // In a new cluster the swarm is still being formed.
+    // The swarm of a new cluster needs time to form.
     const Duration patience = report.time.empty() ? kFirstReport : kSilence;
     const bool is_silent = !access_.is_fresh(report) && context_.clock.monotonic() - begun_ >= patience;
     if (is_silent) clear();
@@ -113,7 +113,7 @@ class Wait {
     return nlohmann::json::parse(to_text(alone))["applications"][0].dump(2) + "\n";
   }
 
-  // A line for each that got there, and for each task that failed.
+  // Prints a line for each service that became ready and for each task that failed.
   void show_services(const node::AppReport& app) {
     waiting_.clear();
     if (app.state == "removing") return;

@@ -1,4 +1,4 @@
-// terrace backend: where the states of a cluster are kept, and how they get to another place.
+// terrace backend: shows where the states of a cluster are stored, and moves them.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -29,8 +29,8 @@ int backend_show(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// Takes the states of all stacks to another place. Everything is read and compared before anything is written; the
-// files that name the place change last. Interrupted, the same command goes on.
+// Moves the states of all stacks to another backend. Reads and compares all states before the first write, and changes
+// the backend configuration last. After an interruption, the same command continues.
 class StatesMover {
  public:
   StatesMover(Context& context, ClusterAccess& access, stacks::StatePlace place)
@@ -68,11 +68,11 @@ class StatesMover {
     std::string name;
     std::unique_ptr<apply::DirectoryView> files;
     state::BackendChoice wanted;
-    bool is_recorded = false;                   // as it is wanted
-    std::unique_ptr<StateMigration> migration;  // null where the states can be nowhere else
+    bool is_recorded = false;  // .terraform/ already records `desired`
+    std::unique_ptr<StateMigration> migration;  // null if there is no other location to copy from
   };
 
-  // False after an error was shown.
+  // Compares the old and new location of each stack. Prints the errors and returns false on failure.
   bool look() {
     Checked<std::vector<stacks::ChangedFile>> changed =
         stacks::with_states_in(context_.files, access_.stacks(), place_);
@@ -107,8 +107,8 @@ class StatesMover {
     stack.wanted = std::move(wanted.value);
     const bool to_files = stack.wanted.type == "local";
     stack.is_recorded = record.value ? *record.value == stack.wanted : to_files;
-    // Where they are: as recorded, as the files say it in a directory that was not used yet, or in files that a
-    // directory has from before.
+    // The source is the recorded backend. A directory that was never initialized uses its configured backend.
+    // Otherwise, local state files may be left from before.
     std::optional<state::BackendChoice> from;
     const auto is_elsewhere = [&](const state::BackendChoice& choice) {
       return backends_.state_name(choice, state::kDefaultWorkspace) !=
@@ -132,7 +132,7 @@ class StatesMover {
     return diagnostics;
   }
 
-  // What the stack's backend.tf will say.
+  // Returns the backend that the stack's backend.tf will configure after the move.
   Checked<state::BackendChoice> wanted_choice(const stacks::Stack& stack) {
     const std::string text = stacks::backend_text(place_, stack.name);
     if (text.empty()) return backends_.configured(context_.files, config::Module());
@@ -215,7 +215,7 @@ class StatesMover {
     return write_files();
   }
 
-  // All of them or none.
+  // Writes all files, or restores them after an error.
   bool write_files() {
     std::vector<stacks::ChangedFile> before;
     Status<FileError> written;

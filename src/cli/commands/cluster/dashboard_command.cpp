@@ -1,4 +1,4 @@
-// dashboard: the status of the cluster as a page that a browser on this machine shows, and that stays new.
+// terrace dashboard: serves the cluster's status to a browser on this machine, as a page that updates itself.
 #include <fmt/format.h>
 
 #include "cli/commands/cluster/status_page.h"
@@ -14,11 +14,11 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr int kFirstPort = 49152;  // of those that nobody is given
+constexpr int kFirstPort = 49152;  // the start of the dynamic port range
 constexpr uint64_t kPorts = 16384;
 constexpr int kTries = 20;
-constexpr Duration kPause = std::chrono::seconds(30);  // between two looks at AWS
-constexpr Duration kTooOld = std::chrono::minutes(2);  // for a verdict to be shown as current
+constexpr Duration kPause = std::chrono::seconds(30);
+constexpr Duration kTooOld = std::chrono::minutes(2);  // an older verdict is not shown as current
 constexpr Duration kTurn = std::chrono::milliseconds(250);
 
 class Dashboard {
@@ -41,7 +41,7 @@ class Dashboard {
       asked_ = false;
       look();
       const Duration end = context_.clock.monotonic() + kPause;
-      // Nobody looks: AWS is left alone.
+      // AWS is polled only while a browser requests the page.
       while (!signals_.interrupt.requested && (!asked_ || context_.clock.monotonic() < end))
         context_.loop.run(sleep(kTurn));
     }
@@ -71,7 +71,7 @@ class Dashboard {
     return {200, "text/html; charset=utf-8", page_};
   }
 
-  // Errors go to the page. The status from before stays below them.
+  // Reads the status and renders the page. An error is shown on the page, above the previous status.
   void look() {
     TextTerminal terminal;
     Context quiet{terminal,        context_.environment, context_.clock,   context_.files,
@@ -113,13 +113,13 @@ class Dashboard {
   Context& context_;
   Signals signals_;
   Arguments stacks_;
-  std::string path_;  // who does not know it gets nothing
+  std::string path_;  // random, so it also serves as the access token
   std::string address_;
   std::string page_;
   std::optional<ClusterStatus> last_;
   Duration read_at_{0};      // wall time, which also passes while a laptop sleeps
-  bool is_current_ = false;  // the page has the verdict of last_
-  bool asked_ = false;       // for the page, since the last look
+  bool is_current_ = false;  // the page shows the verdict of last_
+  bool asked_ = false;  // a browser has requested the page since the last poll
   node::HttpServer server_;
 };
 

@@ -1,4 +1,4 @@
-// terrace doctor: looks, before the first apply, for what would stop it.
+// terrace doctor: checks for problems that would stop the first apply.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ const char* word_of(Level level) {
   return level == Level::kOk ? "ok" : level == Level::kWarning ? "warning" : "error";
 }
 
-// The first line of each diagnostic, as a finding with its place in cluster.tfvars.
+// Adds a finding for each diagnostic, with its file and line.
 void add_wrong(const Diagnostics& diagnostics, const char* name, std::vector<cluster::Finding>& findings) {
   for (const Diagnostic& each : diagnostics.items()) {
     const std::string place = each.subject.valid() ? fmt::format("{}: ", file_and_line(each.subject)) : "";
@@ -29,7 +29,7 @@ void add_wrong(const Diagnostics& diagnostics, const char* name, std::vector<clu
   }
 }
 
-// Where no stack is named: those that the smallest cluster does without, unless they exist.
+// Returns the stacks that the smallest cluster does not need, except those that already exist.
 std::set<std::string> optional_stacks(const stacks::StackGraph& stacks, const std::set<std::string>& created) {
   if (!stacks.stacks().contains("worker")) return {};
   std::set<std::string> optional(stacks.order().begin(), stacks.order().end());

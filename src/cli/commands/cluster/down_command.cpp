@@ -1,4 +1,4 @@
-// terrace down: takes stacks down. What AWS would refuse to delete is found and asked about before anything changes.
+// terrace down: destroys stacks. Before any change, it finds the objects that AWS would not delete, and asks.
 #include <algorithm>
 #include <set>
 
@@ -46,7 +46,7 @@ class Down {
       if (code != 0 || protections.empty()) return code;
     }
     if (!lift(protections)) return 1;
-    // What was shown is planned again, from states without the protections.
+    // Plan again, now that the protections are removed.
     ClusterRun again(context_, access_, flags_);
     if (!again.find(names, true)) return 1;
     again.plan("OperationTypeApply");
@@ -64,7 +64,7 @@ class Down {
     return code;
   }
 
-  // Shows what AWS would not delete, and asks. False when it was not approved.
+  // Lists the protected objects and asks for approval. Returns false unless the user approves.
   bool approve_all(ClusterRun& shown, std::vector<cluster::Protection>& protections) {
     if (!access_.connect()) return false;
     const cluster::Destructions plans = plans_of(shown);
@@ -119,9 +119,9 @@ class Down {
     return lines;
   }
 
-  // Gives false.
+  // Prints the error about protected objects and returns false.
   bool refuse(const ClusterRun& shown, const std::vector<cluster::Protection>& protections) const {
-    // What stays needs its own stack and all that this one needs.
+    // A protected object keeps its stack, and all stacks that this stack depends on.
     std::set<std::string> stays;
     for (const cluster::Protection& each : protections) keep(each.stack, stays);
     std::vector<std::string> free;
@@ -141,7 +141,8 @@ class Down {
     for (const std::string& needed : access_.stacks().at(stack).needs) keep(needed, stays);
   }
 
-  // Databases are unprotected at AWS, buckets in the states. Repeated, it does no more. False after an error was shown.
+  // Removes the protections: of databases in AWS, of buckets in the states. Safe to repeat. Prints the error and
+  // returns false on failure.
   bool lift(const std::vector<cluster::Protection>& protections) {
     const Status<aws::ApiError> lifted = context_.loop.run(cluster::unprotect_databases(access_.aws(), protections));
     if (!lifted) {
@@ -185,7 +186,7 @@ class Down {
   bool force_;
   Signals signals_;
   ClusterAccess access_;
-  Arguments names_;  // as they were given
+  Arguments names_;  // as given on the command line
   std::vector<std::string> snapshots_;
 };
 

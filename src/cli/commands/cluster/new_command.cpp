@@ -1,4 +1,4 @@
-// terrace new: writes a cluster directory, from values that were looked at first.
+// terrace new: validates its options and writes a cluster directory.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -31,7 +31,7 @@ std::string default_region(const Environment& environment) {
 
 namespace {
 
-// With the values that a new directory has.
+// Describes the monthly costs with the default values.
 std::string costs_of(const std::vector<std::string>& written) {
   std::vector<std::string> all;
   for (const std::string& path : written) {
@@ -48,7 +48,7 @@ std::string costs_of(const std::vector<std::string>& written) {
       cluster::monthly_costs(defaults, all, true).total(), cluster::kPricesOf);
 }
 
-// An operator's policy reaches everything that is named CLUSTER-*.
+// Warns if the name of a sibling cluster overlaps: an operator's policy covers everything named CLUSTER-*.
 void warn_of_neighbours(const Context& context, const std::string& directory, const std::string& cluster) {
   const std::string parent = directory + "/..";
   const Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(parent);
@@ -75,7 +75,7 @@ int new_command(Context& context, const Arguments& arguments) {
   flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
   flags.list("allow-ssh-cidr", &cidrs, "CIDR", "Who may ssh to the nodes. Defaults to this machine's public address.");
   Arguments rest;
-  // The name may stand before the options.
+  // The name may come before the options.
   Arguments ordered = arguments;
   std::string name;
   if (!ordered.empty() && !ordered[0].starts_with("-")) {

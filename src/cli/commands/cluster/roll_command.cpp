@@ -1,5 +1,5 @@
-// roll: the nodes of a role replaced in turn, through their autoscaling group: each when its successor works, or never
-// more at a time than may be missing. Where the first new node does not work, the role goes back.
+// terrace roll: a rolling replacement of a role's nodes through their Auto Scaling group. A node is terminated when its
+// successor is ready, or within the limit of -max-unavailable. If the first new node fails, the role is rolled back.
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -28,7 +28,7 @@ using Kind = cluster::RollStep::Kind;
 constexpr Duration kFirstLook = std::chrono::seconds(1);
 constexpr Duration kLastLook = std::chrono::seconds(10);
 constexpr Duration kPatience = std::chrono::minutes(30);
-constexpr Duration kFirstPatience = std::chrono::minutes(10);  // while no new node works yet
+constexpr Duration kFirstPatience = std::chrono::minutes(10);  // until the first new node is ready
 
 struct RollOptions {
   bool json = false;
@@ -61,14 +61,14 @@ class Roll {
       return context_.fail("Invalid value for -max-unavailable", "-max-unavailable must be 1 or more.");
     if (options_.max_surge && *options_.max_surge < 0)
       return context_.fail("Invalid value for -max-surge", "-max-surge must be 0 or more.");
-    // Who says how many nodes may be missing wants no more than there are.
+    // -max-unavailable alone turns the surge off.
     view_.max_surge = options_.max_surge.value_or(options_.max_unavailable ? 0 : 1);
     view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
     if (!access_.connect()) return 1;
     if (!options_.dry_run && (!access_.check_session_lock() || !take_lock())) return 1;
     if (!look_.look(view_) || !look_.read_note(note_)) return 1;
     read_size();
-    // By their names: clocks differ, and a node may be of this second.
+    // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
     for (const cluster::Node& node : view_.group.nodes) {
       if (options_.all || options_.back) view_.to_go.push_back(node.id);
     }
@@ -96,7 +96,7 @@ class Roll {
   bool take_lock() {
     const auto& stacks = access_.stacks().stacks();
     const auto found = stacks.find(role_);
-    if (found == stacks.end()) return true;  // there is no folder; the group decides
+    if (found == stacks.end()) return true;  // a role without a stack has no folder to lock
     Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock =
         context_.files.try_lock(found->second.directory + "/.terraform.roll.lock");
     if (!lock) return context_.refuse("The role can't be locked", lock.error().message);
@@ -107,7 +107,7 @@ class Roll {
     return true;
   }
 
-  // How many nodes the group has when all is done: fewer than now, where a roll that was interrupted had added some.
+  // Determines the group's size after the roll. An interrupted roll may have left it larger than that.
   void read_size() {
     const cluster::Group& group = view_.group;
     const bool is_grown = note_.usual && note_.grown && group.max == note_.grown->max &&
@@ -168,7 +168,7 @@ class Roll {
                                table_text(rows, context_.terminal.color())));
   }
 
-  // Before the first node goes.
+  // Records the launch settings of the old nodes for a rollback. Must run before the first node is terminated.
   bool note_what_was(const std::vector<cluster::Node>& outdated) {
     if (outdated.empty()) return true;
     const cluster::Launch before = cluster::launch_of(outdated.back(), look_.configurations());
@@ -179,7 +179,7 @@ class Roll {
     return look_.write_note(note_);
   }
 
-  // Has new nodes launched as those before were, as far as that is still there.
+  // Restores the earlier launch template, and the earlier configuration if it still exists.
   bool launch_as(const cluster::Launch& before) {
     const cluster::Launch now = look_.launch(view_);
     std::string version = before.template_version;
@@ -205,7 +205,7 @@ class Roll {
     return look_.write_note(note_) && look_.look(view_);
   }
 
-  // Where the group was grown for this roll it gets its own size again.
+  // Restores the group's size if this roll increased it.
   bool take_back_size() {
     if (!note_.usual) return true;
     if (view_.group.max != note_.usual->max && !resize({*view_.size, note_.usual->max})) return false;
@@ -219,7 +219,7 @@ class Roll {
     return done.ok() || access_.refuse("Changing the size of " + group, done.error());
   }
 
-  // Noted first: a roll that is interrupted right after leaves a group that the next one knows.
+  // Records an increase before making it, so that the next roll knows the original size after an interruption.
   bool grow_or_shrink(int64_t desired) {
     const cluster::Group& group = view_.group;
     const int64_t more = desired - group.desired;
@@ -258,7 +258,7 @@ class Roll {
     if (staying >= view_.group.desired) return;
     const Result<std::vector<cluster::ScalingActivity>, aws::ApiError> activities =
         context_.loop.run(cluster::read_activities(access_.aws(), view_.group.name));
-    if (!activities) return;  // they only explain the wait
+    if (!activities) return;  // the activities only explain the wait
     for (const cluster::ScalingActivity& each : cluster::failed_launches(*activities)) {
       if (launch_failure_.empty()) launch_failure_ = each.message;
       if (shown_failures_.insert(each.message).second)
@@ -266,7 +266,7 @@ class Roll {
     }
   }
 
-  // No new node has come. A group that was grown for it gets its size back, which terminates nothing.
+  // Fails because no new node was launched. Restores the size of a grown group, which terminates no node.
   int fail_to_launch(Duration waited) {
     const bool was_grown = note_.usual && std::ssize(view_.group.nodes) <= *view_.size;
     if (was_grown) {
@@ -284,12 +284,12 @@ class Roll {
                               : "The group keeps trying. Run the same command again when it has its nodes."));
   }
 
-  // After a long wait: nothing, where the roll goes on after going back; else the exit code.
+  // Handles a timeout. Returns nullopt if the roll continues as a rollback, otherwise the exit code.
   std::optional<int> give_up(const std::string& why, Duration waited) {
     const std::vector<std::string> waiting = cluster::new_nodes(view_, false);
     if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch(waited);
     const bool none_works = !waiting.empty() && cluster::new_nodes(view_, true).empty();
-    // With fewer voters than a quorum, a member that is ended may be the one that etcd needs.
+    // Without a quorum of voters, terminating a member could remove the one that etcd needs.
     const bool is_safe = !view_.voters || static_cast<int64_t>(view_.voters->size()) > *view_.size / 2;
     if (!none_works || !is_safe || !failed_.empty() || (!before_ && !note_.grown))
       return context_.fail(
@@ -371,7 +371,7 @@ class Roll {
     return true;
   }
 
-  // An extra node has no successor.
+  // Terminates an instance. The group launches no replacement for an extra one.
   bool end(const std::string& id, bool is_extra) {
     nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", is_extra}};
     const aws::ApiResult ended = context_.loop.run(
@@ -389,11 +389,11 @@ class Roll {
   std::unique_ptr<FileLock> lock_;
   cluster::RollView view_;
   cluster::RollNote note_;
-  std::optional<cluster::Launch> before_;  // of the nodes that this run replaces, where new ones differ
+  std::optional<cluster::Launch> before_;  // of the old nodes, if it differs from the new
   std::size_t replaced_ = 0;
   std::string launch_failure_;  // the newest, while the group lacks nodes
   std::set<std::string> shown_failures_;
-  std::vector<std::string> failed_;  // new nodes that the role went back for
+  std::vector<std::string> failed_;  // the new nodes that caused a rollback
 };
 
 }  // namespace

@@ -61,7 +61,7 @@ bool RollLook::look_at_registry(cluster::RollView& view) {
   if (!object) return access_.refuse("Reading the registry of machines", object.error());
   if (!object->has_value()) return true;
   const Result<std::vector<node::Machine>, std::string> machines = node::parse_machines((*object)->body);
-  if (!machines.ok()) return true;  // "terrace machines" says what is wrong
+  if (!machines.ok()) return true;  // "terrace machines" reports the error
   std::vector<std::string> registered;
   bool knows_group = view.registered.has_value();
   for (const node::Machine& machine : *machines) {
@@ -81,7 +81,7 @@ bool RollLook::look_at_applications(cluster::RollView& view) {
   view.with_tasks.clear();
   const Result<node::AppsReport, std::string> report =
       node::parse_apps_report(object->has_value() ? (*object)->body : "");
-  if (!report.ok()) return true;  // there are none, or "terrace apps" says what is wrong
+  if (!report.ok()) return true;  // no applications, or "terrace apps" reports the error
   if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
   for (const node::AppReport& app : report->applications) {
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;

@@ -1,5 +1,5 @@
-// What `terrace roll` sees of a role before each step: its group, its configurations, etcd's voters, the machines that
-// registered, and the note of the roll before.
+// Reads the state of a role before each step of `terrace roll`: its group and configurations, etcd's voters, the
+// registered machines, and the record of the previous roll.
 #pragma once
 
 #include <string>
@@ -23,10 +23,10 @@ class RollLook {
   bool read_note(cluster::RollNote& note);
   bool write_note(const cluster::RollNote& note);
 
-  // What the group's next node is launched from.
+  // Returns the launch settings of the group's next node.
   cluster::Launch launch(const cluster::RollView& view) const;
   const std::vector<cluster::Configuration>& configurations() const { return configurations_; }
-  // Why nobody counts as a voter; empty where etcd speaks.
+  // Returns why etcd's voters are unknown, or an empty string if its report is recent.
   const std::string& etcd_silent() const { return etcd_silent_; }
   std::string bucket() const { return access_.bucket("cloudinit"); }
 
@@ -43,7 +43,7 @@ class RollLook {
   std::string role_;
   std::vector<cluster::Configuration> configurations_;
   std::string etcd_silent_;
-  std::map<std::string, uint64_t> tasks_before_;  // that ran of each application when it was first seen
+  std::map<std::string, uint64_t> tasks_before_;  // each application's running tasks at the first poll
 };
 
 }  // namespace terrace::cli

@@ -79,7 +79,7 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   return results;
 }
 
-// ---- Steps that several checks take ---------------------------------------------------------------------------------
+// ---- Shared steps --------------------------------------------------------------------------------------------------
 
 int64_t SelftestChecks::now_s() {
   return whole_seconds(context_.clock.wall() + cluster_.aws().client().clock_offset());
@@ -113,7 +113,7 @@ std::optional<CheckResult> SelftestChecks::wait_for_probes(const std::string& wh
                                                            const std::function<bool(const Lines&)>& is_done) {
   const Duration end = context_.clock.monotonic() + timeout_;
   while (true) {
-    // The command fails while the swarm has no leader, or a task's node is gone; the lines that it prints still count.
+    // The command fails while the swarm has no leader or a task's node is gone, but the lines that it prints count.
     const CommandRun logs = cluster_.run({"apps", "logs", "-json", "-tail=1000", cluster::kSelftestApp});
     if (is_done(cluster::probe_lines(logs.output, since_s))) return std::nullopt;
     if (context_.clock.monotonic() >= end || !cluster_.pause(kCheckPoll))
@@ -255,7 +255,7 @@ CheckResult SelftestChecks::snapshot() {
 }
 
 CheckResult SelftestChecks::restore() {
-  // Two writes that the snapshot does not have, so that the count visibly goes back.
+  // Wait for two writes after the snapshot, so that the restore visibly lowers the count.
   for (int i = 0; i < 2; ++i) {
     if (auto failure = wait_for_write()) return *failure;
   }

@@ -1,4 +1,4 @@
-// The checks of `terrace selftest`: what only a real account can show about terrace and its platform.
+// The checks of `terrace selftest`. They test behaviour that only a real AWS account can show.
 #pragma once
 
 #include <functional>
@@ -20,21 +20,21 @@ class SelftestChecks {
   struct Check {
     const char* name;
     CheckResult (SelftestChecks::*run)();
-    bool is_needed;  // by the checks after it
+    bool is_needed;  // the later checks depend on it
   };
 
   // `timeout` limits each wait for the cluster.
   SelftestChecks(Context& context, SelftestCluster& cluster, std::string image, Duration timeout);
 
-  // Changes nothing, so it runs before the question.
+  // Checks the account. Changes nothing, so it runs before the user is asked.
   CheckResult account();
-  // After account(): whether the vCPU quota allows a third node.
+  // Returns whether the vCPU quota allows a third node. Valid after account().
   bool has_spare_node() const { return has_spare_node_; }
-  // The stacks that the checks create, with those that they need.
+  // Returns the stacks that the checks create, with their dependencies.
   static std::vector<std::string> stacks();
-  // The other checks, in their order.
+  // Returns the other checks, in the order in which they run.
   static std::span<const Check> checks();
-  // What no self-test covers, or this one cannot.
+  // Returns the checks that this self-test cannot make, with the reasons.
   std::vector<CheckResult> left_out() const;
 
  private:
@@ -54,7 +54,7 @@ class SelftestChecks {
   CheckResult databases();
   CheckResult second_plan();
 
-  // These return the failed check, or nothing after a success.
+  // These return the failed check, or nullopt on success.
   std::optional<CheckResult> succeeds(const Arguments& arguments);
   std::optional<CheckResult> wait_until_healthy();
   std::optional<CheckResult> deploy();
@@ -74,7 +74,7 @@ class SelftestChecks {
   Duration timeout_;
   bool has_spare_node_ = false;
   std::vector<std::string> created_ = {"worker"};  // the stacks whose `up` succeeded
-  int64_t writes_ = 0;                             // the probe's, as last seen
+  int64_t writes_ = 0;  // the probe's count of writes, as last seen
   int64_t writes_before_snapshot_ = 0;
   std::string snapshot_;
 };

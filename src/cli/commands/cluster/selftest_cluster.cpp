@@ -219,10 +219,10 @@ bool SelftestCluster::pause(Duration length) {
   return !is_interrupted();
 }
 
-// Returns nothing when AWS has nothing left of the cluster.
+// Destroys the cluster. Returns the failure, or nullopt if AWS has nothing left of it.
 std::optional<CheckResult> SelftestCluster::destroy() {
   const auto failed = [](std::string text) { return CheckResult{CheckResult::Outcome::kFailed, std::move(text)}; };
-  // A folder that was edited, or got another cluster's files, must not take that cluster down.
+  // The folder may have been edited or hold another cluster's files. Never destroy that cluster.
   const Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);
   if (!text || text->find("\ncluster_name = " + hcl_string(values_.name)) == std::string::npos)
     return failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
@@ -245,7 +245,7 @@ CheckResult SelftestCluster::remove() {
   if (lock_ == nullptr || !has_record()) return {};
   if (std::optional<CheckResult> failure = has_changed_aws_ ? destroy() : std::nullopt) return *failure;
   const bool had_objects = std::exchange(has_changed_aws_, false);
-  // The record goes last, and says by then that AWS is clean: an interrupted removal can be run again.
+  // The record is deleted last, and shows by then that AWS is clean. An interrupted removal can thus be repeated.
   std::error_code error;
   if (!had_objects || write_record()) std::filesystem::remove_all(directory(), error);
   for (const char* name : {"/.gitignore", kSelftestRecord, kSelftestLock, ""}) {

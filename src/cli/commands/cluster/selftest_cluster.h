@@ -1,4 +1,4 @@
-// The cluster of a self-test: its folder, terrace's own commands run on it, and its removal.
+// The cluster of a self-test: creates its folder, runs terrace commands on it, and removes it.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace terrace::cli {
 
-// What a command printed, and how it ended.
+// The output and exit code of a command.
 struct CommandRun {
   int code = 0;
   std::string command;  // "terrace up worker"
@@ -22,7 +22,7 @@ struct CommandRun {
   cluster::CheckResult failure() const;
 };
 
-// Returns a name for the self-test's cluster. Where it can, the name begins with `parent`, the cluster of the working
+// Returns a name for the self-test's cluster. If possible, the name begins with `parent`, the cluster of the working
 // directory, so that the policy of that cluster's operators covers it.
 std::string selftest_name(const std::string& parent, Random& random);
 
@@ -30,12 +30,12 @@ class SelftestCluster {
  public:
   SelftestCluster(Context& context, std::string folder);
 
-  // The functions that return bool have shown an error where they return false.
 
   bool has_record() const;
-  // Starts a new self-test: opens AWS and writes the folder. Changes nothing in AWS.
+  // Starts a new self-test: connects to AWS and writes the folder. Changes nothing in AWS. Prints the error and returns
+  // false on failure, as do the next two.
   bool create_folder(cluster::Values values);
-  // Opens the folder of an earlier self-test, and AWS in the same account.
+  // Opens the folder of an earlier self-test, and connects to the same account.
   bool open_folder();
   // Records that AWS is about to be changed. Only from then on does remove() destroy anything.
   bool begin_changes();
@@ -47,7 +47,7 @@ class SelftestCluster {
   Status<FileError> set_workers(int count);
   // Runs terrace in the cluster's directory. An interrupt is passed on to it.
   CommandRun run(const Arguments& arguments);
-  // Returns false after an interrupt.
+  // Sleeps. Returns false after an interrupt.
   bool pause(Duration length);
   bool is_interrupted() const;
 
@@ -55,7 +55,7 @@ class SelftestCluster {
   const std::string& folder() const { return folder_; }
   const std::string& passphrase() const { return passphrase_; }
   aws::Backend& aws() { return *backend_; }
-  std::string bucket() const;  // cloudinit
+  std::string bucket() const;  // the cloudinit bucket
 
  private:
   bool lock();

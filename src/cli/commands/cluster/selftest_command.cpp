@@ -1,4 +1,4 @@
-// selftest: creates a small cluster in the user's account, checks that terrace works there, and removes it again.
+// terrace selftest: creates a small cluster in the user's account, checks that it works, and removes it.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -82,7 +82,7 @@ class Selftest {
  private:
   std::string absolute_folder() const { return join_path(working_directory(), options_.folder); }
 
-  // In a cluster's directory, that cluster's account, profile and region are meant.
+  // Chooses the cluster's values. In a cluster directory, uses that cluster's account, profile and region.
   std::optional<cluster::Values> choose_values() {
     cluster::Values values;
     if (is_cluster_directory(context_)) {
@@ -130,7 +130,7 @@ class Selftest {
   }
 
   void run_checks(SelftestChecks& checks) {
-    std::string missing;  // the failed check that the others need
+    std::string missing;  // the failed check that the later ones depend on
     for (const SelftestChecks::Check& check : SelftestChecks::checks()) {
       if (cluster_.is_interrupted()) return;
       if (!missing.empty()) {
@@ -149,7 +149,7 @@ class Selftest {
     return result;
   }
 
-  // Returns false if the check failed or was interrupted.
+  // Runs a check and adds its result. Returns false if it failed or was interrupted.
   bool record(const char* name, const std::function<CheckResult()>& check) {
     CheckResult result = timed(name, check);
     const bool is_failed = result.outcome == Outcome::kFailed;
@@ -158,7 +158,7 @@ class Selftest {
     return !is_failed && !cluster_.is_interrupted();
   }
 
-  // The report is written after each check, so that a killed self-test leaves one, too.
+  // Prints a result and rewrites the report, so that a killed self-test leaves a report, too.
   void add(CheckResult result) {
     show(result);
     results_.push_back(std::move(result));

@@ -1,4 +1,4 @@
-// session: the lock on the whole cluster, for work that must not be disturbed.
+// terrace session: locks the whole cluster against changes by other users.
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -17,7 +17,7 @@ std::string whoami() {
   return me.user + "@" + me.host;
 }
 
-// Opens the cluster and its config bucket. False after an error was shown.
+// Connects to the cluster. Prints the error and returns false if that fails or its config bucket does not exist.
 bool open(ClusterAccess& access) {
   if (!access.connect()) return false;
   if (access.was_created("s3")) return true;
@@ -25,7 +25,7 @@ bool open(ClusterAccess& access) {
   return false;
 }
 
-// Gives one's own lock another reason. Nothing where it was given up or taken meanwhile.
+// Changes the reason of the user's own lock. Returns nullopt if the lock was released or replaced in the meantime.
 Task<Result<std::optional<std::string>, aws::ApiError>> change_reason(aws::Backend& backend, std::string bucket,
                                                                       cluster::SessionLock lock) {
   std::string key = cluster::kSessionLockKey;

@@ -1,4 +1,4 @@
-// status: whether the cluster is healthy, and how every stack and every node group is, without changing anything.
+// terrace status: shows the health of the cluster and the status of each stack and node group. Changes nothing.
 #include <set>
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// The ages of a group's nodes: "3 days", or "2 hours to 3 days".
+// Formats the ages of a group's nodes: "3 days", or "2 hours to 3 days".
 std::string ages(const cluster::Group& group, int64_t now_s) {
   if (group.nodes.empty()) return "-";
   const std::string newest = age_text(group.nodes.back().launched_s, now_s);
@@ -29,7 +29,7 @@ std::string ages(const cluster::Group& group, int64_t now_s) {
 
 std::string lock_text(const StackStatus& status) {
   if (!status.lock) return "";
-  return fmt::format("{} since {}", status.lock->who, status.lock->created);  // table_text() makes it visible
+  return fmt::format("{} since {}", status.lock->who, status.lock->created);  // table_text() escapes it
 }
 
 void print_groups(const Context& context, const ClusterStatus& status) {

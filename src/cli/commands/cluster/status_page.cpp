@@ -16,7 +16,7 @@ namespace {
 
 using Rows = std::vector<std::vector<std::string>>;
 
-// Cells are plain text; the first row is the heading.
+// Renders an HTML table. Cells are plain text, and the first row is the heading.
 std::string table(const Rows& rows) {
   std::string text = "<table>\n";
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -62,7 +62,7 @@ std::string verdict_part(const cluster::Verdict& verdict) {
                      problems.empty() ? "" : "<ul>\n" + problems + "</ul>\n");
 }
 
-// The graph shows the stacks that exist. The table has only those that need more words than a box holds.
+// Renders a graph of the stacks that exist, and a table of those that are not up to date.
 std::string stacks_part(const ClusterStatus& status) {
   std::vector<GraphStack> graph;
   std::string parts;
@@ -74,7 +74,7 @@ std::string stacks_part(const ClusterStatus& status) {
       continue;
     }
     const std::string anchor = stack.condition == Condition::kInStep ? "stacks" : fmt::format("stack-{}", i + 1);
-    // The longest note sets the width of all boxes. The table has the rest of the sentence.
+    // The longest note sets the width of all boxes, so the counts are left to the table.
     const std::string note = stack.condition == Condition::kInStep ? "up to date" : sentence(stack);
     graph.push_back({stack.name, stack.needs, note.substr(0, note.find(" (")), kind_of(stack), anchor});
     if (stack.condition == Condition::kInStep) continue;
@@ -167,7 +167,7 @@ std::string costs_part(const ClusterStatus& status) {
   if (status.costs.stacks.empty()) return {};
   Rows rows = {{"Stack", "Dollars a month"}};
   for (const cluster::StackCost& each : status.costs.stacks) {
-    // Nodes are priced as they run, everything else by the files.
+    // Node costs come from the running instances, all other costs from the configuration.
     const bool is_pending =
         status.facts.group(each.stack) == nullptr &&
         std::any_of(status.facts.stacks.begin(), status.facts.stacks.end(), [&](const StackStatus& stack) {

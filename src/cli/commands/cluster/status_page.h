@@ -1,4 +1,4 @@
-// The status of a cluster as a page for a browser: status -html writes it, dashboard serves it.
+// Renders the status of a cluster as HTML. `status -html` writes the page, and `dashboard` serves it.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 namespace terrace::cli {
 
 std::string status_page(const Context& context, const ClusterStatus& status, PageKind kind);
-// False after an error was shown.
+// Prints the error and returns false if the file cannot be written.
 bool write_status_page(const Context& context, const std::string& path, const ClusterStatus& status);
 
 }  // namespace terrace::cli

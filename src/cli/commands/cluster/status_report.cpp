@@ -26,8 +26,8 @@ std::size_t objects_of(const state::State& state) {
   return count;
 }
 
-// What of a drift an apply would put back: arguments that the configuration wants otherwise. Attributes that AWS or
-// other objects of the cluster fill in are no drift.
+// Returns the drifted attributes that an apply would revert. Attributes that AWS or other objects of the cluster fill
+// in do not count as drift.
 std::vector<std::string> put_back(const plan::Drift& drift, const plan::ResourceChange& change) {
   std::vector<std::string> names = changed_attributes(drift.before, drift.after);
   std::vector<std::string> planned = changed_attributes(change.before, change.after);
@@ -36,7 +36,7 @@ std::vector<std::string> put_back(const plan::Drift& drift, const plan::Resource
   return names;
 }
 
-// A change of an object that drifted is the drift's, not the files'.
+// Sets the status of a stack from its plan. A change to a drifted object counts as drift, not as a changed file.
 void judge(StackStatus& status, const plan::Plan& plan) {
   std::map<std::string, const plan::ResourceChange*> changes;
   for (const plan::ResourceChange& change : plan.changes) {
@@ -67,7 +67,7 @@ class StatusReader {
   StatusReader(Context& context, const RunFlags& flags)
       : context_(context), access_(context), run_(context, access_, flags) {}
 
-  // False after an error was shown.
+  // Fills `status`. Prints the error and returns false on failure.
   bool read(const Arguments& names) {
     if (!run_.find(names, false) || !access_.connect()) return false;
     status.cluster = access_.values().name;
@@ -137,7 +137,7 @@ class StatusReader {
     return true;
   }
 
-  // Without the groups and their images there are no tables to show, so these errors end the command.
+  // Reads the health facts. Fails if the groups or their images cannot be read, because the tables need them.
   bool read_health() {
     std::optional<cluster::HealthFacts> facts =
         run_until_signal(context_, cluster::read_health_facts(access_.aws(), access_.values(),

@@ -1,4 +1,4 @@
-// How a cluster is: its health, stacks, node groups and certificates. status shows it as text, as JSON and as a page.
+// Reads the status of a cluster: its health, stacks, node groups and certificates. `status` and `dashboard` show it.
 #pragma once
 
 #include <map>
@@ -17,15 +17,16 @@ namespace terrace::cli {
 using cluster::Condition;
 using cluster::StackStatus;
 
-// As programs read it, "in step", and with its counts as people do, "configuration changed (1 to add, ...)".
+// name_of() returns the JSON value, such as "in step". sentence() returns the text for people, such as "configuration
+// changed (1 to add, ...)".
 const char* name_of(Condition condition);
 std::string sentence(const StackStatus& status);
 
 // The configuration that a node of the group would fetch now.
 struct NodeConfig {
-  std::string version;  // as the nodes' own reports have it
+  std::string version;  // in the form that nodes report
   std::string modified;
-  std::vector<std::string> outdated;  // nodes that a roll would replace, by id
+  std::vector<std::string> outdated;  // IDs of the nodes that a roll would replace
 };
 
 struct ClusterStatus {
@@ -39,15 +40,15 @@ struct ClusterStatus {
   std::optional<cluster::SessionLock> session_lock;
   cluster::Costs costs;  // of the stacks that exist
 
-  // Can it be said of every stack how it is?
+  // Returns whether the status of every stack could be determined.
   bool is_whole() const;
-  // The nodes of a group that a roll would replace.
+  // Counts the nodes of a group that a roll would replace.
   std::size_t outdated_nodes(const cluster::Group& group) const;
-  // "ami-0123 (40 days)".
+  // Formats an image with its age: "ami-0123 (40 days)".
   std::string image_text(const std::string& id, int64_t now_s) const;
 };
 
-// Of the named stacks, or of all. Nothing after an error was shown.
+// Reads the status with the named stacks, or with all. Prints the error and returns nullopt on failure.
 std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names);
 
 }  // namespace terrace::cli

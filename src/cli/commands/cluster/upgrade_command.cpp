@@ -1,5 +1,4 @@
-// terrace upgrade: brings the platform's files in a cluster directory to those of this program, and keeps the
-// operator's edits.
+// terrace upgrade: updates the platform's files in a cluster directory to this version, and keeps the operator's edits.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -26,18 +25,18 @@ constexpr const char* kAgent = "nodes/terraced.tar.gz";
 struct FileChange {
   std::string path;
   std::string before;
-  std::optional<std::string> after;  // nothing: the file goes
+  std::optional<std::string> after;  // nullopt if the file is removed
   bool is_new = false;
   int conflicts = 0;
 };
 
-// The path in a cluster directory of a file of the platform.
+// Returns the path of a platform file in a cluster directory.
 std::string place_of(const std::string& path) {
   constexpr std::string_view kCluster = "cluster/";
   return path.starts_with(kCluster) ? path.substr(kCluster.size()) : path;
 }
 
-// "stacks/vpc" of "stacks/vpc/main.tf": what an operator removes as a whole.
+// Returns the stack or module that a file belongs to: "stacks/vpc" for "stacks/vpc/main.tf".
 std::string unit_of(const std::string& path) {
   const std::size_t first = path.find('/');
   const std::size_t second = first == std::string::npos ? first : path.find('/', first + 1);
@@ -48,7 +47,7 @@ class Upgrade {
  public:
   explicit Upgrade(Context& context) : context_(context), states_(stacks::written_place(context.files)) {}
 
-  // Compares; changes nothing. False after an error was shown.
+  // Computes the changes without writing anything. Prints the error and returns false on failure.
   bool look() {
     if (!read_record() || !read_values()) return false;
     std::set<std::string> paths;
@@ -81,7 +80,7 @@ class Upgrade {
     if (changes_.empty()) context_.print("  No file changes.\n");
   }
 
-  // The record comes last: a run that was interrupted is taken up by the next.
+  // Writes the changes. The record is written last, so that the next run completes an interrupted one.
   bool write() {
     for (const FileChange& change : changes_) {
       Status<FileError> done;
@@ -134,7 +133,7 @@ class Upgrade {
     return true;
   }
 
-  // The operator's own values stand in the files that `new` filled in, in the old ones as in the new.
+  // Reads the operator's values for the placeholders that `terrace new` filled in. Both versions get the same values.
   bool read_values() {
     Result<std::string, FileError> text = context_.files.read(cluster::kValuesFile);
     if (!text) return failed(text.error());
@@ -151,7 +150,7 @@ class Upgrade {
       return values.contains(name) ? values[name] : otherwise;
     };
     const std::string name = written("cluster_name", "\"\"");
-    // Names of a cluster that is there stay as they are.
+    // An existing cluster keeps its names.
     placeholders_ = {{"\"@CLUSTER_NAME@.internal\"", written("internal_domain", "\"cluster.local\"")},
                      {"\"@CLUSTER_NAME@\"", name},
                      {"@CLUSTER_NAME@", name.substr(1, name.size() - 2)},
@@ -182,7 +181,7 @@ class Upgrade {
       return false;
     }
     if (!own) {
-      // Files that the operator removed stay away, and so do new ones of a stack that was removed.
+      // Do not restore a file that the operator removed, or add files to a removed stack.
       const std::string unit = unit_of(path);
       const bool was_removed = base || (!unit.empty() && knows(old_, unit) && !context_.files.exists(unit));
       if (wanted && !was_removed) add_new(place, *wanted);
@@ -207,7 +206,7 @@ class Upgrade {
     return one != other && one.ends_with(".tf") && other.ends_with(".tf") && directory_of(one) == directory_of(other);
   }
 
-  // New files are written first: the edits that they take over must be there before they leave the old ones.
+  // Adds a new file. New files are written first, so that a moved edit is saved before it leaves its old file.
   void add_new(const std::string& path, std::string text) {
     int conflicts = 0;
     for (const auto& [other, base] : old_) {
@@ -219,12 +218,12 @@ class Upgrade {
                     {path, "", std::move(text), true, conflicts});
   }
 
-  // Did an interrupted upgrade write this new file, with the operator's edits? Then it begins with the same comment.
+  // Returns whether an interrupted upgrade wrote this new file. If so, it begins with the platform's first comment.
   static bool is_carried_over(const std::string& own, const std::string& wanted) {
     return wanted.starts_with("# ") && own.starts_with(wanted.substr(0, wanted.find('\n') + 1));
   }
 
-  // Blocks leave a file only for a new file that is ours: one of the operator's by that name gets none of the edits.
+  // Removes the blocks that moved to a new platform file, unless the operator has an unrelated file of that name.
   std::string without_moved(const std::string& path, std::string text) const {
     for (const auto& [other, wanted] : new_) {
       if (!are_of_one_module(path, other) || old_.contains(other)) continue;

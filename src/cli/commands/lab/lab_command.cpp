@@ -1,5 +1,5 @@
-// lab: a cluster on this machine. Instances of an emulated AWS become network namespaces that run the agent and real
-// etcd; whatever can happen to them can be made to happen.
+// terrace lab: a cluster on this machine. Each instance of an emulated AWS is a network namespace that runs the agent
+// and real etcd. Subcommands inject failures.
 #include <functional>
 
 #include <fmt/format.h>
@@ -37,7 +37,7 @@ int down_subcommand(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// The hub itself; "lab up" starts it in namespaces of its own.
+// Runs the lab controller. "lab up" starts it in its own namespaces.
 int hub_subcommand(Context& context, const Arguments& arguments) {
   lab::HubOptions options;
   Flags flags("lab hub [options]", "The lab's own process, which \"terrace lab up\" starts.");
@@ -56,7 +56,7 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   return hub.run();
 }
 
-// What the lab runs in the place of a node's programs when its clock is wrong.
+// Runs a program with a shifted clock. The lab wraps a node's programs in it after "lab clock".
 int with_clock_subcommand(Context& context, const Arguments& arguments) {
   int seconds = 0;
   Flags flags("lab with-clock [options] PROGRAM [ARGUMENT...]", "Runs a program with a wall clock that is wrong.");
@@ -68,9 +68,9 @@ int with_clock_subcommand(Context& context, const Arguments& arguments) {
   return context.fail("Running " + rest[0], lab::run_with_clock(std::chrono::seconds(seconds), rest));
 }
 
-// ---- What can be made to happen -------------------------------------------------------------------------------------
+// ---- Failure injection ---------------------------------------------------------------------------------------------
 
-// What a verb has beside its nodes: flags of its own, and how the hub is told of them ("&stay=1").
+// The additional flags of a subcommand, and the query that passes them to the lab controller ("&stay=1").
 struct Details {
   std::function<void(Flags&)> flags = [](Flags&) {};
   std::function<std::string()> query = [] { return std::string(); };
@@ -152,7 +152,7 @@ int heal_subcommand(Context& context, const Arguments& arguments) {
   return act(context, arguments, "heal", "Reconnects nodes, by default everything that was cut.", {}, false);
 }
 
-// False after an error was shown.
+// Enters the lab. Prints the error and returns false if that fails or the lab has no cluster.
 bool enter_own_cluster(Context& context, Lab& lab) {
   if (!lab.enter()) return false;
   return lab.has_cluster() ||
@@ -161,7 +161,7 @@ bool enter_own_cluster(Context& context, Lab& lab) {
              "It was started with -empty. Run terrace in your cluster's directory, through \"terrace lab exec\".");
 }
 
-// Runs terrace inside, in the cluster's directory.
+// Runs terrace inside the lab, in the cluster directory.
 int inner(Context& context, Lab& lab, std::vector<std::string> words) {
   words.insert(words.begin(), own_program());
   const Result<int, std::string> code = lab.run(words);

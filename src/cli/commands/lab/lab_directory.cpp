@@ -165,7 +165,7 @@ bool Lab::clear() {
   if (const pid_t pid = hub(); pid != 0) {
     ::kill(pid, SIGKILL);
     while (hub() == pid) {
-      ::waitpid(pid, nullptr, WNOHANG);  // where it is a child of this process
+      ::waitpid(pid, nullptr, WNOHANG);  // reaps it if it is a child of this process
       ::usleep(5000);
     }
   }

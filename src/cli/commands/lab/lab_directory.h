@@ -1,5 +1,5 @@
-// A lab, as its directory tells of it: the hub's process, its controls, and programs that run inside. The subcommands
-// of "terrace lab" share it.
+// Access to a lab through its directory: finds the lab controller, sends it requests, and runs programs inside the lab.
+// The subcommands of "terrace lab" share it.
 #pragma once
 
 #include <string>
@@ -23,23 +23,23 @@ class Lab {
 
   const std::string& directory() const { return directory_; }
   std::string cluster() const;
-  // False for a lab that was started with -empty.
+  // Returns false for a lab that was started with -empty.
   bool has_cluster() const;
-  // First on the PATH of programs that run inside; it holds a link to terrace.
+  // Returns the folder that is first on PATH inside the lab. It holds a link to terrace.
   std::string programs() const { return directory_ + "/bin"; }
   std::string log() const { return directory_ + "/lab.log"; }
   bool exists() const;
-  // The hub's process; 0 where it has ended.
+  // Returns the process ID of the lab controller, or 0 if it is not running.
   pid_t hub() const;
-  // Into its network, from where its controls can be reached. False after an error was shown.
+  // Joins the lab's network, from which the controller is reachable. Prints the error and returns false on failure.
   bool enter();
-  // Turns one of the hub's controls. The error says why nothing was done.
+  // Sends a request to the lab controller. The error explains why it was rejected.
   Result<nlohmann::json, std::string> control(const std::string& method, const std::string& path);
-  // Runs a program inside, by default in the cluster's directory, or without one in the current directory.
-  // `docker`: the engine that it finds, where there is one.
+  // Runs a program inside the lab. `directory` defaults to the cluster directory, or to the working directory in an
+  // empty lab. `docker` sets DOCKER_HOST.
   Result<int, std::string> run(const std::vector<std::string>& arguments, const std::string& network = {},
                                std::string directory = {}, const std::string& docker = {});
-  // Ends the hub, and with it everything inside; then removes the directory.
+  // Kills the lab controller, and with it every process in the lab. Then removes the directory.
   bool clear();
 
  private:
@@ -47,18 +47,18 @@ class Lab {
   std::string directory_;
 };
 
-// The option -dir, whose default this sets.
+// Adds the option -dir and sets its default.
 Flags& with_lab_directory(Flags& flags, std::string* directory);
-// The options -new-account, -free-plan and -pending-verification.
+// Adds the options -new-account, -free-plan and -pending-verification.
 void with_account_options(Flags& flags, lab::EmulatorOptions* options);
-// False after an error was shown.
+// Prints the error and returns false unless this process runs as root.
 bool is_root_for_lab(Context& context);
-// The environment of what runs inside: this one's, with the lab's API in the place of AWS.
+// Returns the environment for programs in the lab: that of this process, with the emulator instead of AWS.
 std::vector<std::string> lab_environment(Context& context);
-// Sets `name` in a file of values, in the place of its line or of the commented line that shows its default.
+// Sets `name` in the text of a .tfvars file. Replaces its line, or the commented line that shows its default.
 std::string with_value(const std::string& text, const std::string& name, const std::string& value);
 
-// While it lives Ctrl-C and SIGTERM are noted and end nothing.
+// Records Ctrl-C and SIGTERM during its lifetime, instead of letting them end the process.
 class Interrupts {
  public:
   Interrupts();

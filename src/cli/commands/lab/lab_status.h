@@ -1,4 +1,4 @@
-// What the hub of a lab says of its nodes, for "terrace lab status" and "lab up".
+// Formats the node status that the lab controller reports, for "terrace lab status" and "terrace lab up".
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace terrace::cli {
 
-// The picture that "lab status" prints.
+// Returns the text that "lab status" prints.
 std::string lab_status_text(const nlohmann::json& status, bool color);
-// Whether the leader has all nodes in its list, each in its part.
+// Returns whether the swarm leader lists every node in its expected role.
 bool is_swarm_complete(const nlohmann::json& nodes);
 
 int lab_status_command(Context& context, const Arguments& arguments);

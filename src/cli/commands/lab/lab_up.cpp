@@ -1,5 +1,5 @@
-// lab up: the hub in namespaces of its own, a cluster's directory applied to its API, and the wait until every node
-// works.
+// terrace lab up: starts the lab controller in its own namespaces, applies a cluster directory to the emulator, and
+// waits until every node is healthy.
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -27,10 +27,10 @@ constexpr Duration kStartPatience = std::chrono::seconds(90);
 constexpr const char* kContainerNetwork = "10.240.0.0/13";
 // A new account has 5 vCPUs, and a node takes 2.
 constexpr int kMostNodesOfNewAccount = 2;
-// The path of a socket takes 107 characters; that of an engine's has this after the lab's directory.
+// A socket path has at most 107 characters, and the path of a Docker socket adds this suffix to the lab's directory.
 constexpr size_t kLongestDirectory = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
 
-// Where a program is: beside this one, else on PATH; empty where it is not.
+// Finds a program next to terrace or on PATH. Returns an empty string if there is none.
 std::string find_program(Context& context, const std::string& name) {
   std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
   for (size_t at = 0; at <= folders.size();) {
@@ -42,7 +42,7 @@ std::string find_program(Context& context, const std::string& name) {
   return {};
 }
 
-// The Python that has moto: that of moto_server's virtual environment, else the one on PATH.
+// Returns the Python of moto_server's virtual environment, or else the one on PATH.
 std::string python_with_moto(Context& context) {
   std::error_code error;
   const std::string beside =
@@ -59,7 +59,7 @@ struct LabUpOptions {
   lab::EmulatorOptions emulator;
 };
 
-// False after an error was shown.
+// Prints the error and returns false if the options are invalid.
 bool are_valid(Context& context, const LabUpOptions& options) {
   if (options.size < 1 || options.size > 9 || options.size % 2 == 0)
     return context.refuse("Invalid size", "-size must be 1, 3, 5, 7 or 9.");
@@ -173,7 +173,7 @@ class Up {
     if (!error) std::filesystem::create_symlink(own_program(), lab_.programs() + "/terrace", error);
     if (!error) std::filesystem::create_directory(preload_folder(), error);
     if (error) return context_.refuse("Cannot create the lab's directory", lab_.directory() + ": " + error.message());
-    // Copies: nodes are launched for as long as the lab runs, and they do not see all folders of the machine.
+    // Copy the archives: nodes may launch at any later time, and they do not see every folder of this machine.
     for (size_t i = 0; i < options_.preload.size(); ++i) {
       std::filesystem::copy_file(options_.preload[i], fmt::format("{}/{:03}.tar", preload_folder(), i + 1), error);
       if (error) return context_.refuse("Cannot copy the image archive " + options_.preload[i], error.message());
@@ -294,7 +294,7 @@ class Up {
     return 1;
   }
 
-  // False after an error was shown: on some machines, such as an unprivileged container, no engine can start.
+  // Prints the error and returns false if Docker keeps failing to start, as it does in an unprivileged container.
   bool docker_runs(const Json& nodes) {
     constexpr const char* kFailure = "failed to start daemon: ";
     constexpr int kMostFailures = 5;
@@ -323,7 +323,7 @@ class Up {
   Lab& lab_;
   LabUpOptions options_;
   Interrupts interrupts_;
-  bool keep_ = false;  // a failure leaves the directory as it is
+  bool keep_ = false;  // keep the directory after a failure
   uint64_t shown_ = 0;
 };
 

@@ -1,5 +1,5 @@
 "use strict";
-// The page is complete without this: here are only its filters, its colours, and the news of a dashboard.
+// The page works without this script, which adds the filters, the theme switch and the dashboard's updates.
 const root = document.documentElement;
 const theme = document.getElementById("theme");
 const is_dark = () =>
