@@ -9,11 +9,11 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kLook = std::chrono::milliseconds(500);
-constexpr Duration kQuiet = std::chrono::seconds(2);
+constexpr Duration kRefreshInterval = std::chrono::milliseconds(500);
+constexpr Duration kFooterDelay = std::chrono::seconds(2);
 // Without a terminal, the status is printed as plain lines: after 10 s, 20 s and 40 s, then every minute.
-constexpr Duration kFirstLine = std::chrono::seconds(10);
-constexpr Duration kLongestPause = std::chrono::minutes(1);
+constexpr Duration kFirstLineDelay = std::chrono::seconds(10);
+constexpr Duration kMaxLineInterval = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -23,12 +23,12 @@ std::string elapsed_text(Duration elapsed) {
   return fmt::format("{}m{:02}s", seconds / 60, seconds % 60);
 }
 
-void Activity::begin(std::string what) {
+void Activity::begin(std::string text) {
   is_on_ = true;
-  what_ = {std::move(what), now(), false};
+  label_ = {std::move(text), now(), false};
   quiet_since_ = now();
-  next_line_ = kFirstLine;
-  if (!std::exchange(is_watched_, true)) loop_.spawn(watch());
+  next_line_ = kFirstLineDelay;
+  if (!std::exchange(is_spawned_, true)) loop_.spawn(refresh_periodically());
 }
 
 void Activity::end() {
@@ -39,35 +39,35 @@ void Activity::end() {
 // "waiting for AWS (STS), attempt 5: InternalError"; anything else says that the wait is over.
 void Activity::note(std::string_view entry) {
   note_ = entry.starts_with("waiting for ") ? visible(entry) : std::string();
-  if (is_on_) look();
+  if (is_on_) refresh();
 }
 
-Task<void> Activity::watch() {
+Task<void> Activity::refresh_periodically() {
   while (true) {
-    co_await loop_.sleep(kLook);
-    if (is_on_) look();
+    co_await loop_.sleep(kRefreshInterval);
+    if (is_on_) refresh();
   }
 }
 
-void Activity::look() {
+void Activity::refresh() {
   if (terminal_.outputs() != outputs_) {
     outputs_ = terminal_.outputs();
     quiet_since_ = now();
-    next_line_ = kFirstLine;
+    next_line_ = kFirstLineDelay;
     note_.clear();
   }
   const Duration quiet = now() - quiet_since_;
   if (terminal_.is_live()) {
-    terminal_.set_footer(what_.is_shown_at_once || quiet >= kQuiet ? line() : "");
+    terminal_.set_footer(label_.is_shown_at_once || quiet >= kFooterDelay ? line() : "");
   } else if (quiet >= next_line_) {
     terminal_.print_error(line() + "\n");
     outputs_ = terminal_.outputs();
-    next_line_ += std::min(next_line_, kLongestPause);
+    next_line_ += std::min(next_line_, kMaxLineInterval);
   }
 }
 
 std::string Activity::line() const {
-  std::string text = fmt::format("[{} elapsed] {}", elapsed_text(now() - what_.since), what_.text);
+  std::string text = fmt::format("[{} elapsed] {}", elapsed_text(now() - label_.since), label_.text);
   if (!note_.empty()) text += ", " + note_;
   const auto width = static_cast<std::size_t>(std::max(terminal_.width() - 1, 20));
   if (!terminal_.is_live() || text.size() <= width) return text;
@@ -76,22 +76,22 @@ std::string Activity::line() const {
   return text.substr(0, end) + "...";
 }
 
-Doing::Doing(const Context& context, std::string what, bool is_shown_at_once) : activity_(context.activity) {
+Doing::Doing(const Context& context, std::string text, bool is_shown_at_once) : activity_(context.activity) {
   if (activity_ == nullptr) return;
-  before_ = std::exchange(activity_->what_, {std::move(what), activity_->now(), is_shown_at_once});
-  if (activity_->is_on_ && !activity_->what_.text.empty()) activity_->look();
+  previous_ = std::exchange(activity_->label_, {std::move(text), activity_->now(), is_shown_at_once});
+  if (activity_->is_on_ && !activity_->label_.text.empty()) activity_->refresh();
 }
 
 Doing::~Doing() {
   if (activity_ == nullptr) return;
-  activity_->what_ = std::move(before_);
+  activity_->label_ = std::move(previous_);
   activity_->terminal_.set_footer("");
 }
 
-void Doing::say(std::string what) {
+void Doing::update(std::string text) {
   if (activity_ == nullptr) return;
-  activity_->what_.text = std::move(what);
-  if (activity_->is_on_ && activity_->what_.is_shown_at_once) activity_->look();
+  activity_->label_.text = std::move(text);
+  if (activity_->is_on_ && activity_->label_.is_shown_at_once) activity_->refresh();
 }
 
 }  // namespace terrace::cli

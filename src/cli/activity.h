@@ -23,29 +23,29 @@ class Activity {
   Activity& operator=(const Activity&) = delete;
 
   // Shows the status line until end(). `text` is the default, which a Doing overrides.
-  void begin(std::string what);
+  void begin(std::string text);
   void end();
   // Adds the slow request that the command waits for to the status line.
   void note(std::string_view entry);
 
  private:
   friend class Doing;
-  struct What {
+  struct Label {
     std::string text;
     Duration since{0};
     bool is_shown_at_once = false;
   };
 
-  Task<void> watch();
-  void look();
+  Task<void> refresh_periodically();
+  void refresh();
   std::string line() const;
   Duration now() const { return loop_.clock().monotonic(); }
 
   Terminal& terminal_;
   Loop& loop_;
   bool is_on_ = false;
-  bool is_watched_ = false;
-  What what_;
+  bool is_spawned_ = false;
+  Label label_;
   std::string note_;
   std::size_t outputs_ = 0;  // the terminal's count of writes at the last refresh
   Duration quiet_since_{0};
@@ -56,16 +56,16 @@ class Activity {
 class Doing {
  public:
   // With `is_shown_at_once`, the line appears without a period of silence.
-  Doing(const Context& context, std::string what, bool is_shown_at_once = false);
+  Doing(const Context& context, std::string text, bool is_shown_at_once = false);
   ~Doing();
   Doing(const Doing&) = delete;
   Doing& operator=(const Doing&) = delete;
   // Changes the text, for example to show progress. The elapsed time keeps running.
-  void say(std::string what);
+  void update(std::string text);
 
  private:
   Activity* activity_;
-  Activity::What before_;
+  Activity::Label previous_;
 };
 
 // Forwards entries to another log, and shows those about slow requests in the status line.

@@ -15,11 +15,11 @@ Task<Result<std::vector<ScalingActivity>, aws::ApiError>> read_activities(aws::B
   nlohmann::json params = nlohmann::json::object();
   params["AutoScalingGroupName"] = std::move(group);
   params["MaxRecords"] = kLatest;
-  const aws::ApiResult answer =
+  const aws::ApiResult response =
       co_await backend.client().call("autoscaling", "DescribeScalingActivities", std::move(params));
-  if (!answer) co_return Failure<aws::ApiError>{answer.error()};
+  if (!response) co_return Failure<aws::ApiError>{response.error()};
   std::vector<ScalingActivity> activities;
-  for (const nlohmann::json& each : list_at(*answer, "Activities")) {
+  for (const nlohmann::json& each : list_at(*response, "Activities")) {
     activities.push_back({whole_seconds(aws::parse_timestamp(text_at(each, "StartTime")).value_or(Duration{0})),
                           text_at(each, "Description"), text_at(each, "StatusCode"), text_at(each, "StatusMessage")});
   }

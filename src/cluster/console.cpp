@@ -16,12 +16,12 @@ Task<Result<std::string, aws::ApiError>> read_console(aws::Backend& backend, std
   params["InstanceId"] = std::move(instance);
   nlohmann::json latest = params;
   latest["Latest"] = true;
-  aws::ApiResult answer = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(latest));
+  aws::ApiResult response = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(latest));
   // Only running Nitro instances have a latest output. For the others, EC2 keeps the output of the last boot.
-  if (!answer && answer.error().status == 400)
-    answer = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(params));
-  if (!answer) co_return Failure<aws::ApiError>{answer.error()};
-  const std::string output = text_at(*answer, "Output");
+  if (!response && response.error().status == 400)
+    response = co_await backend.client().call("ec2", "GetConsoleOutput", std::move(params));
+  if (!response) co_return Failure<aws::ApiError>{response.error()};
+  const std::string output = text_at(*response, "Output");
   co_return plain_console_text(base64_decode(output).value_or(output));
 }
 

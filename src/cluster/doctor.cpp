@@ -47,7 +47,7 @@ class Examination {
         stacks_(std::move(stacks)),
         created_(std::move(created)),
         optional_(std::move(optional)),
-        groups_(wanted_groups(values, stacks_)) {}
+        groups_(desired_groups(values, stacks_)) {}
 
   Task<std::vector<Finding>> run() {
     co_await clock();
@@ -68,7 +68,7 @@ class Examination {
     findings_.push_back({level, name, std::move(text), std::move(fix)});
   }
 
-  Task<aws::ApiResult> ask(std::string service, std::string operation, Json params) {
+  Task<aws::ApiResult> call(std::string service, std::string operation, Json params) {
     aws::CallOptions options;
     options.max_attempts = 2;
     co_return co_await backend_.client().call(std::move(service), std::move(operation), std::move(params),
@@ -81,9 +81,9 @@ class Examination {
   }
 
   // Returns the stacks that launch each instance type.
-  std::map<std::string, std::set<std::string>> wanted_types() const {
+  std::map<std::string, std::set<std::string>> desired_types() const {
     std::map<std::string, std::set<std::string>> types;
-    for (const WantedGroup& group : groups_) {
+    for (const DesiredGroup& group : groups_) {
       for (const std::string& type : group.types) types[type].insert(group.role);
     }
     return types;
@@ -95,10 +95,10 @@ class Examination {
     request.url =
         own.empty() ? fmt::format("https://sts.{}.{}/", backend_.region(), backend_.partition().dns_suffix) : own + "/";
     request.timeout = std::chrono::seconds(10);
-    const HttpResult answer = co_await backend_.network().send(std::move(request));
+    const HttpResult response = co_await backend_.network().send(std::move(request));
     std::optional<Duration> theirs;
-    if (answer) {
-      const std::string* date = find_header(answer->headers, "date");
+    if (response) {
+      const std::string* date = find_header(response->headers, "date");
       if (date != nullptr) theirs = aws::parse_timestamp(*date);
     }
     if (!theirs)
@@ -115,18 +115,18 @@ class Examination {
   Task<void> zones() {
     Json params = Json::object();
     params["Filters"] = filter_by("zone-type", {"availability-zone"});
-    const aws::ApiResult answer = co_await ask("ec2", "DescribeAvailabilityZones", std::move(params));
-    if (!answer) {
-      const bool is_off = answer.error().code == "OptInRequired" || answer.error().code == "AuthFailure";
-      co_return found(Level::kError, "region", answer.error().describe(),
+    const aws::ApiResult response = co_await call("ec2", "DescribeAvailabilityZones", std::move(params));
+    if (!response) {
+      const bool is_off = response.error().code == "OptInRequired" || response.error().code == "AuthFailure";
+      co_return found(Level::kError, "region", response.error().describe(),
                       is_off ? "Enable the region for your account in the AWS console, or choose another." : kPolicy);
     }
-    for (const Json& zone : answer->value("AvailabilityZones", Json::array())) {
+    for (const Json& zone : response->value("AvailabilityZones", Json::array())) {
       if (zone.value("State", "") == "available") zones_.push_back(zone.value("ZoneName", ""));
     }
     std::sort(zones_.begin(), zones_.end());
-    const auto wanted = static_cast<std::size_t>(values_.number("zone_count", 3));
-    if (zones_.size() > wanted) zones_.resize(wanted);
+    const auto desired = static_cast<std::size_t>(values_.number("zone_count", 3));
+    if (zones_.size() > desired) zones_.resize(desired);
     found(Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
   }
 
@@ -136,8 +136,8 @@ class Examination {
     if (!given.empty()) {
       Json params = Json::object();
       params["Filters"] = filter_by("image-id", {given});
-      const aws::ApiResult answer = co_await ask("ec2", "DescribeImages", std::move(params));
-      if (answer && !answer->value("Images", Json::array()).empty()) {
+      const aws::ApiResult response = co_await call("ec2", "DescribeImages", std::move(params));
+      if (response && !response->value("Images", Json::array()).empty()) {
         image_ = given;
         co_return found(Level::kOk, "image", given);
       }
@@ -161,24 +161,24 @@ class Examination {
   Task<void> types() {
     if (groups_.empty() || zones_.empty()) co_return;
     std::vector<std::string> names;
-    for (const auto& [name, roles] : wanted_types()) names.push_back(name);
+    for (const auto& [name, roles] : desired_types()) names.push_back(name);
     Json params = Json::object();
     params["LocationType"] = "availability-zone";
     params["Filters"] = filter_by("instance-type", names);
-    const aws::ApiResult answer = co_await ask("ec2", "DescribeInstanceTypeOfferings", std::move(params));
-    if (!answer) co_return found(Level::kWarning, "types", answer.error().describe(), kPolicy);
+    const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypeOfferings", std::move(params));
+    if (!response) co_return found(Level::kWarning, "types", response.error().describe(), kPolicy);
     std::map<std::string, std::set<std::string>> offered;
-    for (const Json& offer : answer->value("InstanceTypeOfferings", Json::array()))
+    for (const Json& offer : response->value("InstanceTypeOfferings", Json::array()))
       offered[offer.value("InstanceType", "")].insert(offer.value("Location", ""));
-    bool all_there = true;
+    bool all_offered = true;
     for (const std::string& name : names) {
       std::vector<std::string> missing;
       for (const std::string& zone : zones_) {
         if (!offered[name].contains(zone)) missing.push_back(zone);
       }
       if (missing.empty()) continue;
-      all_there = false;
-      if (missing.size() == zones_.size()) refused_types_.insert(name);
+      all_offered = false;
+      if (missing.size() == zones_.size()) rejected_types_.insert(name);
       if (missing.size() == zones_.size())
         found(Level::kError, "types", fmt::format("{} is not offered in {}", name, backend_.region()),
               "Set another instance type in cluster.tfvars.");
@@ -186,7 +186,7 @@ class Examination {
         found(Level::kWarning, "types", fmt::format("{} is not offered in {}", name, fmt::join(missing, ", ")),
               "The nodes are spread over the other zones. For all of them, set another instance type.");
     }
-    if (all_there) found(Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
+    if (all_offered) found(Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
   }
 
   // Describes one type per request, because EC2 rejects a whole request that has an unknown name.
@@ -194,19 +194,20 @@ class Examination {
     if (types_.contains(name)) co_return;
     Json params = Json::object();
     params["InstanceTypes"] = Json::array({name});
-    const aws::ApiResult answer = co_await ask("ec2", "DescribeInstanceTypes", std::move(params));
-    if (answer && !list_at(*answer, "InstanceTypes").empty()) types_[name] = list_at(*answer, "InstanceTypes").front();
+    const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypes", std::move(params));
+    if (response && !list_at(*response, "InstanceTypes").empty())
+      types_[name] = list_at(*response, "InstanceTypes").front();
   }
 
   Task<void> describe_types() {
-    const std::map<std::string, std::set<std::string>> wanted = wanted_types();
-    for (const auto& each : wanted) co_await describe_type(each.first);
+    const std::map<std::string, std::set<std::string>> desired = desired_types();
+    for (const auto& each : desired) co_await describe_type(each.first);
   }
 
   // Only the commercial partition has the Free plan. Accounts from before July 2025 have no plan at all.
   Task<void> account_plan() {
     if (backend_.partition().id != "aws") co_return;
-    const aws::ApiResult plan = co_await ask("freetier", "GetAccountPlanState", Json::object());
+    const aws::ApiResult plan = co_await call("freetier", "GetAccountPlanState", Json::object());
     if (!plan && plan.error().code != "ResourceNotFoundException")
       found(Level::kWarning, "plan", "Cannot tell whether the account is on the Free plan: " + plan.error().describe(),
             is_denied(plan.error()) ? kPolicy : "See Billing and Cost Management in the AWS console.");
@@ -225,10 +226,10 @@ class Examination {
   }
 
   void free_plan_types() {
-    for (const WantedGroup& group : groups_) {
+    for (const DesiredGroup& group : groups_) {
       for (const std::string& type : group.types) {
         if (!types_.contains(type) || types_[type].value("FreeTierEligible", true)) continue;
-        refused_types_.insert(type);
+        rejected_types_.insert(type);
         found(level_for({group.role}), "plan",
               fmt::format("the Free plan does not launch {} for the stack {}", type, group.role),
               fmt::format("Set {} in cluster.tfvars to a type that it allows: t3.micro, t3.small, c7i-flex.large or "
@@ -252,11 +253,11 @@ class Examination {
   }
 
   // Reports a dry run unless it succeeded, which only DryRunOperation shows. `stacks` would send the real request.
-  void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& answer) {
-    if (answer)
+  void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& response) {
+    if (response)
       return found(Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
                    "Check whether it created something, and delete that.");
-    const aws::ApiError& error = answer.error();
+    const aws::ApiError& error = response.error();
     if (error.code == "DryRunOperation") return;
     Level level = level_for(stacks);
     std::string fix =
@@ -288,9 +289,9 @@ class Examination {
     };
     std::vector<Trial> trials;
     trials.push_back({"vpc", "ec2", "CreateVpc", {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}}});
-    const std::map<std::string, std::set<std::string>> wanted = wanted_types();
-    for (const auto& [type, roles] : wanted) {
-      if (image_.empty() || refused_types_.contains(type)) continue;
+    const std::map<std::string, std::set<std::string>> desired = desired_types();
+    for (const auto& [type, roles] : desired) {
+      if (image_.empty() || rejected_types_.contains(type)) continue;
       Json launch = {{"DryRun", true}, {"MinCount", 1}, {"MaxCount", 1}, {"InstanceType", type}, {"ImageId", image_}};
       trials.push_back({roles.begin()->c_str(), "ec2", "RunInstances", std::move(launch)});
     }
@@ -309,16 +310,16 @@ class Examination {
       const std::string operation = fmt::format("{}:{}", trial.service, trial.operation);
       const std::string type = text_at(trial.params, "InstanceType");
       const bool is_dry_run = trial.params.contains("DryRun");
-      const aws::ApiResult answer = co_await ask(trial.service, trial.operation, std::move(trial.params));
-      if (answer || answer.error().code == "DryRunOperation") ++tried;
-      if (!answer && is_denied(answer.error()))
+      const aws::ApiResult response = co_await call(trial.service, trial.operation, std::move(trial.params));
+      if (response || response.error().code == "DryRunOperation") ++tried;
+      if (!response && is_denied(response.error()))
         denied.insert(operation);
       else if (!type.empty())
-        judge_dry_run("launching a " + type, wanted.at(type), answer);
+        judge_dry_run("launching a " + type, desired.at(type), response);
       else if (is_dry_run)
-        judge_dry_run("creating a VPC", {trial.stack}, answer);
-      else if (!answer)
-        found(Level::kWarning, "service", fmt::format("{} failed: {}", operation, answer.error().describe()),
+        judge_dry_run("creating a VPC", {trial.stack}, response);
+      else if (!response)
+        found(Level::kWarning, "service", fmt::format("{} failed: {}", operation, response.error().describe()),
               fmt::format("The stack {} needs this service. Run \"terrace doctor\" again later.", trial.stack));
     }
     if (denied.empty())
@@ -331,16 +332,16 @@ class Examination {
   Task<std::optional<double>> quota(std::string service, std::string code) {
     for (const char* operation : {"GetServiceQuota", "GetAWSDefaultServiceQuota"}) {
       Json params = {{"ServiceCode", service}, {"QuotaCode", code}};
-      const aws::ApiResult answer = co_await ask("service-quotas", operation, std::move(params));
-      if (answer && answer->contains("Quota") && (*answer)["Quota"].contains("Value"))
-        co_return (*answer)["Quota"]["Value"].get<double>();
+      const aws::ApiResult response = co_await call("service-quotas", operation, std::move(params));
+      if (response && response->contains("Quota") && (*response)["Quota"].contains("Value"))
+        co_return (*response)["Quota"]["Value"].get<double>();
     }
     co_return std::nullopt;
   }
 
   Task<void> vpc_quota() {
     if (!stacks_.contains("vpc") || created_.contains("vpc")) co_return;
-    const aws::ApiResult vpcs = co_await ask("ec2", "DescribeVpcs", Json::object());
+    const aws::ApiResult vpcs = co_await call("ec2", "DescribeVpcs", Json::object());
     if (!vpcs) co_return cannot_count("VPCs", vpcs.error());
     const std::optional<double> allowed = co_await quota("vpc", "L-F678F1CE");
     findings_.push_back(quota_finding("VPCs", static_cast<int>(list_at(*vpcs, "Vpcs").size()), 1, allowed));
@@ -373,8 +374,8 @@ class Examination {
     std::map<std::string, int> vcpus;
     for (const auto& [name, type] : types_)
       vcpus[name] = static_cast<int>(number_at(object_at(type, "VCpuInfo"), "DefaultVCpus"));
-    for (const auto& [name, roles] : wanted_types()) {
-      if (!vcpus.contains(name) && !refused_types_.contains(name))
+    for (const auto& [name, roles] : desired_types()) {
+      if (!vcpus.contains(name) && !rejected_types_.contains(name))
         found(Level::kWarning, "quota", fmt::format("Cannot read how many vCPUs a {} has, so it is not counted", name),
               kPolicy);
     }
@@ -425,19 +426,19 @@ class Examination {
                      "trail " + cluster,
                      "trailList"});
     std::vector<std::string> taken;
-    std::size_t asked = 0;
+    std::size_t checked = 0;
     for (Name& name : names) {
       if (!stacks_.contains(name.stack) || created_.contains(name.stack)) continue;
-      ++asked;
+      ++checked;
       const bool is_bucket = std::string_view(name.service) == "s3";
-      const aws::ApiResult answer = co_await ask(name.service, name.operation, std::move(name.params));
+      const aws::ApiResult response = co_await call(name.service, name.operation, std::move(name.params));
       // S3 denies access to a bucket that another account owns.
-      const bool is_taken = answer ? *name.list == '\0' || !answer->value(name.list, Json::array()).empty()
-                                   : is_bucket && answer.error().status == 403;
+      const bool is_taken = response ? *name.list == '\0' || !response->value(name.list, Json::array()).empty()
+                                     : is_bucket && response.error().status == 403;
       if (is_taken) taken.push_back(std::move(name.text));
     }
-    if (asked == 0) co_return;
-    if (taken.empty()) co_return found(Level::kOk, "names", fmt::format("{} names are free", asked));
+    if (checked == 0) co_return;
+    if (taken.empty()) co_return found(Level::kOk, "names", fmt::format("{} names are free", checked));
     found(Level::kError, "names", fmt::format("taken already: {}", fmt::join(taken, ", ")),
           "If they belong to this cluster, its states are missing here: restore them. Otherwise choose another "
           "cluster_name.");
@@ -448,9 +449,9 @@ class Examination {
   std::set<std::string> stacks_;
   std::set<std::string> created_;
   std::set<std::string> optional_;
-  std::vector<WantedGroup> groups_;
-  std::map<std::string, Json> types_;  // EC2's descriptions of instance types
-  std::set<std::string> refused_types_;  // already reported as impossible to launch
+  std::vector<DesiredGroup> groups_;
+  std::map<std::string, Json> types_;     // EC2's descriptions of instance types
+  std::set<std::string> rejected_types_;  // already reported as impossible to launch
   std::vector<std::string> zones_;
   std::string image_;
   std::vector<Finding> findings_;

@@ -43,7 +43,7 @@ class VcpuCounter {
   VcpuCounter(const std::vector<RunningInstance>& running, const std::map<std::string, int>& vcpus)
       : running_(running), vcpus_(vcpus) {}
 
-  void add(const WantedGroup& group, bool is_optional) {
+  void add(const DesiredGroup& group, bool is_optional) {
     // Running nodes stay until a roll, whatever their type. AWS launches on-demand nodes first.
     const int runs = static_cast<int>(std::ranges::count(running_, group.role, &RunningInstance::role));
     const int runs_on_demand = static_cast<int>(std::ranges::count_if(
@@ -79,16 +79,16 @@ class VcpuCounter {
     return sum;
   }
 
-  void add_nodes(const std::string& role, const std::string& type, bool is_spot, int wanted, int missing,
+  void add_nodes(const std::string& role, const std::string& type, bool is_spot, int desired, int missing,
                  bool is_optional) {
     const VcpuDemand empty = quota_of(type, is_spot);
     const std::string& code = empty.quota_code;
-    if (wanted == 0 || size(type) == 0 || code.empty()) return;
+    if (desired == 0 || size(type) == 0 || code.empty()) return;
     VcpuDemand& demand = demands_.try_emplace(code, empty).first->second;
     (is_optional ? demand.needed_optional : demand.needed) += missing * size(type);
     if (is_optional) return;
     // A roll changes the running nodes to the desired type, and launches each before it terminates an old one.
-    demand.roll += std::max(0, (wanted - missing) * size(type) - used(code, &role));
+    demand.roll += std::max(0, (desired - missing) * size(type) - used(code, &role));
     largest_node_[code] = std::max(largest_node_[code], size(type));
   }
 
@@ -100,8 +100,8 @@ class VcpuCounter {
 
 }  // namespace
 
-std::vector<WantedGroup> wanted_groups(const Values& values, const std::set<std::string>& stacks) {
-  std::vector<WantedGroup> groups;
+std::vector<DesiredGroup> desired_groups(const Values& values, const std::set<std::string>& stacks) {
+  std::vector<DesiredGroup> groups;
   for (const std::string role : {"etcd", "worker", "admiral"}) {
     if (!stacks.contains(role)) continue;
     const std::string size = role + "_size", spot = role + "_spot", type = role + "_instance_type";
@@ -121,11 +121,11 @@ std::vector<WantedGroup> wanted_groups(const Values& values, const std::set<std:
   return groups;
 }
 
-std::vector<VcpuDemand> vcpu_demands(const std::vector<WantedGroup>& groups, const std::set<std::string>& optional,
+std::vector<VcpuDemand> vcpu_demands(const std::vector<DesiredGroup>& groups, const std::set<std::string>& optional,
                                      const std::vector<RunningInstance>& running,
                                      const std::map<std::string, int>& vcpus) {
   VcpuCounter counter(running, vcpus);
-  for (const WantedGroup& group : groups) counter.add(group, optional.contains(group.role));
+  for (const DesiredGroup& group : groups) counter.add(group, optional.contains(group.role));
   return counter.take();
 }
 

@@ -14,16 +14,16 @@ namespace terrace::cluster {
 inline constexpr const char* kIncreaseQuota =
     "Request an increase under Service Quotas in the AWS console. For a new account this takes some time.";
 
-struct WantedGroup {
+struct DesiredGroup {
   std::string role;
-  std::string variable;  // the variable that sets its types
+  std::string variable;            // the variable that sets its types
   std::vector<std::string> types;  // on-demand nodes get the first, spot nodes any
   int on_demand = 0;
   int spot = 0;
 };
 
 // Returns the node groups that these stacks configure.
-std::vector<WantedGroup> wanted_groups(const Values& values, const std::set<std::string>& stacks);
+std::vector<DesiredGroup> desired_groups(const Values& values, const std::set<std::string>& stacks);
 
 struct RunningInstance {
   std::string type;
@@ -36,13 +36,13 @@ struct VcpuDemand {
   std::string quota_code;
   std::string what;  // "vCPUs", "spot vCPUs"
   int in_use = 0;
-  int needed = 0;  // for the nodes that are not running yet
+  int needed = 0;           // for the nodes that are not running yet
   int needed_optional = 0;  // the same for the groups of optional stacks
-  int roll = 0;  // for a roll, in addition to `needed`
+  int roll = 0;             // for a roll, in addition to `needed`
 };
 
 // Returns a demand for each quota that a group uses. Instance types that are missing in `vcpus` are not counted.
-std::vector<VcpuDemand> vcpu_demands(const std::vector<WantedGroup>& groups, const std::set<std::string>& optional,
+std::vector<VcpuDemand> vcpu_demands(const std::vector<DesiredGroup>& groups, const std::set<std::string>& optional,
                                      const std::vector<RunningInstance>& running,
                                      const std::map<std::string, int>& vcpus);
 

@@ -22,9 +22,9 @@ Json size_json(const GroupSize& size) {
   return Json{{"desired", size.desired}, {"max", size.max}};
 }
 
-std::optional<GroupSize> size_of(const Json& note, const char* member) {
-  const auto found = note.find(member);
-  if (found == note.end() || !found->is_object()) return std::nullopt;
+std::optional<GroupSize> size_of(const Json& record, const char* member) {
+  const auto found = record.find(member);
+  if (found == record.end() || !found->is_object()) return std::nullopt;
   const Json desired = found->value("desired", Json()), max = found->value("max", Json());
   if (!desired.is_number_integer() || !max.is_number_integer()) return std::nullopt;
   return GroupSize{desired.get<int64_t>(), max.get<int64_t>()};
@@ -45,25 +45,25 @@ std::vector<std::string> fetched_keys(const std::string& configuration, const st
 
 }  // namespace
 
-std::string to_text(const RollNote& note) {
+std::string to_text(const RollRecord& record) {
   Json text = Json::object();
-  if (note.before)
-    text["before"] = {{"template", note.before->template_version}, {"configuration", note.before->configuration}};
-  if (note.usual) text["usual"] = size_json(*note.usual);
-  if (note.grown) text["grown"] = size_json(*note.grown);
+  if (record.before)
+    text["before"] = {{"template", record.before->template_version}, {"configuration", record.before->configuration}};
+  if (record.usual) text["usual"] = size_json(*record.usual);
+  if (record.grown) text["grown"] = size_json(*record.grown);
   return text.dump();
 }
 
-RollNote parse_roll_note(const std::string& text) {
-  RollNote note;
+RollRecord parse_roll_record(const std::string& text) {
+  RollRecord record;
   const Json read = checked_json(text);
-  if (!read.is_object()) return note;
+  if (!read.is_object()) return record;
   const auto before = read.find("before");
   if (before != read.end() && before->is_object())
-    note.before = Launch{text_at(*before, "template"), text_at(*before, "configuration")};
-  note.usual = size_of(read, "usual");
-  note.grown = size_of(read, "grown");
-  return note;
+    record.before = Launch{text_at(*before, "template"), text_at(*before, "configuration")};
+  record.usual = size_of(read, "usual");
+  record.grown = size_of(read, "grown");
+  return record;
 }
 
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations) {
@@ -72,7 +72,7 @@ Launch launch_of(const Node& node, const std::vector<Configuration>& configurati
   return {node.template_version, had == configurations.end() ? std::string() : had->version_id};
 }
 
-std::string roll_note_key(const std::string& role) {
+std::string roll_record_key(const std::string& role) {
   return role + "/roll.json";
 }
 
@@ -130,9 +130,9 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
   const Result<std::vector<Configuration>, aws::ApiError> versions =
       co_await read_configurations(backend, bucket, role);
   if (!versions) co_return Failure<aws::ApiError>{versions.error()};
-  const auto wanted = std::find_if(versions->begin(), versions->end(),
+  const auto target = std::find_if(versions->begin(), versions->end(),
                                    [&](const Configuration& each) { return each.version_id == version_id; });
-  if (version_id.empty() || wanted == versions->end())
+  if (version_id.empty() || target == versions->end())
     co_return std::string("the previous configuration no longer exists: AWS keeps it for 30 days");
   Json more = Json::object({{"VersionId", version_id}});
   const Result<std::optional<aws::StoredObject>, aws::ApiError> before =
@@ -140,12 +140,12 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
   if (!before) co_return Failure<aws::ApiError>{before.error()};
   const std::string text = before->has_value() ? (*before)->body : std::string();
   for (const std::string& fetched : fetched_keys(text, bucket)) {
-    const Result<std::vector<std::string>, aws::ApiError> there = co_await aws::list_objects(backend, bucket, fetched);
-    if (!there) co_return Failure<aws::ApiError>{there.error()};
-    if (std::find(there->begin(), there->end(), fetched) == there->end())
+    const Result<std::vector<std::string>, aws::ApiError> listed = co_await aws::list_objects(backend, bucket, fetched);
+    if (!listed) co_return Failure<aws::ApiError>{listed.error()};
+    if (std::find(listed->begin(), listed->end(), fetched) == listed->end())
       co_return std::string("the agent of the previous configuration is no longer in the bucket");
   }
-  for (auto newer = versions->begin(); newer != wanted; ++newer) {
+  for (auto newer = versions->begin(); newer != target; ++newer) {
     Json params = Json::object({{"Bucket", bucket}, {"Key", key}, {"VersionId", newer->version_id}});
     const aws::ApiResult deleted = co_await backend.client().call("s3", "DeleteObject", std::move(params));
     if (!deleted) co_return Failure<aws::ApiError>{deleted.error()};

@@ -31,22 +31,22 @@ struct GroupSize {
 };
 
 // The record that a roll stores in the bucket, for resuming it and for `roll -back`.
-struct RollNote {
-  std::optional<Launch> before;  // the launch settings before the last roll
+struct RollRecord {
+  std::optional<Launch> before;    // the launch settings before the last roll
   std::optional<GroupSize> usual;  // the group's size before a surge
   std::optional<GroupSize> grown;  // the group's size during the surge
-  bool operator==(const RollNote&) const = default;
+  bool operator==(const RollRecord&) const = default;
 };
 
-std::string to_text(const RollNote& note);
+std::string to_text(const RollRecord& record);
 // Returns an empty record if the text is invalid.
-RollNote parse_roll_note(const std::string& text);
+RollRecord parse_roll_record(const std::string& text);
 
 // Returns the launch settings of a node. `configurations` is sorted newest first.
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations);
 
 // Returns the S3 key of a role's record.
-std::string roll_note_key(const std::string& role);
+std::string roll_record_key(const std::string& role);
 
 // Returns the versions of a role's configuration, newest first.
 Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws::Backend& backend, std::string bucket,

@@ -47,10 +47,10 @@ Task<Result<std::vector<std::string>, aws::ApiError>> find_leftovers(aws::Backen
   std::vector<std::string> found;
   const std::vector<Listing> listings = listings_of(cluster, backend.account_id);
   for (const Listing& listing : listings) {
-    const aws::ApiResult answer =
+    const aws::ApiResult response =
         co_await backend.client().call_all(listing.service, listing.operation, listing.params);
-    if (!answer) co_return Failure<aws::ApiError>{answer.error()};
-    for (const Json& each : list_at(*answer, listing.list)) {
+    if (!response) co_return Failure<aws::ApiError>{response.error()};
+    for (const Json& each : list_at(*response, listing.list)) {
       const std::string name = text_at(each, listing.name);
       if (name.starts_with(listing.prefix)) found.push_back(listing.kind + (" " + name));
     }

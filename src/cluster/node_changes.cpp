@@ -21,8 +21,8 @@ std::string what_changes(const NodeChange& change) {
     parts.push_back(change.image_after.empty()
                         ? "another image"
                         : fmt::format("image {} -> {}", change.image_before, change.image_after));
-  if (change.is_launched_otherwise) parts.emplace_back("launch template");
-  if (change.is_configured_otherwise) parts.emplace_back("configuration");
+  if (change.changes_launch_template) parts.emplace_back("launch template");
+  if (change.changes_configuration) parts.emplace_back("configuration");
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
@@ -52,13 +52,13 @@ std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Pla
           node.image_before = image;
           node.image_after = text_of(after, "image_id");
         } else {
-          node.is_launched_otherwise = true;
+          node.changes_launch_template = true;
         }
       } else if (type == "aws_s3_object" && text_of(before, "key") == stack + "/ignition.json") {
-        node.is_configured_otherwise = true;
+        node.changes_configuration = true;
       }
     }
-    if (!node.image_before.empty() || node.is_launched_otherwise || node.is_configured_otherwise)
+    if (!node.image_before.empty() || node.changes_launch_template || node.changes_configuration)
       found.push_back(std::move(node));
   }
   return found;

@@ -12,11 +12,11 @@
 namespace terrace::cluster {
 
 struct NodeChange {
-  std::string role;                    // the stack's name
-  std::string image_before;  // empty if the image does not change
-  std::string image_after;  // empty if it is unknown until the apply
-  bool is_launched_otherwise = false;  // another instance type, disks and so on
-  bool is_configured_otherwise = false;
+  std::string role;                      // the stack's name
+  std::string image_before;              // empty if the image does not change
+  std::string image_after;               // empty if it is unknown until the apply
+  bool changes_launch_template = false;  // another instance type, disks and so on
+  bool changes_configuration = false;
 };
 
 // Returns a change for each stack whose plan updates the launch template or configuration of an existing group.

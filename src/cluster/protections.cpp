@@ -103,7 +103,7 @@ Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vect
   co_return Status<aws::ApiError>();
 }
 
-bool let_buckets_be_emptied(state::State& state, const std::vector<Protection>& protections) {
+bool set_force_destroy(state::State& state, const std::vector<Protection>& protections) {
   bool changed = false;
   for (auto& [address, resource] : state.resources) {
     if (address.mode != state::Mode::kManaged || address.type != "aws_s3_bucket") continue;

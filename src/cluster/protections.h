@@ -34,6 +34,6 @@ std::vector<std::string> final_snapshots(const Destructions& plans);
 Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vector<Protection> protections);
 
 // Sets force_destroy in a stack's state for the buckets in `protections`. Returns false if the state has none of them.
-bool let_buckets_be_emptied(state::State& state, const std::vector<Protection>& protections);
+bool set_force_destroy(state::State& state, const std::vector<Protection>& protections);
 
 }  // namespace terrace::cluster

@@ -14,7 +14,7 @@ namespace terrace::cluster {
 enum class Condition : uint8_t {
   kNeverCreated,
   kTakenDown,
-  kInStep,
+  kUpToDate,
   kChanged,
   kDrifted,
   kInterrupted,
@@ -26,7 +26,7 @@ enum class Condition : uint8_t {
 struct StackStatus {
   std::string name;
   std::vector<std::string> needs;  // the stacks that it depends on
-  Condition condition = Condition::kInStep;
+  Condition condition = Condition::kUpToDate;
   std::size_t objects = 0;
   plan::Counts counts;
   std::vector<std::string> drifted;  // the address and changed attributes of each drifted object

@@ -106,7 +106,7 @@ class Checker {
 
   // Adds a diagnostic once, even if several stacks declare the same variable.
   void add(Diagnostic diagnostic) {
-    if (said_.insert(diagnostic.summary + diagnostic.detail).second) found_.add(std::move(diagnostic));
+    if (reported_.insert(diagnostic.summary + diagnostic.detail).second) found_.add(std::move(diagnostic));
   }
 
   // Returns the option or environment variable that sets a value, or an empty string if cluster.tfvars does.
@@ -182,7 +182,7 @@ class Checker {
   std::vector<SourceFilePtr>& sources_;
   Checked<hcl::File> file_;
   std::map<std::string, hcl::Attribute> lines_;
-  std::set<std::string> said_;
+  std::set<std::string> reported_;
   Diagnostics found_;
 };
 

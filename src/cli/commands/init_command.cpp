@@ -28,7 +28,7 @@ namespace {
 // Installs the missing modules. Calls `print` for each step and `show` with the diagnostics. Returns false after
 // errors.
 bool install_modules(Context& context, const RunFlags& run, bool again,
-                     const std::function<void(const std::string&)>& say,
+                     const std::function<void(const std::string&)>& print,
                      const std::function<void(const Diagnostics&)>& show) {
   SystemProcesses processes(context.network);
   AwsAccess aws(context);
@@ -36,7 +36,7 @@ bool install_modules(Context& context, const RunFlags& run, bool again,
       context.files, context.network, processes,
       [&context](const std::string& name) { return context.environment.get(name); },
       [&](modules::BucketDownload download) { return download_from_bucket(aws, context.files, std::move(download)); }};
-  modules::Installer installer(effects, data_directory(context.environment), say);
+  modules::Installer installer(effects, data_directory(context.environment), print);
   const config::VariableSources variables = run.settings(context, "").variables;
   const Diagnostics diagnostics = context.loop.run(installer.install(again, variables));
   show(diagnostics);
@@ -110,22 +110,22 @@ int init_here(Context& context, const InitOptions& options) {
     print_init_line(context, "initializing_backend_message", "Initializing the backend...");
     print_init_line(context, "initializing_modules_message", "Initializing modules...");
   }
-  const auto say = [&](const std::string& line) {
+  const auto print = [&](const std::string& line) {
     if (json && (line.starts_with("Downloading") || line.starts_with("- ")))
       print_json_line(context, "info", line, "log", nlohmann::ordered_json::object());
     if (!json) context.print(line + "\n");
   };
   const auto show = [&view](const Diagnostics& found) { view->diagnostics(found); };
-  if (options.get && !install_modules(context, options.run, options.upgrade, say, show)) return 1;
+  if (options.get && !install_modules(context, options.run, options.upgrade, print, show)) return 1;
   Diagnostics diagnostics = operation.load();
   BackendSetup setup(context, context.files, providers.backends(), options.setup);
   if (options.backend && !diagnostics.has_errors()) diagnostics.append(setup.run(*operation.configuration().root));
   bool is_external = false;
-  ProviderSetup wanted{options.plugins, options.backend};
-  wanted.install.upgrade = options.upgrade;
+  ProviderSetup provider_setup{options.plugins, options.backend};
+  provider_setup.install.upgrade = options.upgrade;
   if (!diagnostics.has_errors())
-    diagnostics.append(
-        install_providers(context, operation, providers.registry(working_directory()), wanted, say, &is_external));
+    diagnostics.append(install_providers(context, operation, providers.registry(working_directory()), provider_setup,
+                                         print, &is_external));
   view->diagnostics(diagnostics);
   if (diagnostics.has_errors()) return 1;
   if (json) {
@@ -148,19 +148,19 @@ std::string fetched_module(Context& context, const std::string& source, const st
   std::filesystem::create_directories(folder);
   std::filesystem::current_path(folder);
   const std::string call = fmt::format("module \"root\" {{\n  source = {}\n}}\n", lang::quoted_literal(source));
-  const auto say = [&context](const std::string& line) { context.print(line + "\n"); };
+  const auto print = [&context](const std::string& line) { context.print(line + "\n"); };
   const auto show = [&context](const Diagnostics& found) { context.show(found); };
   const bool fetched =
-      context.files.write_atomic("main.tf", call).ok() && install_modules(context, {}, true, say, show);
+      context.files.write_atomic("main.tf", call).ok() && install_modules(context, {}, true, print, show);
   std::filesystem::current_path(here);
   return fetched ? join_path(folder, join_path(data_directory(context.environment), "modules/root")) : std::string();
 }
 
 // Copies the module of -from-module into an empty directory. Prints the error and returns false on failure.
 bool copy_module(Context& context, const std::string& source) {
-  const Result<std::vector<DirectoryEntry>, FileError> there = context.files.list(".");
-  const bool is_empty = there && std::all_of(there->begin(), there->end(),
-                                             [](const DirectoryEntry& entry) { return entry.name.starts_with("."); });
+  const Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(".");
+  const bool is_empty = entries && std::all_of(entries->begin(), entries->end(),
+                                               [](const DirectoryEntry& entry) { return entry.name.starts_with("."); });
   if (!is_empty)
     return context.refuse("Can't populate non-empty directory",
                           "The target of -from-module must be an empty directory, and this one contains files. Nothing "
@@ -239,9 +239,9 @@ int get_command(Context& context, const Arguments& arguments) {
   flags.text("test-directory", &tests, "DIR", "For compatibility with Terraform. Has no effect.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  const auto say = [&context](const std::string& line) { context.print(line + "\n"); };
+  const auto print = [&context](const std::string& line) { context.print(line + "\n"); };
   const auto show = [&context](const Diagnostics& found) { context.show(found); };
-  const auto get = [&] { return install_modules(context, run, update, say, show) ? 0 : 1; };
+  const auto get = [&] { return install_modules(context, run, update, print, show) ? 0 : 1; };
   if (is_cluster_directory(context)) return in_each_stack(context, rest, false, get);
   return rest.empty() ? get() : too_many_arguments(context, "get", rest[0]);
 }

@@ -206,8 +206,8 @@ int keep_providers(Context& context, const std::string& name, const Arguments& a
   Diagnostics diagnostics = operation.load();
   bool is_external = false;
   if (!diagnostics.has_errors()) {
-    const auto say = [&context](const std::string& line) { context.print(line + "\n"); };
-    diagnostics.append(install_providers(context, operation, effects.providers, setup, say, &is_external));
+    const auto print = [&context](const std::string& line) { context.print(line + "\n"); };
+    diagnostics.append(install_providers(context, operation, effects.providers, setup, print, &is_external));
   }
   context.show(diagnostics);
   if (diagnostics.has_errors()) return 1;

@@ -203,7 +203,7 @@ int state_rm(Context& context, const Arguments& arguments) {
 }
 
 // Returns why `pushed` must not replace `state`, or an empty string if it may.
-std::string against_push(const state::State& pushed, const state::State& state) {
+std::string push_error(const state::State& pushed, const state::State& state) {
   if (pushed.lineage != state.lineage)
     return fmt::format("Cannot import state with lineage \"{}\" over unrelated state with lineage \"{}\".",
                        pushed.lineage, state.lineage);
@@ -244,10 +244,10 @@ int state_push(Context& context, const Arguments& arguments) {
   if (!pushing.open()) return 1;
   const state::State& state = pushing.state();
   if (!state.lineage.empty() && !force) {
-    const std::string wrong = against_push(pushed.value, state);
-    if (!wrong.empty())
+    const std::string error = push_error(pushed.value, state);
+    if (!error.empty())
       return context.fail("Failed to write state",
-                          wrong + " Nothing was changed. To replace the state anyway, use -force.");
+                          error + " Nothing was changed. To replace the state anyway, use -force.");
   }
   // Keep the file's serial, so that older copies are still rejected later. A forced push gets the newest serial.
   if (pushed.value.lineage == state.lineage && pushed.value.serial <= state.serial)

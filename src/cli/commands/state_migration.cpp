@@ -8,7 +8,7 @@ namespace terrace::cli {
 
 namespace {
 
-using Fate = StateMigration::Fate;
+using Action = StateMigration::Action;
 
 std::size_t objects_in(const state::State& state) {
   std::size_t count = 0;
@@ -17,14 +17,14 @@ std::size_t objects_in(const state::State& state) {
 }
 
 // Decides how to migrate `source` when the new backend already has the state `destination`.
-Fate fate_of(const state::State& mine, const state::State& there) {
-  if (state::same_content(mine, there)) return Fate::kSame;
-  if (mine.lineage != there.lineage) {
-    if (there.empty()) return Fate::kCopied;
-    return mine.empty() ? Fate::kNewerStays : Fate::kReplacesOther;
+Action action_for(const state::State& source, const state::State& destination) {
+  if (state::same_content(source, destination)) return Action::kSame;
+  if (source.lineage != destination.lineage) {
+    if (destination.empty()) return Action::kCopied;
+    return source.empty() ? Action::kKeepsNewer : Action::kReplacesOther;
   }
-  if (mine.serial == there.serial) return Fate::kReplacesOther;
-  return mine.serial > there.serial ? Fate::kReplacesOlder : Fate::kNewerStays;
+  if (source.serial == destination.serial) return Action::kReplacesOther;
+  return source.serial > destination.serial ? Action::kReplacesOlder : Action::kKeepsNewer;
 }
 
 }  // namespace
@@ -38,27 +38,27 @@ std::size_t StateMigration::copied() const {
       std::count_if(workspaces_.begin(), workspaces_.end(), [](const Workspace& each) { return each.is_copied(); }));
 }
 
-Diagnostics StateMigration::look(bool to_is_new) {
+Diagnostics StateMigration::compare(bool to_is_new) {
   Checked<std::unique_ptr<state::Backend>> from = context_.loop.run(backends_.open(files_, from_, {}));
   Checked<std::unique_ptr<state::Backend>> to = context_.loop.run(backends_.open(files_, to_, {}));
   Diagnostics diagnostics = std::move(from.diagnostics);
   diagnostics.append(std::move(to.diagnostics));
   if (diagnostics.has_errors()) return diagnostics;
-  old_place_ = std::move(from.value);
-  new_place_ = std::move(to.value);
+  old_backend_ = std::move(from.value);
+  new_backend_ = std::move(to.value);
   diagnostics.append(context_.loop.run(read_all(to_is_new)));
   return diagnostics;
 }
 
 Task<Diagnostics> StateMigration::read_all(bool to_is_new) {
-  Checked<std::vector<std::string>> names = co_await old_place_->workspaces();
+  Checked<std::vector<std::string>> names = co_await old_backend_->workspaces();
   Diagnostics diagnostics = std::move(names.diagnostics);
   for (const std::string& name : names.value) {
     if (diagnostics.has_errors()) break;
     Workspace workspace;
     workspace.name = name;
-    workspace.from = old_place_->store(name);
-    workspace.to = new_place_->store(name);
+    workspace.from = old_backend_->store(name);
+    workspace.to = new_backend_->store(name);
     bool found = false;
     Diagnostics read = co_await read_one(workspace, to_is_new, found);
     diagnostics.append(std::move(read));
@@ -70,9 +70,9 @@ Task<Diagnostics> StateMigration::read_all(bool to_is_new) {
 Task<Diagnostics> StateMigration::read_one(Workspace& workspace, bool to_is_new, bool& found) {
   Checked<std::optional<std::string>> text = co_await workspace.from->read();
   Diagnostics diagnostics = std::move(text.diagnostics);
-  Checked<std::optional<std::string>> there;
-  if (!to_is_new) there = co_await workspace.to->read();
-  diagnostics.append(std::move(there.diagnostics));
+  Checked<std::optional<std::string>> destination;
+  if (!to_is_new) destination = co_await workspace.to->read();
+  diagnostics.append(std::move(destination.diagnostics));
   if (diagnostics.has_errors() || !text.value) co_return diagnostics;
   Result<std::optional<std::string>, FileError> journal = co_await workspace.from->journal().read();
   if (!journal || journal->has_value()) {
@@ -82,16 +82,16 @@ Task<Diagnostics> StateMigration::read_one(Workspace& workspace, bool to_is_new,
                                   workspace.from->name()));
     co_return diagnostics;
   }
-  Checked<state::State> mine = state::parse_state(*text.value, workspace.from->name());
-  diagnostics.append(std::move(mine.diagnostics));
+  Checked<state::State> source = state::parse_state(*text.value, workspace.from->name());
+  diagnostics.append(std::move(source.diagnostics));
   Checked<state::State> other;
-  if (there.value) other = state::parse_state(*there.value, workspace.to->name());
+  if (destination.value) other = state::parse_state(*destination.value, workspace.to->name());
   diagnostics.append(std::move(other.diagnostics));
   if (diagnostics.has_errors()) co_return diagnostics;
-  workspace.serial = mine.value.serial;
-  workspace.there = other.value.serial;
-  if (there.value) workspace.fate = fate_of(mine.value, other.value);
-  workspace.objects = objects_in(workspace.fate == Fate::kNewerStays ? other.value : mine.value);
+  workspace.serial = source.value.serial;
+  workspace.destination_serial = other.value.serial;
+  if (destination.value) workspace.action = action_for(source.value, other.value);
+  workspace.objects = objects_in(workspace.action == Action::kKeepsNewer ? other.value : source.value);
   workspace.text = std::move(*text.value);
   found = true;
   co_return diagnostics;

@@ -15,23 +15,23 @@ namespace terrace::cli {
 
 class StateMigration {
  public:
-  enum class Fate : uint8_t {
-    kCopied,  // the destination has no state
+  enum class Action : uint8_t {
+    kCopied,         // the destination has no state
     kReplacesOlder,  // the destination has an older state
     kReplacesOther,  // the destination has a diverged state: another lineage, or the same serial
-    kNewerStays,  // the destination has a newer state
-    kSame,  // the destination has the same state
+    kKeepsNewer,     // the destination has a newer state
+    kSame,           // the destination has the same state
   };
   struct Workspace {
     std::string name;
-    Fate fate = Fate::kCopied;
+    Action action = Action::kCopied;
     std::size_t objects = 0;  // in the destination after the migration
-    int64_t serial = 0, there = 0;
+    int64_t serial = 0, destination_serial = 0;
     std::string text;
     std::unique_ptr<state::StateStore> from, to;
 
-    bool is_copied() const { return fate == Fate::kCopied || is_replaced(); }
-    bool is_replaced() const { return fate == Fate::kReplacesOlder || fate == Fate::kReplacesOther; }
+    bool is_copied() const { return action == Action::kCopied || is_replaced(); }
+    bool is_replaced() const { return action == Action::kReplacesOlder || action == Action::kReplacesOther; }
   };
 
   // `files` is the directory of the root module. It and `backends` must outlive the migration.
@@ -41,7 +41,7 @@ class StateMigration {
 
   // Reads and compares the states of both backends, and changes nothing. With `to_is_new`, assumes that the destination
   // is empty and does not read it.
-  Diagnostics look(bool to_is_new = false);
+  Diagnostics compare(bool to_is_new = false);
   // Returns the workspaces that have a state in the old backend.
   const std::vector<Workspace>& workspaces() const { return workspaces_; }
   std::size_t copied() const;
@@ -60,7 +60,7 @@ class StateMigration {
   FileSystem& files_;
   state::Backends& backends_;
   state::BackendChoice from_, to_;
-  std::unique_ptr<state::Backend> old_place_, new_place_;
+  std::unique_ptr<state::Backend> old_backend_, new_backend_;
   std::vector<Workspace> workspaces_;
 };
 

@@ -18,14 +18,14 @@ namespace {
 
 using Place = std::pair<state::ResourceAddress, state::InstanceKey>;
 
-struct Refusal {
+struct MoveError {
   std::string summary;
   std::string detail;
 };
 
 // The source and destination of each object.
 using Moves = std::vector<std::pair<Place, Place>>;
-using Planned = Result<Moves, Refusal>;
+using Planned = Result<Moves, MoveError>;
 
 bool is_in_module(const state::ResourceAddress& address, const std::string& module) {
   return address.module == module || address.module.starts_with(module + ".");
@@ -34,13 +34,13 @@ bool is_in_module(const state::ResourceAddress& address, const std::string& modu
 class MovePlan {
  public:
   // `destination` may be the same state as `source`.
-  MovePlan(const state::State& here, const state::State& there, state::Address from, state::Address to)
-      : here_(here), there_(there), from_(std::move(from)), to_(std::move(to)) {}
+  MovePlan(const state::State& source, const state::State& destination, state::Address from, state::Address to)
+      : source_(source), destination_(destination), from_(std::move(from)), to_(std::move(to)) {}
 
   Planned make() const {
     if (from_.is_module()) return module();
-    const auto found = here_.resources.find(from_.resource);
-    if (found == here_.resources.end()) return no_match();
+    const auto found = source_.resources.find(from_.resource);
+    if (found == source_.resources.end()) return no_match();
     const auto& instances = found->second.instances;
     const bool is_single = instances.size() == 1 && std::holds_alternative<std::monostate>(instances.begin()->first);
     return from_.has_key || is_single ? instance() : resource();
@@ -48,17 +48,18 @@ class MovePlan {
 
  private:
   Planned no_match(const std::string& more = {}) const {
-    return Failure<Refusal>{{"Invalid source address",
-                             fmt::format("Cannot move {}: does not match anything in the current state.{} To see what "
-                                         "the state holds, use \"terrace state list\". Nothing was changed.",
-                                         from_.text(), more)}};
+    return Failure<MoveError>{
+        {"Invalid source address",
+         fmt::format("Cannot move {}: does not match anything in the current state.{} To see what "
+                     "the state holds, use \"terrace state list\". Nothing was changed.",
+                     from_.text(), more)}};
   }
-  Planned refuse(const std::string& why) const {
-    return Failure<Refusal>{{"Invalid target address", fmt::format("Cannot move {} to {}: {} Nothing was changed.",
-                                                                   from_.text(), to_.text(), why)}};
+  Planned reject(const std::string& why) const {
+    return Failure<MoveError>{{"Invalid target address", fmt::format("Cannot move {} to {}: {} Nothing was changed.",
+                                                                     from_.text(), to_.text(), why)}};
   }
   Planned occupied(const char* what) const {
-    return Failure<Refusal>{
+    return Failure<MoveError>{
         {"Invalid target address", fmt::format("Cannot move to {}: there is already {} at that address in the current "
                                                "state. Nothing was changed.",
                                                to_.text(), what)}};
@@ -67,9 +68,9 @@ class MovePlan {
     return from_.resource.mode == to_.resource.mode && from_.resource.type == to_.resource.type;
   }
   Planned other_kind() const {
-    return Failure<Refusal>{{"Invalid state move request",
-                             fmt::format("Cannot move {} to {}: resource types don't match. Nothing was changed.",
-                                         from_.text(), to_.text())}};
+    return Failure<MoveError>{{"Invalid state move request",
+                               fmt::format("Cannot move {} to {}: resource types don't match. Nothing was changed.",
+                                           from_.text(), to_.text())}};
   }
 
   // Plans the move of one module instance, including its child modules.
@@ -77,7 +78,7 @@ class MovePlan {
     const std::string& module = from_.resource.module;
     Moves moves;
     bool has_instances = false;
-    for (const auto& [address, resource] : here_.resources) {
+    for (const auto& [address, resource] : source_.resources) {
       has_instances = has_instances || address.module.starts_with(module + "[");
       if (!is_in_module(address, module)) continue;
       state::ResourceAddress target = address;
@@ -86,9 +87,9 @@ class MovePlan {
     }
     if (moves.empty())
       return no_match(has_instances ? " It has several instances. Move them one by one, with their keys." : "");
-    if (!to_.is_module()) return refuse("the target must also be a module.");
-    for (const auto& [address, resource] : there_.resources) {
-      const bool leaves = &here_ == &there_ && is_in_module(address, module);
+    if (!to_.is_module()) return reject("the target must also be a module.");
+    for (const auto& [address, resource] : destination_.resources) {
+      const bool leaves = &source_ == &destination_ && is_in_module(address, module);
       if (!leaves && is_in_module(address, to_.resource.module)) return occupied("a module");
     }
     return moves;
@@ -96,40 +97,40 @@ class MovePlan {
 
   Planned resource() const {
     if (to_.is_module() || to_.has_key)
-      return refuse(
+      return reject(
           "the source is a whole resource (not a resource instance) so the target must also be a whole "
           "resource.");
     if (!is_same_kind()) return other_kind();
-    if (there_.resources.contains(to_.resource)) return occupied("a resource");
+    if (destination_.resources.contains(to_.resource)) return occupied("a resource");
     Moves moves;
-    for (const auto& [key, each] : here_.resources.at(from_.resource).instances)
+    for (const auto& [key, each] : source_.resources.at(from_.resource).instances)
       moves.push_back({{from_.resource, key}, {to_.resource, key}});
     return moves;
   }
 
   Planned instance() const {
-    if (here_.find(from_.resource, from_.key) == nullptr) return no_match();
-    if (to_.is_module()) return refuse("the target must also be a resource instance.");
+    if (source_.find(from_.resource, from_.key) == nullptr) return no_match();
+    if (to_.is_module()) return reject("the target must also be a resource instance.");
     if (!is_same_kind()) return other_kind();
-    if (there_.find(to_.resource, to_.key) != nullptr) return occupied("a resource instance");
+    if (destination_.find(to_.resource, to_.key) != nullptr) return occupied("a resource instance");
     return Moves{{{from_.resource, from_.key}, {to_.resource, to_.key}}};
   }
 
-  const state::State& here_;
-  const state::State& there_;
+  const state::State& source_;
+  const state::State& destination_;
   state::Address from_, to_;
 };
 
-void carry_out(const Moves& moves, state::State& here, state::State& there) {
+void apply_moves(const Moves& moves, state::State& source, state::State& destination) {
   std::vector<std::pair<std::string, state::Instance>> taken;
   for (const auto& [from, to] : moves) {
-    state::Resource& resource = here.resources.at(from.first);
+    state::Resource& resource = source.resources.at(from.first);
     taken.emplace_back(resource.provider, std::exchange(resource.instances[from.second], {}));
-    here.prune(from.first, from.second);
+    source.prune(from.first, from.second);
   }
   for (std::size_t i = 0; i < moves.size(); ++i) {
     const Place& to = moves[i].second;
-    there.at(to.first, to.second, taken[i].first) = std::move(taken[i].second);
+    destination.at(to.first, to.second, taken[i].first) = std::move(taken[i].second);
   }
 }
 
@@ -154,8 +155,8 @@ int state_mv(Context& context, const Arguments& arguments) {
   Result<state::Address, std::string> to = state::parse_address(rest[1]);
   if (!to) return context.fail("Invalid destination address", to.error());
 
-  StateEdit here(context, edit, "state-mv");
-  if (!here.open()) return 1;
+  StateEdit source(context, edit, "state-mv");
+  if (!source.open()) return 1;
   std::unique_ptr<StateEdit> other;
   if (!out.path.empty() && clean_path(out.path) != clean_path(edit.path)) {
     out.lock = edit.lock;
@@ -163,15 +164,15 @@ int state_mv(Context& context, const Arguments& arguments) {
     other = std::make_unique<StateEdit>(context, out, "state-mv");
     if (!other->open()) return 1;
   }
-  StateEdit& there = other ? *other : here;
-  const Planned moves = MovePlan(here.state(), there.state(), *from, *to).make();
+  StateEdit& destination = other ? *other : source;
+  const Planned moves = MovePlan(source.state(), destination.state(), *from, *to).make();
   if (!moves) return context.fail(moves.error().summary, moves.error().detail);
   context.print(fmt::format("{} {} to {}\n", dry_run ? "Would move" : "Move", nlohmann::json(rest[0]).dump(),
                             nlohmann::json(rest[1]).dump()));
   if (dry_run) return 0;
-  carry_out(*moves, here.state(), there.state());
+  apply_moves(*moves, source.state(), destination.state());
   // Save the destination first: after a crash in between, the objects are in both states instead of neither.
-  if ((other && !other->save()) || !here.save()) return 1;
+  if ((other && !other->save()) || !source.save()) return 1;
   context.print("Successfully moved 1 object(s).\n");
   return 0;
 }

@@ -36,7 +36,7 @@ class Validation {
     Diagnostics shown;
     Diagnostics ordered = in_order(std::move(diagnostics));
     for (Diagnostic& each : ordered.items()) {
-      if (said_.insert(place_of(each, directory)).second) shown.add(std::move(each));
+      if (reported_.insert(place_of(each, directory)).second) shown.add(std::move(each));
     }
     warned_ = warned_ || !shown.empty();
     if (json_)
@@ -81,7 +81,7 @@ class Validation {
   bool warned_ = false;
   int errors_ = 0, warnings_ = 0;
   Json list_ = Json::array();
-  std::set<std::string> said_;
+  std::set<std::string> reported_;
 };
 
 }  // namespace

@@ -83,8 +83,8 @@ Task<Copies> find_files(aws::Backend& backend, modules::BucketDownload download)
 
 Task<Status<std::string>> download_from_bucket(AwsAccess& aws, FileSystem& files, modules::BucketDownload download) {
   const Checked<std::shared_ptr<aws::Backend>> opened = co_await aws.pool.open(provider_config(download.source));
-  for (const Diagnostic& said : opened.diagnostics.items()) {
-    if (said.severity == Severity::kError) co_return Failure{said.summary + ": " + said.detail};
+  for (const Diagnostic& diagnostic : opened.diagnostics.items()) {
+    if (diagnostic.severity == Severity::kError) co_return Failure{diagnostic.summary + ": " + diagnostic.detail};
   }
   aws::Backend& backend = *opened.value;
   Task<Copies> finding = download.is_archive ? find_archive(backend, download) : find_files(backend, download);

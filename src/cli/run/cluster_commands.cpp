@@ -46,10 +46,10 @@ bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& ru
   if (unused.has_errors()) return false;
   if (flags.json) return true;  // the plans report invalid values, as JSON lines
   std::vector<SourceFilePtr> sources;
-  const Diagnostics wrong = cluster::check_values(context.files, access.stacks(), run.selected(),
-                                                  context.environment.all(), flags.variables, sources);
-  context.show(wrong);
-  return !wrong.has_errors();
+  const Diagnostics diagnostics = cluster::check_values(context.files, access.stacks(), run.selected(),
+                                                        context.environment.all(), flags.variables, sources);
+  context.show(diagnostics);
+  return !diagnostics.has_errors();
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
@@ -76,7 +76,7 @@ namespace {
 struct Applied {
   std::vector<std::string> stacks;
   std::vector<std::string> roles_to_roll;  // roles whose running nodes are now out of date
-  bool has_failed = false;  // the apply itself failed, and was not interrupted
+  bool has_failed = false;                 // the apply itself failed, and was not interrupted
 };
 
 int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,

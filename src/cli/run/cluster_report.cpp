@@ -71,12 +71,12 @@ std::size_t ClusterRun::changed_stacks() const {
   return changed;
 }
 
-void ClusterRun::show_errors(const std::string& name, std::map<std::string, std::string>& said) {
+void ClusterRun::show_errors(const std::string& name, std::map<std::string, std::string>& seen) {
   const StackRun& run = *runs_.at(name);
   Diagnostics shown;
   std::map<std::string, int> repeated;  // counts by the first stack that had the error
   for (const Diagnostic& each : run.diagnostics.items()) {
-    const auto [before, is_new] = said.try_emplace(cause_of(each), name);
+    const auto [before, is_new] = seen.try_emplace(cause_of(each), name);
     if (is_new || before->second == name)
       shown.add(each);
     else if (each.severity == Severity::kError)
@@ -98,12 +98,12 @@ void ClusterRun::show_failures() const {
                  fmt::format("{} of {} stacks could not be planned:", failed, selected_.size()) +
                  context_.style("[reset]") + "\n");
   context_.show(access_.other_profile());
-  std::map<std::string, std::string> said;
+  std::map<std::string, std::string> seen;
   for (const std::string& name : selected_) {
     const StackRun& run = *runs_.at(name);
     if (!run.failed) continue;
     const std::string error = first_error(run.diagnostics);
-    const auto [first, is_new] = said.try_emplace(error, name);
+    const auto [first, is_new] = seen.try_emplace(error, name);
     context_.print(fmt::format("  {:<{}}  {}\n", name, widest,
                                !run.needs_failed.empty() ? "depends on " + run.needs_failed
                                : is_new                  ? error
@@ -125,7 +125,7 @@ int ClusterRun::show_plans(Listing listing) {
     if (flags_.json) return failed ? 1 : 0;
   }
   plan::Counts total;
-  std::map<std::string, std::string> said;  // the first stack that had each error, by its cause
+  std::map<std::string, std::string> seen;  // the first stack that had each error, by its cause
   bool color = context_.terminal.color();
   for (const std::string& name : selected_) {
     StackRun& run = *runs_.at(name);
@@ -147,7 +147,7 @@ int ClusterRun::show_plans(Listing listing) {
       total.destroy += counts.destroy;
     }
     if (run.needs_failed.empty())
-      show_errors(name, said);
+      show_errors(name, seen);
     else
       context_.print(fmt::format("Not planned: it depends on {}, which could not be planned.\n", run.needs_failed));
     failed = failed || run.failed;

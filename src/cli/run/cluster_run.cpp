@@ -330,7 +330,7 @@ Task<void> ClusterRun::plan_one(std::string name, std::string operation) {
   }
   run.failed = run.diagnostics.has_errors();
   run.planned.set();
-  if (planning_) planning_->say(planning_text());
+  if (planning_) planning_->update(planning_text());
 }
 
 // The stack of this run whose state is called so; files have absolute paths.

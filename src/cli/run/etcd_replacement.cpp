@@ -28,7 +28,7 @@ std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access
 }  // namespace
 
 bool approve_etcd_replacement(Context& context, ClusterAccess& access, const plan::Plan& plan, bool auto_approve,
-                              Diagnostics& said) {
+                              Diagnostics& diagnostics) {
   const auto change = std::ranges::find_if(plan.changes, [&](const plan::ResourceChange& one) {
     return plan.resource_of(one).address.type == "aws_autoscaling_group" &&
            (one.action == plan::Action::kDelete || one.action == plan::Action::kDeleteThenCreate ||
@@ -36,21 +36,21 @@ bool approve_etcd_replacement(Context& context, ClusterAccess& access, const pla
   });
   if (change == plan.changes.end()) return true;
   const std::string name = lang::text_of(change->before, "id"), address = plan.address_of(*change);
-  const bool is_asked_for = std::ranges::count(plan.replaces, address) > 0;
-  const bool is_tainted = change->reason == plan::ActionReason::kReplaceBecauseTainted && !is_asked_for;
+  const bool is_requested = std::ranges::count(plan.replaces, address) > 0;
+  const bool is_tainted = change->reason == plan::ActionReason::kReplaceBecauseTainted && !is_requested;
   const std::string loss = fmt::format(
       "This plan deletes the autoscaling group {} with all its nodes, and etcd's data goes with them.\n"
       "New nodes do not form a new etcd: they wait for \"terrace etcd restore\".\n",
       name);
-  const std::string way_out =
+  const std::string advice =
       is_tainted ? fmt::format(
                        "The group is marked as tainted. To keep it, remove the mark:\n"
                        "  terrace -chdir=stacks/etcd untaint '{}'",
                        address)
-      : is_asked_for ? "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\"."
+      : is_requested ? "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\"."
                      : "To keep the group, undo the change that causes this; \"terrace plan etcd\" shows it.";
   if (!auto_approve) {
-    std::string detail = "  " + joined(split(loss + way_out, '\n'), "\n  ");
+    std::string detail = "  " + joined(split(loss + advice, '\n'), "\n  ");
     if (approve(context, "Do you want to delete etcd's nodes and their data?",
                 detail + "\n  Only 'yes' will be accepted to approve."))
       return true;
@@ -61,13 +61,13 @@ bool approve_etcd_replacement(Context& context, ClusterAccess& access, const pla
     const std::optional<bool> has_nodes = etcd_group_has_nodes(context, access, name);
     if (!has_nodes) return false;
     if (*has_nodes) {
-      said.error("etcd's autoscaling group is tainted, and has running nodes",
-                 fmt::format("{}Nothing was changed.\n\n{}\n\nTo replace it all the same, add -replace='{}'.", loss,
-                             way_out, address));
+      diagnostics.error("etcd's autoscaling group is tainted, and has running nodes",
+                        fmt::format("{}Nothing was changed.\n\n{}\n\nTo replace it all the same, add -replace='{}'.",
+                                    loss, advice, address));
       return false;
     }
   }
-  said.warning("etcd's autoscaling group is deleted with its data", loss + way_out);
+  diagnostics.warning("etcd's autoscaling group is deleted with its data", loss + advice);
   return true;
 }
 

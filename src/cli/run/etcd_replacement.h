@@ -11,6 +11,6 @@ namespace terrace::cli {
 // rejects replacing a group that has nodes and is merely tainted. Adds warnings and errors to `diagnostics`. Returns
 // false if the plan must not be applied.
 bool approve_etcd_replacement(Context& context, ClusterAccess& access, const plan::Plan& plan, bool auto_approve,
-                              Diagnostics& said);
+                              Diagnostics& diagnostics);
 
 }  // namespace terrace::cli

@@ -18,8 +18,8 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kFirstPoll = std::chrono::seconds(1);
-constexpr Duration kLongestPoll = std::chrono::seconds(10);
+constexpr Duration kMinPollInterval = std::chrono::seconds(1);
+constexpr Duration kMaxPollInterval = std::chrono::seconds(10);
 constexpr Duration kReadTimeout = std::chrono::seconds(30);  // for a poll or a console after the time limit
 constexpr Duration kSignalPoll = std::chrono::milliseconds(100);
 constexpr std::size_t kConsoles = 3;
@@ -28,7 +28,7 @@ constexpr std::size_t kConsoleLines = 25;
 class ClusterWait {
  public:
   ClusterWait(Context& context, ClusterAccess& access, const HealthWait& options)
-      : context_(context), access_(access), options_(options), signals_(context), begun_(context.clock.monotonic()) {}
+      : context_(context), access_(access), options_(options), signals_(context), started_(context.clock.monotonic()) {}
   ~ClusterWait() { context_.loop.drop_tasks(); }
 
   int run() {
@@ -36,7 +36,7 @@ class ClusterWait {
     // The verdict is unknown until the first poll finishes.
     verdict_.problems.push_back({cluster::Problem::Level::kUnknown, cluster::HealthArea::kEtcd, "unreadable",
                                  "AWS does not answer", "No poll of the cluster has finished.", "terrace status"});
-    for (Duration pause = kFirstPoll;; pause = std::min(pause + pause / 4, kLongestPoll)) {
+    for (Duration pause = kMinPollInterval;; pause = std::min(pause + pause / 4, kMaxPollInterval)) {
       poll(std::max(left(), kReadTimeout));
       if (signals_.interrupt.requested) return interrupted();
       // If the cluster is healthy at the first poll, print only the result.
@@ -48,7 +48,7 @@ class ClusterWait {
       if (left() <= Duration{0})
         return fail("The cluster is not healthy after " + elapsed_text(options_.timeout),
                     verdict_.problems[0].summary + ".");
-      doing.say("Waiting: " + visible(verdict_.problems[0].summary));
+      doing.update("Waiting: " + visible(verdict_.problems[0].summary));
       within(left(), sleep(pause));
       if (signals_.interrupt.requested) return interrupted();
     }
@@ -57,14 +57,15 @@ class ClusterWait {
   void show_missing_nodes() {
     poll(kReadTimeout);
     // AWS may not know a launch template yet that was created seconds ago.
-    if (!facts_.has(cluster::Unreadable::Part::kGroups) && within(kReadTimeout, sleep(kFirstPoll))) poll(kReadTimeout);
+    if (!facts_.has(cluster::Unreadable::Part::kGroups) && within(kReadTimeout, sleep(kMinPollInterval)))
+      poll(kReadTimeout);
     if (std::any_of(facts_.groups.begin(), facts_.groups.end(),
                     [](const cluster::Group& group) { return group.in_service() < group.desired; }))
       show_verdict("A group lacks instances");
   }
 
  private:
-  Duration elapsed() const { return context_.clock.monotonic() - begun_; }
+  Duration elapsed() const { return context_.clock.monotonic() - started_; }
   Duration left() const { return options_.timeout - elapsed(); }
 
   Task<bool> sleep(Duration pause) {
@@ -197,7 +198,7 @@ class ClusterWait {
   ClusterAccess& access_;
   const HealthWait& options_;
   Signals signals_;
-  Duration begun_;
+  Duration started_;
   cluster::HealthFacts facts_;
   cluster::Verdict verdict_;
   std::map<std::string, std::string> shown_;  // the last line about each node and each failed launch

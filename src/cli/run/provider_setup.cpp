@@ -53,7 +53,7 @@ Diagnostics warn_of_older_provider(const config::ObjectGraph& graph) {
 }  // namespace
 
 Diagnostics install_providers(Context& context, apply::Operation& operation, schema::ProviderRegistry& built_in,
-                              const ProviderSetup& setup, const std::function<void(const std::string&)>& say,
+                              const ProviderSetup& setup, const std::function<void(const std::string&)>& print,
                               bool* is_external) {
   const auto environment = [&context](const std::string& name) { return context.environment.get(name); };
   const Checked<plugins::CliConfig> config = plugins::read_cli_config(context.files, environment);
@@ -76,15 +76,15 @@ Diagnostics install_providers(Context& context, apply::Operation& operation, sch
   }
   *is_external = true;
   plugins::add_constraints(operation.graph(), &needs);
-  if (!setup.mirror) say("\nInitializing provider plugins...");
+  if (!setup.mirror) print("\nInitializing provider plugins...");
   for (const plugins::ProviderNeed& need : needs) {
     if (!need.types.empty())
-      say(fmt::format("- {} is needed for types that are not built in: {}", plugins::shown_source(need.source),
-                      fmt::join(need.types, ", ")));
+      print(fmt::format("- {} is needed for types that are not built in: {}", plugins::shown_source(need.source),
+                        fmt::join(need.types, ", ")));
   }
   SystemProcesses processes(context.network);
   plugins::ProviderInstaller installer(
-      {context.files, context.network, processes, environment}, data_directory(context.environment), say,
+      {context.files, context.network, processes, environment}, data_directory(context.environment), print,
       [&context](const std::string& text) { context.log.write(LogLevel::kWarn, "waiting for " + text); });
   diagnostics.append(context.loop.run(setup.mirror ? installer.mirror(std::move(needs), *setup.mirror)
                                                    : installer.install(std::move(needs), config.value, setup.install)));

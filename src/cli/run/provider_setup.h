@@ -14,13 +14,13 @@ namespace terrace::cli {
 
 struct ProviderSetup {
   plugins::InstallOptions install;
-  bool reads_state = true;  // also install the providers that only the state needs
+  bool reads_state = true;                            // also install the providers that only the state needs
   std::optional<plugins::MirrorOptions> mirror = {};  // if set, mirror the providers instead of installing them
 };
 
 // Calls `print` with a line for each step. Sets `is_external` if the configuration needs an external provider.
 Diagnostics install_providers(Context& context, apply::Operation& operation, schema::ProviderRegistry& built_in,
-                              const ProviderSetup& setup, const std::function<void(const std::string&)>& say,
+                              const ProviderSetup& setup, const std::function<void(const std::string&)>& print,
                               bool* is_external);
 
 }  // namespace terrace::cli

@@ -53,7 +53,7 @@ struct Providers::Impl {
   AwsAccess& aws;
   CurlTlsPeer tls_peer;
   std::map<std::string, providers::Registry> registries;
-  std::optional<Checked<plugins::CliConfig>> cli_config;  // read on first use
+  std::optional<Checked<plugins::CliConfig>> cli_config;       // read on first use
   std::map<std::string, plugins::ExternalProviders> external;  // by directory
 };
 
@@ -116,8 +116,8 @@ schema::ProviderRegistry& Providers::registry(const std::string& directory) {
 }
 
 schema::ProviderRegistry& Providers::registry(const std::string& directory, const state::State& state) {
-  const Diagnostics said = effects(directory).prepare_providers(plan::uses_of(state));
-  if (said.has_errors()) impl_->context.show(said);
+  const Diagnostics diagnostics = effects(directory).prepare_providers(plan::uses_of(state));
+  if (diagnostics.has_errors()) impl_->context.show(diagnostics);
   return registry(directory);
 }
 

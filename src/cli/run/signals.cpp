@@ -19,9 +19,9 @@ int g_signal_pipe = -1;
 extern "C" void on_signal(int) {
   g_signals = g_signals + 1;
   if (g_signals > 1) {
-    constexpr std::string_view kLastWords =
+    constexpr std::string_view kMessage =
         "\nTwo interrupts received. Exiting immediately. Run the same command again to finish what was in progress.\n";
-    [[maybe_unused]] ssize_t written = write(STDERR_FILENO, kLastWords.data(), kLastWords.size());
+    [[maybe_unused]] ssize_t written = write(STDERR_FILENO, kMessage.data(), kMessage.size());
     _exit(1);
   }
   char byte = 1;
@@ -59,7 +59,7 @@ Signals::~Signals() {
 void Signals::received() {
   interrupt.requested = true;
   if (ended_) {
-    say_interrupted();
+    print_interrupted();
     ended_->set();
   } else if (is_changing) {
     context_.terminal.print_error(
@@ -69,8 +69,8 @@ void Signals::received() {
   }
 }
 
-void Signals::say_interrupted() {
-  if (!std::exchange(was_said_, true)) context_.terminal.print_error("\nInterrupted. Nothing was changed.\n");
+void Signals::print_interrupted() {
+  if (!std::exchange(was_printed_, true)) context_.terminal.print_error("\nInterrupted. Nothing was changed.\n");
 }
 
 }  // namespace terrace::cli

@@ -52,7 +52,7 @@ class Signals {
   template <typename T>
   std::optional<T> run(Task<T> task) {
     if (interrupt.requested) {
-      say_interrupted();
+      print_interrupted();
       return std::nullopt;
     }
     ended_ = std::make_shared<Event>(context_.loop);
@@ -63,11 +63,11 @@ class Signals {
 
  private:
   void received();
-  void say_interrupted();
+  void print_interrupted();
 
   Context& context_;
   std::shared_ptr<Event> ended_;  // set to end the current run()
-  bool was_said_ = false;
+  bool was_printed_ = false;
 };
 
 // Like Loop::run(), for a read-only task before or after an apply. Returns nullopt if a signal cancels it.

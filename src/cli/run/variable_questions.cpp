@@ -14,17 +14,18 @@ std::vector<config::VariableOption> ask_for_variables(Context& context, const co
   std::vector<config::VariableOption> answers;
   std::vector<SourceFilePtr> kept;
   sources.directory = ".";
-  const Diagnostics wrong = config::collect_variables(context.files, root, sources, kept).diagnostics;
+  const Diagnostics diagnostics = config::collect_variables(context.files, root, sources, kept).diagnostics;
   // An invalid value ends the run anyway, so do not prompt first.
-  const auto is_of_given = [](const Diagnostic& each) {
+  const auto is_invalid_value = [](const Diagnostic& each) {
     return each.severity == Severity::kError && each.code != Code::kVariableNotSet;
   };
-  if (std::any_of(wrong.items().begin(), wrong.items().end(), is_of_given)) return answers;
+  if (std::any_of(diagnostics.items().begin(), diagnostics.items().end(), is_invalid_value)) return answers;
   for (const auto& [name, variable] : root.variables) {
-    const bool is_missing = std::any_of(wrong.items().begin(), wrong.items().end(), [&](const Diagnostic& each) {
-      return each.code == Code::kVariableNotSet && each.subject.file == variable.range.file &&
-             each.subject.start == variable.range.start;
-    });
+    const bool is_missing =
+        std::any_of(diagnostics.items().begin(), diagnostics.items().end(), [&](const Diagnostic& each) {
+          return each.code == Code::kVariableNotSet && each.subject.file == variable.range.file &&
+                 each.subject.start == variable.range.start;
+        });
     if (!is_missing) continue;
     context.print(context.style("[bold]var." + name + "[reset]") + "\n");
     if (!variable.description.empty()) context.print("  " + visible(variable.description) + "\n\n");

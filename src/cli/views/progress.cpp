@@ -16,18 +16,18 @@ Progress::Stack& Progress::at(const std::string& name) {
 
 void Progress::begin(const std::string& stack) {
   at(stack).phase = Phase::kRunning;
-  doing_.say(line());
+  doing_.update(line());
 }
 
 void Progress::step(const std::string& stack) {
   Stack& found = at(stack);
   found.done = std::min(found.done + 1, found.total);
-  doing_.say(line());
+  doing_.update(line());
 }
 
 void Progress::finish(const std::string& stack, bool failed) {
   at(stack).phase = failed ? Phase::kFailed : Phase::kDone;
-  doing_.say(line());
+  doing_.update(line());
 }
 
 // Only what fits: finished and waiting stacks are counted, running ones are named.

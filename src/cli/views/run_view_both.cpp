@@ -46,8 +46,8 @@ class BothViews final : public RunView, plan::PlanObserver {
         observers_(both_[0]->apply_observer(), both_[1]->apply_observer()) {}
   plan::PlanObserver& plan_observer() override { return *this; }
   apply::Observer& apply_observer() override { return observers_; }
-  void diagnostics(const Diagnostics& said) override {
-    for (const auto& each : both_) each->diagnostics(said);
+  void diagnostics(const Diagnostics& diagnostics) override {
+    for (const auto& each : both_) each->diagnostics(diagnostics);
   }
   void planned(const plan::Plan& plan, schema::ProviderRegistry& registry, bool errored) override {
     for (const auto& each : both_) each->planned(plan, registry, errored);

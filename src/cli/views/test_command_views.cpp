@@ -113,10 +113,10 @@ class JsonLines final : public TestView {
       for (const Run& run : file.runs) names[file.path].push_back(run.name);
       runs += file.runs.size();
     }
-    say("info",
-        fmt::format("Found {} file{} and {} run block{}", files.size(), files.size() == 1 ? "" : "s", runs,
-                    runs == 1 ? "" : "s"),
-        "test_abstract", {{"test_abstract", std::move(names)}});
+    print_line("info",
+               fmt::format("Found {} file{} and {} run block{}", files.size(), files.size() == 1 ? "" : "s", runs,
+                           runs == 1 ? "" : "s"),
+               "test_abstract", {{"test_abstract", std::move(names)}});
   }
 
   void file_started(const TestFile& file) override { of_file(file, "in progress", {{"progress", "starting"}}); }
@@ -132,13 +132,13 @@ class JsonLines final : public TestView {
                 const state::State* state) override {
     of_run(file, run, shown(result.status), {{"progress", "complete"}, {"status", word_of(result.status)}});
     if (verbose_ && state != nullptr)
-      say("info", "-verbose flag enabled, printing state", "test_state",
-          {{"@testfile", file.path},
-           {"@testrun", run.name},
-           {"test_state", json_format::state_json(providers_, *state)}});
+      print_line("info", "-verbose flag enabled, printing state", "test_state",
+                 {{"@testfile", file.path},
+                  {"@testrun", run.name},
+                  {"test_state", json_format::state_json(providers_, *state)}});
     else if (verbose_ && plan != nullptr)
-      say("info", "-verbose flag enabled, printing plan", "test_plan",
-          {{"@testfile", file.path}, {"@testrun", run.name}, {"test_plan", plan_json(*plan)}});
+      print_line("info", "-verbose flag enabled, printing plan", "test_plan",
+                 {{"@testfile", file.path}, {"@testrun", run.name}, {"test_plan", plan_json(*plan)}});
     show({{"@testfile", file.path}, {"@testrun", run.name}}, result.diagnostics);
   }
   void torn_down(const TestFile& file, const Run& run, const Diagnostics& diagnostics,
@@ -147,36 +147,37 @@ class JsonLines final : public TestView {
     if (left.empty()) return;
     Json resources = Json::array();
     for (const std::string& address : left) resources.push_back({{"instance", address}});
-    say("error", left_text(file, run, left), "test_cleanup",
-        {{"@testfile", file.path}, {"@testrun", run.name}, {"test_cleanup", {{"failed_resources", resources}}}});
+    print_line("error", left_text(file, run, left), "test_cleanup",
+               {{"@testfile", file.path}, {"@testrun", run.name}, {"test_cleanup", {{"failed_resources", resources}}}});
   }
 
   void done(const TestCounts& counts) override {
-    say("info", counts.text(), "test_summary",
-        {{"test_summary",
-          {{"status", counts.errors > 0   ? "error"
-                      : counts.failed > 0 ? "fail"
-                                          : "pass"},
-           {"passed", counts.passed},
-           {"failed", counts.failed},
-           {"errored", counts.errors},
-           {"skipped", counts.skipped}}}});
+    print_line("info", counts.text(), "test_summary",
+               {{"test_summary",
+                 {{"status", counts.errors > 0   ? "error"
+                             : counts.failed > 0 ? "fail"
+                                                 : "pass"},
+                  {"passed", counts.passed},
+                  {"failed", counts.failed},
+                  {"errored", counts.errors},
+                  {"skipped", counts.skipped}}}});
   }
 
  private:
-  void say(const char* level, const std::string& message, const char* type, const Json& more) {
+  void print_line(const char* level, const std::string& message, const char* type, const Json& more) {
     print_json_line(context_, level, message, type, more);
   }
   void of_file(const TestFile& file, const std::string& words, const Json& more) {
     Json body = {{"path", file.path}};
     body.update(more);
-    say("info", file.path + "... " + words, "test_file", {{"@testfile", file.path}, {"test_file", std::move(body)}});
+    print_line("info", file.path + "... " + words, "test_file",
+               {{"@testfile", file.path}, {"test_file", std::move(body)}});
   }
   void of_run(const TestFile& file, const Run& run, const std::string& words, const Json& more) {
     Json body = {{"path", file.path}, {"run", run.name}};
     body.update(more);
-    say("info", fmt::format("  \"{}\"... {}", run.name, words), "test_run",
-        {{"@testfile", file.path}, {"@testrun", run.name}, {"test_run", std::move(body)}});
+    print_line("info", fmt::format("  \"{}\"... {}", run.name, words), "test_run",
+               {{"@testfile", file.path}, {"@testrun", run.name}, {"test_run", std::move(body)}});
   }
   // Prints diagnostics. `where` holds the fields that identify the run.
   void show(const Json& where, const Diagnostics& diagnostics) {
@@ -185,8 +186,8 @@ class JsonLines final : public TestView {
       const bool is_error = one.severity == Severity::kError;
       Json more = where.is_null() ? Json::object() : where;
       more["diagnostic"] = diagnostic_json(one, block_header);
-      say(is_error ? "error" : "warn", fmt::format("{}: {}", is_error ? "Error" : "Warning", one.summary), "diagnostic",
-          more);
+      print_line(is_error ? "error" : "warn", fmt::format("{}: {}", is_error ? "Error" : "Warning", one.summary),
+                 "diagnostic", more);
     }
   }
   // Returns only the changes of a plan. The full JSON format would need its configuration.
@@ -254,17 +255,17 @@ void TestReport::run_done(const TestFile& file, const Run& run, const RunResult&
   if (result.status != Status::kSkip)
     times = fmt::format(" time=\"{:.9f}\" timestamp=\"{}\"", std::chrono::duration<double>(result.elapsed).count(),
                         rfc3339(result.began));
-  const std::string said = xml_text(render_diagnostics(result.diagnostics, options_));
+  const std::string rendered = xml_text(render_diagnostics(result.diagnostics, options_));
   if (result.status == Status::kFail) {
     const auto& items = result.diagnostics.items();
     const auto first = std::find_if(items.begin(), items.end(),
                                     [](const Diagnostic& each) { return each.code == Code::kTestAssertion; });
     inside =
         fmt::format("\n      <failure message=\"{} of {} assertions failed: {}\">{}</failure>", result.failed_asserts,
-                    result.asserts, first == items.end() ? "" : xml_text(first->detail), said);
+                    result.asserts, first == items.end() ? "" : xml_text(first->detail), rendered);
   } else if (result.status == Status::kError) {
     if (suite.broken_by.empty()) suite.broken_by = run.name;
-    inside = fmt::format("\n      <error message=\"Encountered an error\">{}</error>", said);
+    inside = fmt::format("\n      <error message=\"Encountered an error\">{}</error>", rendered);
   } else if (result.status == Status::kSkip) {
     inside = fmt::format("\n      <skipped message=\"{}\"></skipped>",
                          suite.broken_by.empty() ? "Testcase skipped due to an interrupt"

@@ -38,7 +38,7 @@ class ActivityTest : public ::testing::Test {
   Loop loop_{clock_, &waiter_};
 };
 
-TEST_F(ActivityTest, SaysAfterTwoSecondsOfSilenceWhatItWaitsFor) {
+TEST_F(ActivityTest, ShowsTheWaitAfterTwoSecondsWithoutOutput) {
   Screen screen(true);
   Activity activity(screen, loop_);
   activity.begin("Running terrace nodes");
@@ -57,7 +57,7 @@ TEST_F(ActivityTest, SaysAfterTwoSecondsOfSilenceWhatItWaitsFor) {
   EXPECT_EQ(screen.footer, "");
 }
 
-TEST_F(ActivityTest, IsSilentAfterWhatWasPrinted) {
+TEST_F(ActivityTest, HidesTheFooterAfterOutput) {
   Screen screen(true);
   Activity activity(screen, loop_);
   activity.begin("Running terrace nodes");
@@ -69,7 +69,7 @@ TEST_F(ActivityTest, IsSilentAfterWhatWasPrinted) {
   EXPECT_NE(screen.footer, "");
 }
 
-TEST_F(ActivityTest, WritesRareLinesWhereNothingCanBeDrawnOver) {
+TEST_F(ActivityTest, PrintsOccasionalLinesWithoutATerminal) {
   Screen screen(false);
   Activity activity(screen, loop_);
   activity.begin("Running terrace nodes");

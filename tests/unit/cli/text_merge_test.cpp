@@ -10,13 +10,13 @@ MergedText merge(std::string_view base, std::string_view own, std::string_view i
   return merge_texts(base, own, incoming, on_conflict, "yours", "new");
 }
 
-TEST(MergeTexts, TakesWhatOneSideChanged) {
+TEST(MergeTexts, TakesTheChangesOfOneSide) {
   const MergedText merged = merge("a\nb\nc\nd\n", "a\nB\nc\nd\n", "a\nb\nc\nD\ne\n");
   EXPECT_EQ(merged.text, "a\nB\nc\nD\ne\n");
   EXPECT_EQ(merged.conflicts, 0);
 }
 
-TEST(MergeTexts, LinesThatWentAwayStayAway) {
+TEST(MergeTexts, DeletedLinesStayDeleted) {
   EXPECT_EQ(merge("a\nb\nc\nd\n", "a\nc\nd\n", "a\nb\nc\n").text, "a\nc\n");
   EXPECT_EQ(merge("a\n", "", "a\n").text, "");
 }
@@ -35,11 +35,11 @@ TEST(MergeTexts, MarksConflictsAsGitDoes) {
   EXPECT_FALSE(has_conflict_marks("a <<<<<<< b\n"));
 }
 
-TEST(MergeTexts, KeepsOnesOwnWhereThatIsWanted) {
+TEST(MergeTexts, KeepsOwnLinesOnRequest) {
   EXPECT_EQ(merge("a\nb\nc\n", "a\nx\nc\n", "a\ny\nc\nd\n", OnConflict::kKeepOwn).text, "a\nx\nc\nd\n");
 }
 
-TEST(MergeTexts, LineEndsAreOnesOwn) {
+TEST(MergeTexts, KeepsOwnLineEndings) {
   const MergedText merged = merge("a\nb\nc\n", "a\r\nB\r\nc\r\n", "a\nb\nc\nd\n");
   EXPECT_EQ(merged.text, "a\r\nB\r\nc\r\nd\r\n");
   EXPECT_EQ(merged.conflicts, 0);

@@ -8,12 +8,12 @@ namespace {
 
 const std::map<std::string, int> kVcpus = {{"t3.micro", 2}, {"m5.xlarge", 4}, {"g5.xlarge", 4}, {"inf1.xlarge", 4}};
 
-WantedGroup on_demand(const char* role, const char* type, int nodes) {
+DesiredGroup on_demand(const char* role, const char* type, int nodes) {
   return {role, "", {type}, nodes, 0};
 }
 
 // "WHAT: in use, needed, needed by optional stacks, more for a roll"
-std::vector<std::string> demands(const std::vector<WantedGroup>& groups, const std::vector<RunningInstance>& running) {
+std::vector<std::string> demands(const std::vector<DesiredGroup>& groups, const std::vector<RunningInstance>& running) {
   std::vector<std::string> lines;
   for (const VcpuDemand& each : vcpu_demands(groups, {"admiral"}, running, kVcpus)) {
     lines.push_back(each.what + ":");
@@ -23,9 +23,9 @@ std::vector<std::string> demands(const std::vector<WantedGroup>& groups, const s
   return lines;
 }
 
-TEST(VcpuDemands, AreWhatIsWantedLessWhatRunsPlusOneNode) {
-  const std::vector<WantedGroup> groups = {on_demand("etcd", "t3.micro", 3), on_demand("worker", "m5.xlarge", 2),
-                                           on_demand("admiral", "t3.micro", 1)};
+TEST(VcpuDemands, AreDesiredMinusRunningPlusOneNode) {
+  const std::vector<DesiredGroup> groups = {on_demand("etcd", "t3.micro", 3), on_demand("worker", "m5.xlarge", 2),
+                                            on_demand("admiral", "t3.micro", 1)};
   EXPECT_THAT(demands(groups, {}), testing::ElementsAre("vCPUs: 0 14 2 4"));
   EXPECT_THAT(demands(groups, {{"t3.micro", false, "etcd"}, {"m5.xlarge", false, ""}}),
               testing::ElementsAre("vCPUs: 6 12 2 4"));

@@ -167,7 +167,7 @@ TEST(Health, NoCombinationOfFaultsIsHealthy) {
   }
 }
 
-TEST(Health, WhatCannotBeReadIsUnknown) {
+TEST(Health, AnUnreadablePartIsUnknown) {
   for (int part = 0; part <= static_cast<int>(Part::kImages); ++part) {
     HealthFacts facts = healthy_facts();
     facts.unreadable.push_back({static_cast<Part>(part), "Denied."});

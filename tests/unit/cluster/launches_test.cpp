@@ -5,18 +5,18 @@
 namespace terrace::cluster {
 namespace {
 
-TEST(RollNote, IsReadAsItWasWritten) {
-  const RollNote whole{Launch{"3", "v1"}, GroupSize{1, 2}, GroupSize{2, 2}};
-  EXPECT_EQ(parse_roll_note(to_text(whole)), whole);
-  EXPECT_EQ(parse_roll_note(to_text({})), RollNote());
+TEST(RollRecord, IsReadAsItWasWritten) {
+  const RollRecord whole{Launch{"3", "v1"}, GroupSize{1, 2}, GroupSize{2, 2}};
+  EXPECT_EQ(parse_roll_record(to_text(whole)), whole);
+  EXPECT_EQ(parse_roll_record(to_text({})), RollRecord());
 }
 
-TEST(RollNote, WhatIsNoneIsEmpty) {
+TEST(RollRecord, InvalidTextIsEmpty) {
   for (const char* text : {"", "[]", "no JSON", R"({"before": 3, "usual": {"desired": "1", "max": 2}, "grown": []})"})
-    EXPECT_EQ(parse_roll_note(text), RollNote()) << text;
+    EXPECT_EQ(parse_roll_record(text), RollRecord()) << text;
 }
 
-TEST(Launch, HasTheConfigurationThatWasThereWhenTheNodeCame) {
+TEST(Launch, HasTheConfigurationAtTheNodesLaunch) {
   const std::vector<Configuration> known = {{"third", 300}, {"second", 200}};
   Node node;
   node.template_version = "7";

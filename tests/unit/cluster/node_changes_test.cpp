@@ -43,7 +43,7 @@ TEST(NodeChanges, ASingleMemberOfEtcdIsNeverReplaced) {
   }
 }
 
-TEST(NodeChanges, WithoutNodesThereIsNothingToSay) {
+TEST(NodeChanges, WithoutNodesTheTextIsEmpty) {
   EXPECT_THAT(node_changes_text(kChanges, {group("worker", 0)}, false), IsEmpty());
   EXPECT_THAT(roles_to_roll(kChanges, {group("worker", 0)}), IsEmpty());
 }

@@ -44,7 +44,7 @@ struct ValueChecksTest : testing::Test {
   }
 };
 
-TEST_F(ValueChecksTest, GoodValuesAreTaken) {
+TEST_F(ValueChecksTest, ValidValuesAreAccepted) {
   EXPECT_THAT(check("size = 3\non = true\nfrom = [\"203.0.113.7/32\"]\ndisks = { root = 20 }\nother = 1\n"), IsEmpty());
 }
 
@@ -55,7 +55,7 @@ TEST_F(ValueChecksTest, ATimeZoneIsLookedUpWhereThereIsADatabase) {
   EXPECT_THAT(check("time_zone = \"Europe/Berln\"\n").at(0).detail, HasSubstr("is not in this machine's"));
 }
 
-TEST_F(ValueChecksTest, ARuleThatTwoStacksHaveIsSaidOnceAtTheLine) {
+TEST_F(ValueChecksTest, ARuleOfTwoStacksIsReportedOnceAtTheLine) {
   const std::vector<Diagnostic> found = check("on = true\nsize = 0\n");
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].detail, "size must be positive.");
@@ -63,7 +63,7 @@ TEST_F(ValueChecksTest, ARuleThatTwoStacksHaveIsSaidOnceAtTheLine) {
   EXPECT_EQ(start_position(found[0].subject).line, 2U);
 }
 
-TEST_F(ValueChecksTest, OnlyTheStacksOfTheRunAreAsked) {
+TEST_F(ValueChecksTest, OnlyTheStacksOfTheRunAreChecked) {
   EXPECT_THAT(check("on = 7\n", {"vpc"}), IsEmpty());
 }
 
@@ -74,7 +74,7 @@ TEST_F(ValueChecksTest, AnOptionIsNamedAsTheOrigin) {
   EXPECT_THAT(found[0].detail, HasSubstr("The value comes from -var=size."));
 }
 
-TEST_F(ValueChecksTest, AnotherTypeIsSaidWithTheRightForm) {
+TEST_F(ValueChecksTest, AWrongTypeGetsAHint) {
   for (const auto& [text, hint] :
        {std::pair("on = yes\n", "Write true or false"), std::pair("on = \"yes\"\n", "Write true or false"),
         std::pair("from = \"203.0.113.7/32\"\n", "Write a list"), std::pair("size = \"three\"\n", "Write a number"),

@@ -13,7 +13,7 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr int kTries = 5;  // to write the desired state while others change it
+constexpr int kMaxAttempts = 5;  // to write the desired state while others change it
 
 }  // namespace
 
@@ -36,7 +36,7 @@ int AppsAccess::fail(const std::string& what, std::string error) const {
   return context_.fail(what + " failed", error + ".");
 }
 
-std::string AppsAccess::me() const {
+std::string AppsAccess::author() const {
   const state::Identity identity = process_identity();
   return identity.user + "@" + identity.host;
 }
@@ -71,70 +71,70 @@ std::optional<node::AppReport> AppsAccess::report_of(const std::string& app) {
   return std::nullopt;
 }
 
-bool AppsAccess::is_fresh(const node::AppsReport& report) {
+bool AppsAccess::is_recent(const node::AppsReport& report) {
   return cluster::is_recent_report(report.time, cluster_.aws());
 }
 
-int AppsAccess::no_answer(const node::AppsReport& report, int code) const {
+int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) const {
   std::string detail = report.time.empty() ? "No manager has reported yet. "
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const std::string& each : report.problems) detail += each + " ";
-  if (has_asked_) detail += "Your request is saved, and runs when a manager is back. ";
+  if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
   context_.fail("The swarm does not answer", detail + "To see why, run \"terrace status\".");
   return code;
 }
 
 // Resets a version or scale that was rolled back, so that an unrelated change does not request it again.
-bool AppsAccess::leave_out_failed(const std::string& app, node::WantedApp* wanted) {
+bool AppsAccess::drop_rolled_back(const std::string& app, node::WantedApp* desired) {
   const std::optional<node::AppsReport> all = report();
   if (!all) return false;
   for (const node::AppReport& each : all->applications) {
-    if (each.name != app || each.request != wanted->request || each.state != "rolled back") continue;
-    wanted->version = each.version;
-    wanted->scales = each.scales;
+    if (each.name != app || each.request != desired->request || each.state != "rolled back") continue;
+    desired->version = each.version;
+    desired->scales = each.scales;
   }
   return true;
 }
 
-std::optional<std::string> AppsAccess::ask(const std::string& app,
-                                           const std::function<bool(node::WantedApp&)>& change) {
+std::optional<std::string> AppsAccess::update_desired(const std::string& app,
+                                                      const std::function<bool(node::WantedApp&)>& change) {
   const std::string key = node::wanted_key(app);
-  for (int i = 0; i < kTries; ++i) {
+  for (int i = 0; i < kMaxAttempts; ++i) {
     const Result<std::optional<node::StoredObject>, std::string> before = context_.loop.run(store_->get(key));
-    node::WantedApp wanted;
+    node::WantedApp desired;
     Status<std::string> read;
     if (!before.ok()) {
       read = Failure{before.error()};
     } else if (*before) {
       Result<node::WantedApp, std::string> parsed = node::parse_wanted_app((*before)->content);
-      if (parsed.ok()) wanted = std::move(*parsed);
+      if (parsed.ok()) desired = std::move(*parsed);
     }
     if (!read.ok()) {
       fail("Reading the desired state", read.error());
       return std::nullopt;
     }
-    if (!leave_out_failed(app, &wanted) || !change(wanted)) return std::nullopt;
-    wanted.request = context_.random.uuid();
-    wanted.who = me();
-    wanted.time = rfc3339(context_.clock.wall());
-    const std::string text = to_text(wanted);
+    if (!drop_rolled_back(app, &desired) || !change(desired)) return std::nullopt;
+    desired.request = context_.random.uuid();
+    desired.who = author();
+    desired.time = rfc3339(context_.clock.wall());
+    const std::string text = to_text(desired);
     const Result<bool, std::string> written = context_.loop.run(
         *before ? store_->put_if_match(key, text, (*before)->etag) : store_->put_if_absent(key, text));
     if (!written.ok()) {
       fail("Sending the request", written.error());
       return std::nullopt;
     }
-    has_asked_ = *written;
-    if (*written) return ring() ? std::optional<std::string>(wanted.request) : std::nullopt;
+    has_request_ = *written;
+    if (*written) return notify_leader() ? std::optional<std::string>(desired.request) : std::nullopt;
   }
   context_.fail("Failed to send the request", fmt::format("Others keep changing {}. Try again.", app));
   return std::nullopt;
 }
 
-bool AppsAccess::ring() {
+bool AppsAccess::notify_leader() {
   const std::string text = nlohmann::json{{"id", context_.random.uuid()}}.dump();
-  const Status<std::string> rung = context_.loop.run(store_->put(node::kAppsBell, text));
-  return rung.ok() || refuse("Sending the request", rung.error());
+  const Status<std::string> written = context_.loop.run(store_->put(node::kAppsBell, text));
+  return written.ok() || refuse("Sending the request", written.error());
 }
 
 std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::string& app) {

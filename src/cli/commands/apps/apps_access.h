@@ -27,15 +27,16 @@ class AppsAccess {
   // Returns the report of one application. Prints the error and returns nullopt if there is none.
   std::optional<node::AppReport> report_of(const std::string& app);
   // Returns whether the report is recent, which shows that the swarm still has a leader.
-  bool is_fresh(const node::AppsReport& report);
+  bool is_recent(const node::AppsReport& report);
   // Prints that the swarm does not respond, and which nodes are unreachable. Returns `code`.
-  int no_answer(const node::AppsReport& report, int code) const;
+  int fail_unresponsive(const node::AppsReport& report, int code) const;
 
   // Updates the desired state of `app` and returns the ID of the request. `change` edits the stored state, or returns
   // false to cancel. It is called again after a concurrent write. Prints the error and returns nullopt on failure.
-  std::optional<std::string> ask(const std::string& app, const std::function<bool(node::WantedApp&)>& change);
+  std::optional<std::string> update_desired(const std::string& app,
+                                            const std::function<bool(node::WantedApp&)>& change);
   // Notifies the swarm leader of a change, so that it reconciles at once.
-  bool ring();
+  bool notify_leader();
 
   struct Version {
     std::string name;
@@ -51,16 +52,16 @@ class AppsAccess {
   Context& context() { return context_; }
   ClusterAccess& cluster() { return cluster_; }
   node::BucketStore& store() { return *store_; }
-  std::string me() const;  // "ada@laptop"
+  std::string author() const;  // "ada@laptop"
   int64_t now() const;
 
  private:
-  bool leave_out_failed(const std::string& app, node::WantedApp* wanted);
+  bool drop_rolled_back(const std::string& app, node::WantedApp* desired);
 
   Context& context_;
   ClusterAccess cluster_;
   std::optional<node::BucketStore> store_;
-  bool has_asked_ = false;  // this command has stored a request
+  bool has_request_ = false;  // this command has stored a request
 };
 
 // Flags that control how a command waits for its request.

@@ -13,8 +13,8 @@ namespace terrace::cli {
 
 namespace {
 
-std::string tasks_of(uint64_t running, uint64_t wanted) {
-  return fmt::format("{}/{}", running, wanted);
+std::string tasks_of(uint64_t running, uint64_t desired) {
+  return fmt::format("{}/{}", running, desired);
 }
 
 int list(Context& context, const Arguments& arguments) {
@@ -34,7 +34,7 @@ int list(Context& context, const Arguments& arguments) {
                       age_text(each.since, access.now())});
     context.print(table_text(rows, context.terminal.color()));
   }
-  if (!access.is_fresh(*report)) return access.no_answer(*report, 1);
+  if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
   if (json) return 0;
   if (report->applications.empty())
     context.print(
@@ -51,15 +51,15 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
                             visible(app.who), age_text(app.since, access.now())));
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
-  std::vector<std::string> faults;
+  std::vector<std::string> errors;
   for (const node::ServiceView& each : app.services) {
     rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.wanted), each.image,
                     fmt::format("{}", fmt::join(each.ports, ", "))});
-    faults.insert(faults.end(), each.faults.begin(), each.faults.end());
+    errors.insert(errors.end(), each.faults.begin(), each.faults.end());
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
-  if (!faults.empty()) context.print("\nTasks that failed\n");
-  for (const std::string& each : faults) context.print("  " + visible(each) + "\n");
+  if (!errors.empty()) context.print("\nTasks that failed\n");
+  for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
   rows = {{"VERSION", "STORED", "IS"}};
   for (const AppsAccess::Version& each : versions) {
     const std::optional<Duration> stored = aws::parse_timestamp(each.time);
@@ -95,7 +95,7 @@ int status(Context& context, const Arguments& arguments) {
   } else {
     print_status(access, *app, *versions);
   }
-  return access.is_fresh(*report) ? 0 : access.no_answer(*report, 1);
+  return access.is_recent(*report) ? 0 : access.fail_unresponsive(*report, 1);
 }
 
 constexpr Command kAppsSubcommands[] = {

@@ -20,9 +20,9 @@ namespace {
 // Resolves a folder from the command line. terrace may have changed to the cluster directory since it started.
 std::string folder_at(const std::string& given) {
   std::string folder;
-  Flags place("", "");
-  place.text("folder", &folder, "PATH", "");
-  (void)place.parse({"-folder=" + given});
+  Flags flags("", "");
+  flags.text("folder", &folder, "PATH", "");
+  (void)flags.parse({"-folder=" + given});
   return clean_path(folder);
 }
 
@@ -36,12 +36,12 @@ std::string name_of(const std::string& folder) {
 class Deploy {
  public:
   // `path` is a folder, or the Compose file in it.
-  Deploy(Context& context, const std::string& place, std::string name)
+  Deploy(Context& context, const std::string& path, std::string name)
       : context_(context),
         access_(context),
-        is_file_(is_file(context, place)),
-        folder_(is_file_ ? directory_of(place) : place),
-        file_(is_file_ ? std::filesystem::path(place).filename().string() : ""),
+        is_file_(is_file(context, path)),
+        folder_(is_file_ ? directory_of(path) : path),
+        file_(is_file_ ? std::filesystem::path(path).filename().string() : ""),
         name_(std::move(name)),
         reader_(context.files, folder_) {}
 
@@ -50,15 +50,16 @@ class Deploy {
     const Result<node::Composition, node::AppProblem> composition = read();
     if (!composition.ok()) return access_.fail(composition.error());
     for (const std::string& each : composition->warnings) warn(each);
-    if (!check_wanted() || !store_secrets(*composition) || !check_secrets(*composition)) return 1;
+    if (!check_not_from_repository() || !store_secrets(*composition) || !check_secrets(*composition)) return 1;
     const std::string version = node::version_of(reader_.taken());
-    const std::string text = to_text(node::AppVersion{reader_.taken(), access_.me(), rfc3339(context_.clock.wall())});
+    const std::string text =
+        to_text(node::AppVersion{reader_.taken(), access_.author(), rfc3339(context_.clock.wall())});
     const Status<std::string> put = context_.loop.run(access_.store().put(node::version_key(name_, version), text));
     if (!put.ok()) return access_.fail("Sending the application", put.error());
-    const std::optional<std::string> request = access_.ask(name_, [&](node::WantedApp& wanted) {
-      if (!may_deploy(wanted)) return false;
-      wanted.version = version;
-      wanted.is_removed = false;
+    const std::optional<std::string> request = access_.update_desired(name_, [&](node::WantedApp& desired) {
+      if (!may_deploy(desired)) return false;
+      desired.version = version;
+      desired.is_removed = false;
       return true;
     });
     if (!request) return 1;
@@ -66,8 +67,8 @@ class Deploy {
   }
 
  private:
-  static bool is_file(Context& context, const std::string& place) {
-    const Result<FileInfo, FileError> info = context.files.info(place);
+  static bool is_file(Context& context, const std::string& path) {
+    const Result<FileInfo, FileError> info = context.files.info(path);
     return info.ok() && !info->is_directory;
   }
 
@@ -102,9 +103,9 @@ class Deploy {
     Result<node::Composition, node::AppProblem> composition = node::read_composition(name_, read, variables);
     if (!composition.ok()) return composition;
     // Rendering finds the remaining errors.
-    node::Stamps stamps;
-    for (const auto& [key, secret] : composition->secrets) stamps[secret.parameter] = "";
-    const Result<node::Rendering, node::AppProblem> rendering = render(name_, "", *composition, {}, stamps);
+    node::Stamps secret_versions;
+    for (const auto& [key, secret] : composition->secrets) secret_versions[secret.parameter] = "";
+    const Result<node::Rendering, node::AppProblem> rendering = render(name_, "", *composition, {}, secret_versions);
     if (!rendering.ok()) return Failure{rendering.error()};
     return composition;
   }
@@ -113,19 +114,19 @@ class Deploy {
     context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(sentence) + "\n");
   }
 
-  bool may_deploy(const node::WantedApp& wanted) {
-    if (wanted.repository.empty() || wanted.is_removed) return true;
+  bool may_deploy(const node::WantedApp& desired) {
+    if (desired.repository.empty() || desired.is_removed) return true;
     return context_.refuse(fmt::format("{} comes from the repository", name_), "Change it there.");
   }
 
   // Checks, before anything is uploaded, that the repository does not manage this application.
-  bool check_wanted() {
+  bool check_not_from_repository() {
     const Result<std::optional<node::StoredObject>, std::string> object =
         context_.loop.run(access_.store().get(node::wanted_key(name_)));
     if (!object.ok()) return access_.refuse("Reading the desired state", object.error());
     if (!*object) return true;
-    const Result<node::WantedApp, std::string> wanted = node::parse_wanted_app((*object)->content);
-    return !wanted.ok() || may_deploy(*wanted);
+    const Result<node::WantedApp, std::string> desired = node::parse_wanted_app((*object)->content);
+    return !desired.ok() || may_deploy(*desired);
   }
 
   // Stores the secrets that the Compose file reads from files. They go to SSM, never to the bucket.
@@ -159,11 +160,11 @@ class Deploy {
   bool check_secrets(const node::Composition& composition) {
     std::set<std::string> keys;
     for (const auto& [key, secret] : composition.secrets) keys.insert(secret.parameter);
-    const Result<node::Stamps, std::string> there = context_.loop.run(
+    const Result<node::Stamps, std::string> stored = context_.loop.run(
         node::read_stamps(access_.cluster().aws().client(), access_.cluster().values().name, name_, keys));
-    if (!there.ok()) return access_.refuse("Reading the secrets", there.error());
+    if (!stored.ok()) return access_.refuse("Reading the secrets", stored.error());
     for (const std::string& key : keys) {
-      if (!there->contains(key))
+      if (!stored->contains(key))
         return context_.refuse(fmt::format("{} has no secret {}", name_, key),
                                fmt::format("Set it with \"terrace apps secret set {} {}\".", name_, key));
     }
@@ -218,17 +219,17 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
   for (const node::AppReport& each : report->applications) {
     if (each.name == app) current = each.version;
   }
-  auto wanted = std::find_if(versions->begin(), versions->end(), [&](const AppsAccess::Version& each) {
+  auto desired = std::find_if(versions->begin(), versions->end(), [&](const AppsAccess::Version& each) {
     return rest.size() == 2 ? each.name.starts_with(rest[1]) : each.name == current;
   });
   // A removed application rolls back to its newest version.
-  if (rest.size() == 1) wanted = wanted == versions->end() ? versions->begin() : std::next(wanted);
-  if (wanted == versions->end())
+  if (rest.size() == 1) desired = desired == versions->end() ? versions->begin() : std::next(desired);
+  if (desired == versions->end())
     return context.fail(rest.size() == 2 ? fmt::format("{} has no version {}", app, rest[1])
                                          : fmt::format("{} has no version before {}", app, current),
                         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
-  const std::string version = wanted->name;
-  const std::optional<std::string> request = access.ask(app, [&](node::WantedApp& next) {
+  const std::string version = desired->name;
+  const std::optional<std::string> request = access.update_desired(app, [&](node::WantedApp& next) {
     next.version = version;
     next.is_removed = false;
     return true;
@@ -251,9 +252,9 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
     const size_t equals = std::min(rest[i].find('='), rest[i].size());
     const std::string value = rest[i].substr(std::min(equals + 1, rest[i].size()));
     uint64_t count = 0;
-    const auto [end, fault] = std::from_chars(value.data(), value.data() + value.size(), count);
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), count);
     const bool is_number =
-        fault == std::errc() && end == value.data() + value.size() && !value.empty() && count <= 10000;
+        error == std::errc() && end == value.data() + value.size() && !value.empty() && count <= 10000;
     if (!is_number && value != "file")
       return context.fail(fmt::format("Invalid size \"{}\"", rest[i]),
                           "Write SERVICE=N, such as web=3, or SERVICE=file.");
@@ -264,16 +265,16 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
   const std::optional<node::AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;
   for (const auto& [service, count] : changes) {
-    const bool is_there = std::any_of(app->services.begin(), app->services.end(),
-                                      [&, name = service](const node::ServiceView& each) { return each.name == name; });
-    if (!is_there)
+    const bool exists = std::any_of(app->services.begin(), app->services.end(),
+                                    [&, name = service](const node::ServiceView& each) { return each.name == name; });
+    if (!exists)
       return context.fail(fmt::format("{} has no service {}", app->name, service),
                           fmt::format("\"terrace apps status {}\" lists them.", app->name));
   }
-  const std::optional<std::string> request = access.ask(app->name, [&](node::WantedApp& wanted) {
+  const std::optional<std::string> request = access.update_desired(app->name, [&](node::WantedApp& desired) {
     for (const auto& [service, count] : changes) {
-      wanted.scales.erase(service);
-      if (count) wanted.scales[service] = *count;
+      desired.scales.erase(service);
+      if (count) desired.scales[service] = *count;
     }
     return true;
   });
@@ -305,8 +306,8 @@ int apps_remove_command(Context& context, const Arguments& arguments) {
           fmt::format("  Tasks to stop: {}. Volumes stay on the nodes.\n{}  Only 'yes' will be accepted to confirm.",
                       app->running(), repeated)))
     return context.fail("Removal cancelled", "Nothing was changed.");
-  const std::optional<std::string> request = access.ask(app->name, [](node::WantedApp& wanted) {
-    wanted.is_removed = true;
+  const std::optional<std::string> request = access.update_desired(app->name, [](node::WantedApp& desired) {
+    desired.is_removed = true;
     return true;
   });
   return request ? await_app(access, app->name, *request, options) : 1;

@@ -15,13 +15,13 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kLook = std::chrono::milliseconds(500);
-constexpr Duration kPatience = std::chrono::minutes(2);
-constexpr int kMostLines = 10000;
-constexpr Duration kLate = std::chrono::seconds(5);
+constexpr Duration kPollInterval = std::chrono::milliseconds(500);
+constexpr Duration kResponseTimeout = std::chrono::minutes(2);
+constexpr int kMaxLines = 10000;
+constexpr Duration kOverlap = std::chrono::seconds(5);
 
 Task<void> pause(Loop& loop) {
-  co_await loop.sleep(kLook);
+  co_await loop.sleep(kPollInterval);
 }
 
 class Logs {
@@ -31,55 +31,55 @@ class Logs {
 
   int run(bool follows) {
     while (true) {
-      const std::optional<node::LogAnswer> answer = ask();
-      if (!answer) return signals_.interrupt.requested ? 0 : 1;
-      for (const node::LogLine& each : answer->lines) {
+      const std::optional<node::LogAnswer> response = request_lines();
+      if (!response) return signals_.interrupt.requested ? 0 : 1;
+      for (const node::LogLine& each : response->lines) {
         if (shown_.emplace(each.time, each.task, each.text).second) show(each);
       }
-      if (!answer->error.empty() && (!follows || answer->lines.empty()))
-        return context_.fail(fmt::format("Not all logs of {} can be read", request_.app), answer->error + ".");
+      if (!response->error.empty() && (!follows || response->lines.empty()))
+        return context_.fail(fmt::format("Not all logs of {} can be read", request_.app), response->error + ".");
       if (!follows) return 0;
-      if (!shown_.empty()) look_after(std::get<0>(*shown_.rbegin()));
+      if (!shown_.empty()) continue_after(std::get<0>(*shown_.rbegin()));
     }
   }
 
  private:
   // Requests one batch of lines. Returns nullopt after Ctrl-C, or after printing an error.
-  std::optional<node::LogAnswer> ask() {
+  std::optional<node::LogAnswer> request_lines() {
     const std::string id = context_.random.uuid() + ".json";
     const std::string key = node::kLogRequests + id;
-    const std::string answer_key = node::kLogAnswers + id;
+    const std::string response_key = node::kLogAnswers + id;
     const Status<std::string> put = context_.loop.run(access_.store().put(key, to_text(request_)));
     if (!put.ok()) access_.fail("Requesting the logs", put.error());
-    if (!put.ok() || !access_.ring()) return std::nullopt;
-    const Duration end = context_.clock.monotonic() + kPatience;
+    if (!put.ok() || !access_.notify_leader()) return std::nullopt;
+    const Duration end = context_.clock.monotonic() + kResponseTimeout;
     while (context_.clock.monotonic() < end && !signals_.interrupt.requested) {
       context_.loop.run(pause(context_.loop));
       const Result<std::optional<node::StoredObject>, std::string> object =
-          context_.loop.run(access_.store().get(answer_key));
+          context_.loop.run(access_.store().get(response_key));
       if (!object.ok()) {
         access_.fail("Reading the logs", object.error());
         return std::nullopt;
       }
       if (!*object) continue;
-      (void)context_.loop.run(access_.store().erase(answer_key));  // else the leader deletes it within an hour
-      Result<node::LogAnswer, std::string> answer = node::parse_log_answer((*object)->content);
-      if (answer.ok()) return std::move(*answer);
-      access_.fail("Reading the logs", answer.error());
+      (void)context_.loop.run(access_.store().erase(response_key));  // else the leader deletes it within an hour
+      Result<node::LogAnswer, std::string> response = node::parse_log_answer((*object)->content);
+      if (response.ok()) return std::move(*response);
+      access_.fail("Reading the logs", response.error());
       return std::nullopt;
     }
     (void)context_.loop.run(access_.store().erase(key));
     if (signals_.interrupt.requested) return std::nullopt;
-    if (const std::optional<node::AppsReport> report = access_.report()) access_.no_answer(*report, 1);
+    if (const std::optional<node::AppsReport> report = access_.report()) access_.fail_unresponsive(*report, 1);
     return std::nullopt;
   }
 
   // Starts the next request shortly before `newest`, because lines of other nodes may arrive late.
-  void look_after(const std::string& newest) {
+  void continue_after(const std::string& newest) {
     const std::optional<Duration> time = aws::parse_timestamp(newest);
     if (!time) return;
-    request_.tail = kMostLines;
-    request_.since = rfc3339(*time - kLate);
+    request_.tail = kMaxLines;
+    request_.since = rfc3339(*time - kOverlap);
     while (!shown_.empty() && std::get<0>(*shown_.begin()) < request_.since) shown_.erase(shown_.begin());
   }
 
@@ -118,18 +118,18 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty() || rest.size() > 2)
     return context.fail("Which application?", "Usage: terrace apps logs NAME [SERVICE].");
-  if (tail < 1 || tail > kMostLines)
+  if (tail < 1 || tail > kMaxLines)
     return context.fail(fmt::format("Invalid number of lines {}", tail),
-                        fmt::format("-tail takes 1 to {}.", kMostLines));
+                        fmt::format("-tail takes 1 to {}.", kMaxLines));
   AppsAccess access(context);
   if (!access.open(false)) return 1;
   const std::optional<node::AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;
   node::LogRequest request{app->name, rest.size() == 2 ? rest[1] : "", static_cast<uint64_t>(tail), ""};
-  const bool is_there = request.service.empty() ||
-                        std::any_of(app->services.begin(), app->services.end(),
-                                    [&](const node::ServiceView& each) { return each.name == request.service; });
-  if (!is_there)
+  const bool exists = request.service.empty() ||
+                      std::any_of(app->services.begin(), app->services.end(),
+                                  [&](const node::ServiceView& each) { return each.name == request.service; });
+  if (!exists)
     return context.fail(fmt::format("{} has no service {}", app->name, request.service),
                         fmt::format("\"terrace apps status {}\" lists them.", app->name));
   if (since > Duration{0}) request.since = rfc3339(context.clock.wall() - since);

@@ -19,14 +19,14 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kLongestValue = 4096;  // the limit of SSM
+constexpr size_t kMaxValueBytes = 4096;  // the limit of SSM
 
 // Reads a value. A single line loses its line break; several lines stay as they are. Prints the error and returns
 // nullopt if the value is empty or too long.
-std::optional<std::string> read_value(Context& context, const std::string& question) {
+std::optional<std::string> read_value(Context& context, const std::string& prompt) {
   std::optional<std::string> value;
   if (context.terminal.input_is_terminal()) {
-    value = context.terminal.read_secret(question);
+    value = context.terminal.read_secret(prompt);
   } else {
     value = context.terminal.read_all();
     const size_t end = value->find('\n');
@@ -35,10 +35,10 @@ std::optional<std::string> read_value(Context& context, const std::string& quest
       if (value->ends_with('\r')) value->pop_back();
     }
   }
-  if (value && !value->empty() && value->size() <= kLongestValue) return value;
+  if (value && !value->empty() && value->size() <= kMaxValueBytes) return value;
   if (value && !value->empty())
     context.fail("The value is too long",
-                 fmt::format("The limit is {} bytes, and it has {}.", kLongestValue, value->size()));
+                 fmt::format("The limit is {} bytes, and it has {}.", kMaxValueBytes, value->size()));
   else
     context.fail("No value was given", "Type it, or send it to standard input.");
   return std::nullopt;
@@ -54,7 +54,7 @@ int store(AppsAccess& access, const std::string& parameter, const std::string& v
   const Result<bool, aws::ApiError> written = context.loop.run(
       cluster::write_parameter(aws, parameter, value, description, access.cluster().values().name, known->has_value()));
   if (!written.ok()) return access.cluster().fail("Writing " + parameter, written.error());
-  return access.ring() ? 0 : 1;
+  return access.notify_leader() ? 0 : 1;
 }
 
 // Prints the error and returns false if the argument NAME or KEY is invalid.

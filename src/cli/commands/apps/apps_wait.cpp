@@ -12,11 +12,11 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kLook = std::chrono::seconds(1);
-constexpr int kGoesOn = 2;
+constexpr Duration kPollInterval = std::chrono::seconds(1);
+constexpr int kStillRunning = 2;
 
 Task<void> pause(Loop& loop) {
-  co_await loop.sleep(kLook);
+  co_await loop.sleep(kPollInterval);
 }
 
 class Wait {
@@ -27,64 +27,66 @@ class Wait {
         app_(std::move(app)),
         request_(std::move(request)),
         options_(options),
-        begun_(context_.clock.monotonic()) {}
+        started_(context_.clock.monotonic()) {}
 
   int run(const Signals& signals) {
     while (true) {
       const std::optional<node::AppsReport> report = access_.report();
       if (!report) return 1;
-      if (const std::optional<int> code = look(*report)) return *code;
-      const Duration passed = context_.clock.monotonic() - begun_;
-      if (passed >= options_.timeout) return goes_on(fmt::format("{} is not done yet", app_));
-      show_progress(passed);
+      if (const std::optional<int> code = check_report(*report)) return *code;
+      const Duration elapsed = context_.clock.monotonic() - started_;
+      if (elapsed >= options_.timeout) return stop_waiting(fmt::format("{} is not done yet", app_));
+      show_progress(elapsed);
       context_.loop.run(pause(context_.loop));
-      if (signals.interrupt.requested) return goes_on("Interrupted");
+      if (signals.interrupt.requested) return stop_waiting("Interrupted");
     }
   }
 
  private:
-  std::optional<int> look(const node::AppsReport& report) {
+  std::optional<int> check_report(const node::AppsReport& report) {
     const auto found = std::find_if(report.applications.begin(), report.applications.end(),
                                     [&](const node::AppReport& each) { return each.name == app_; });
-    const bool is_there = found != report.applications.end();
-    if (is_there && found->request == request_) {
+    const bool exists = found != report.applications.end();
+    if (exists && found->request == request_) {
       show_services(*found);
       if (found->is_ended) return ended(*found);
-      return is_silent(report) ? std::optional<int>(access_.no_answer(report, kGoesOn)) : std::nullopt;
+      return is_unresponsive(report) ? std::optional<int>(access_.fail_unresponsive(report, kStillRunning))
+                                     : std::nullopt;
     }
-    const std::optional<node::WantedApp> wanted = wanted_now();
-    if (!wanted) return 1;
-    if (wanted->request != request_) {
+    const std::optional<node::WantedApp> desired = read_desired();
+    if (!desired) return 1;
+    if (desired->request != request_) {
       clear();
       return context_.fail(
-          fmt::format("Replaced by {} from {}", wanted->is_removed ? "a removal" : wanted->version, wanted->who),
+          fmt::format("Replaced by {} from {}", desired->is_removed ? "a removal" : desired->version, desired->who),
           fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
     }
-    if (wanted->is_removed && !is_there && !report.time.empty()) {
+    if (desired->is_removed && !exists && !report.time.empty()) {
       clear();
       context_.print(options_.json ? nlohmann::json{{"name", app_}, {"state", "removed"}}.dump(2) + "\n"
                                    : fmt::format("{} is removed. Its volumes stay on the nodes.\n", app_));
       return 0;
     }
-    return is_silent(report) ? std::optional<int>(access_.no_answer(report, kGoesOn)) : std::nullopt;
+    return is_unresponsive(report) ? std::optional<int>(access_.fail_unresponsive(report, kStillRunning))
+                                   : std::nullopt;
   }
 
-  bool is_silent(const node::AppsReport& report) {
+  bool is_unresponsive(const node::AppsReport& report) {
     // The swarm of a new cluster needs time to form.
-    const Duration patience = report.time.empty() ? kFirstReport : kSilence;
-    const bool is_silent = !access_.is_fresh(report) && context_.clock.monotonic() - begun_ >= patience;
-    if (is_silent) clear();
-    return is_silent;
+    const Duration grace_period = report.time.empty() ? kFirstReportGracePeriod : kGracePeriod;
+    const bool is_unresponsive = !access_.is_recent(report) && context_.clock.monotonic() - started_ >= grace_period;
+    if (is_unresponsive) clear();
+    return is_unresponsive;
   }
 
-  std::optional<node::WantedApp> wanted_now() {
+  std::optional<node::WantedApp> read_desired() {
     const Result<std::optional<node::StoredObject>, std::string> object =
         context_.loop.run(access_.store().get(node::wanted_key(app_)));
     if (object.ok() && !*object) return node::WantedApp{};
-    const Result<node::WantedApp, std::string> wanted =
+    const Result<node::WantedApp, std::string> desired =
         object.ok() ? node::parse_wanted_app((*object)->content) : Failure{object.error()};
-    if (wanted.ok()) return *wanted;
-    access_.fail("Reading the desired state", wanted.error());
+    if (desired.ok()) return *desired;
+    access_.fail("Reading the desired state", desired.error());
     return std::nullopt;
   }
 
@@ -117,30 +119,31 @@ class Wait {
   void show_services(const node::AppReport& app) {
     waiting_.clear();
     if (app.state == "removing") return;
-    if (app.state == "deploying" && !app.failed.empty()) say("back", "Rolling back to version " + app.version);
+    if (app.state == "deploying" && !app.failed.empty()) print_once("back", "Rolling back to version " + app.version);
     for (const node::ServiceView& each : app.services) {
-      const bool is_there = each.version == app.version &&
+      const bool is_ready = each.version == app.version &&
                             (each.phase == node::ServicePhase::kRunning || each.phase == node::ServicePhase::kDone);
       const std::string count = fmt::format("{} of {} tasks", each.running, each.wanted);
-      if (is_there) {
-        say(each.name + app.version,
-            each.phase == node::ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
+      if (is_ready) {
+        print_once(each.name + app.version, each.phase == node::ServicePhase::kDone
+                                                ? each.name + " is done"
+                                                : each.name + " is running, " + count);
       } else {
         waiting_ += (waiting_.empty() ? "" : ", ") + fmt::format("{} ({})", each.name, count);
-        if (!each.why.empty()) say(each.name + each.why, each.name + ": " + each.why);
+        if (!each.why.empty()) print_once(each.name + each.why, each.name + ": " + each.why);
       }
     }
   }
 
-  void say(const std::string& id, const std::string& line) {
-    if (options_.json || !said_.insert(id).second) return;
+  void print_once(const std::string& id, const std::string& line) {
+    if (options_.json || !printed_.insert(id).second) return;
     clear();
     context_.print("  " + visible(line) + "\n");
   }
 
-  void show_progress(Duration passed) {
+  void show_progress(Duration elapsed) {
     if (options_.json || !context_.terminal.is_live()) return;
-    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(passed).count();
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
     std::string line = fmt::format("Waiting for {}, {} s", waiting_.empty() ? "the swarm" : waiting_, seconds);
     line.resize(std::min<size_t>(line.size(), static_cast<size_t>(std::max(context_.terminal.width() - 1, 20))));
     context_.print("\r\x1b[K" + line);
@@ -152,24 +155,24 @@ class Wait {
     is_drawn_ = false;
   }
 
-  int goes_on(const std::string& what) {
+  int stop_waiting(const std::string& what) {
     clear();
     context_.terminal.print_error(fmt::format(
         "{}. The change continues in the cluster. To see its progress, run \"terrace apps status {}\".\n", what, app_));
-    return kGoesOn;
+    return kStillRunning;
   }
 
-  static constexpr Duration kSilence = std::chrono::seconds(10);
-  static constexpr Duration kFirstReport = std::chrono::minutes(2);
+  static constexpr Duration kGracePeriod = std::chrono::seconds(10);
+  static constexpr Duration kFirstReportGracePeriod = std::chrono::minutes(2);
 
   AppsAccess& access_;
   Context& context_;
   std::string app_;
   std::string request_;
   const AppsWaitOptions& options_;
-  Duration begun_;
+  Duration started_;
   std::string waiting_;
-  std::set<std::string> said_;
+  std::set<std::string> printed_;
   bool is_drawn_ = false;
 };
 

@@ -38,12 +38,12 @@ class StatesMover {
         access_(access),
         backends_(access.aws_access().backends),
         place_(std::move(place)),
-        where_(place_.bucket.empty() ? "local files" : "s3://" + place_.bucket) {}
+        destination_(place_.bucket.empty() ? "local files" : "s3://" + place_.bucket) {}
 
   int run(bool auto_approve) {
-    if (!look()) return 1;
+    if (!compare()) return 1;
     if (!has_work()) {
-      context_.print(fmt::format("The states are already in {}.\n", where_));
+      context_.print(fmt::format("The states are already in {}.\n", destination_));
       return 0;
     }
     show();
@@ -59,7 +59,7 @@ class StatesMover {
     }
     context_.show(diagnostics);
     if (!moved || diagnostics.has_errors()) return 1;
-    context_.print(fmt::format("\nMoved: the states of all {} stacks are now in {}.\n", stacks_.size(), where_));
+    context_.print(fmt::format("\nMoved: the states of all {} stacks are now in {}.\n", stacks_.size(), destination_));
     return 0;
   }
 
@@ -67,13 +67,13 @@ class StatesMover {
   struct Stack {
     std::string name;
     std::unique_ptr<apply::DirectoryView> files;
-    state::BackendChoice wanted;
-    bool is_recorded = false;  // .terraform/ already records `desired`
+    state::BackendChoice desired;
+    bool is_recorded = false;                   // .terraform/ already records `desired`
     std::unique_ptr<StateMigration> migration;  // null if there is no other location to copy from
   };
 
   // Compares the old and new location of each stack. Prints the errors and returns false on failure.
-  bool look() {
+  bool compare() {
     Checked<std::vector<stacks::ChangedFile>> changed =
         stacks::with_states_in(context_.files, access_.stacks(), place_);
     Diagnostics diagnostics = std::move(changed.diagnostics);
@@ -86,33 +86,33 @@ class StatesMover {
     }
     for (const std::string& name : access_.stacks().order()) {
       if (diagnostics.has_errors()) break;
-      diagnostics.append(look_at(name));
+      diagnostics.append(compare_stack(name));
     }
     context_.show(diagnostics);
     return !diagnostics.has_errors();
   }
 
-  Diagnostics look_at(const std::string& name) {
+  Diagnostics compare_stack(const std::string& name) {
     const stacks::Stack& found = access_.stacks().at(name);
     Stack stack;
     stack.name = name;
     stack.files = std::make_unique<apply::DirectoryView>(context_.files, found.directory);
     Checked<state::BackendChoice> now = backends_.configured(*stack.files, *found.configuration->root);
-    Checked<state::BackendChoice> wanted = wanted_choice(found);
+    Checked<state::BackendChoice> desired = desired_choice(found);
     Checked<std::optional<state::BackendChoice>> record = backends_.recorded(*stack.files);
     Diagnostics diagnostics = std::move(now.diagnostics);
-    diagnostics.append(std::move(wanted.diagnostics));
+    diagnostics.append(std::move(desired.diagnostics));
     diagnostics.append(std::move(record.diagnostics));
     if (diagnostics.has_errors()) return diagnostics;
-    stack.wanted = std::move(wanted.value);
-    const bool to_files = stack.wanted.type == "local";
-    stack.is_recorded = record.value ? *record.value == stack.wanted : to_files;
+    stack.desired = std::move(desired.value);
+    const bool to_files = stack.desired.type == "local";
+    stack.is_recorded = record.value ? *record.value == stack.desired : to_files;
     // The source is the recorded backend. A directory that was never initialized uses its configured backend.
     // Otherwise, local state files may be left from before.
     std::optional<state::BackendChoice> from;
     const auto is_elsewhere = [&](const state::BackendChoice& choice) {
       return backends_.state_name(choice, state::kDefaultWorkspace) !=
-             backends_.state_name(stack.wanted, state::kDefaultWorkspace);
+             backends_.state_name(stack.desired, state::kDefaultWorkspace);
     };
     if (record.value && is_elsewhere(*record.value))
       from = std::move(record.value);
@@ -122,10 +122,10 @@ class StatesMover {
       from = state::BackendChoice{};
     if (from) {
       stack.migration =
-          std::make_unique<StateMigration>(context_, *stack.files, backends_, std::move(*from), stack.wanted);
-      diagnostics = stack.migration->look(bucket_is_new_);
+          std::make_unique<StateMigration>(context_, *stack.files, backends_, std::move(*from), stack.desired);
+      diagnostics = stack.migration->compare(bucket_is_new_);
       for (const StateMigration::Workspace& each : stack.migration->workspaces()) {
-        if (each.fate == StateMigration::Fate::kReplacesOther) diagnostics.append(two_states(name, each));
+        if (each.action == StateMigration::Action::kReplacesOther) diagnostics.append(two_states(name, each));
       }
     }
     stacks_.push_back(std::move(stack));
@@ -133,7 +133,7 @@ class StatesMover {
   }
 
   // Returns the backend that the stack's backend.tf will configure after the move.
-  Checked<state::BackendChoice> wanted_choice(const stacks::Stack& stack) {
+  Checked<state::BackendChoice> desired_choice(const stacks::Stack& stack) {
     const std::string text = stacks::backend_text(place_, stack.name);
     if (text.empty()) return backends_.configured(context_.files, config::Module());
     apply::DirectoryView files(context_.files, stack.directory, {{"backend.tf", text}});
@@ -145,11 +145,12 @@ class StatesMover {
 
   static Diagnostics two_states(const std::string& stack, const StateMigration::Workspace& workspace) {
     Diagnostics diagnostics;
-    diagnostics.error(fmt::format("The stack {} has two different states", stack),
-                      fmt::format("{} (serial {}) and {} (serial {}) were written by different runs, and neither "
-                                  "contains the other's changes. Nothing was changed.\n\nDecide which one is correct, "
-                                  "move the other one away, and run the same command again.",
-                                  workspace.from->name(), workspace.serial, workspace.to->name(), workspace.there));
+    diagnostics.error(
+        fmt::format("The stack {} has two different states", stack),
+        fmt::format("{} (serial {}) and {} (serial {}) were written by different runs, and neither "
+                    "contains the other's changes. Nothing was changed.\n\nDecide which one is correct, "
+                    "move the other one away, and run the same command again.",
+                    workspace.from->name(), workspace.serial, workspace.to->name(), workspace.destination_serial));
     return diagnostics;
   }
 
@@ -159,16 +160,16 @@ class StatesMover {
     });
   }
 
-  static std::string fate_text(const StateMigration::Workspace& each) {
-    switch (each.fate) {
-      case StateMigration::Fate::kCopied:
+  static std::string action_text(const StateMigration::Workspace& each) {
+    switch (each.action) {
+      case StateMigration::Action::kCopied:
         return objects_text(each.objects) + ", will be copied";
-      case StateMigration::Fate::kReplacesOlder:
+      case StateMigration::Action::kReplacesOlder:
         return fmt::format("{}, replaces an older state (serial {}, this one has {})", objects_text(each.objects),
-                           each.there, each.serial);
-      case StateMigration::Fate::kNewerStays:
+                           each.destination_serial, each.serial);
+      case StateMigration::Action::kKeepsNewer:
         return fmt::format("{}, not copied: the state there is newer (serial {}, this one has {})",
-                           objects_text(each.objects), each.there, each.serial);
+                           objects_text(each.objects), each.destination_serial, each.serial);
       default:
         return objects_text(each.objects) + ", already there";
     }
@@ -177,14 +178,14 @@ class StatesMover {
   void show() const {
     std::size_t widest = 0;
     for (const Stack& stack : stacks_) widest = std::max(widest, stack.name.size());
-    context_.print(fmt::format("The states of all {} stacks will be moved to {}:\n\n", stacks_.size(), where_));
+    context_.print(fmt::format("The states of all {} stacks will be moved to {}:\n\n", stacks_.size(), destination_));
     for (const Stack& stack : stacks_) {
       if (!stack.migration || stack.migration->workspaces().empty())
         context_.print(fmt::format("  {:<{}}  nothing to copy\n", stack.name, widest));
       if (!stack.migration) continue;
       for (const StateMigration::Workspace& each : stack.migration->workspaces()) {
         context_.print(
-            fmt::format("  {:<{}}  {}{}\n", stack.name, widest, fate_text(each),
+            fmt::format("  {:<{}}  {}{}\n", stack.name, widest, action_text(each),
                         each.name == state::kDefaultWorkspace ? "" : fmt::format(" (workspace {})", each.name)));
       }
     }
@@ -204,7 +205,7 @@ class StatesMover {
       Result<bool, aws::ApiError> made =
           context_.loop.run(cluster::make_state_bucket(access_.aws(), place_.bucket, access_.values().name));
       if (!made) return access_.refuse("Creating the bucket " + place_.bucket, made.error());
-      if (*made) context_.print(fmt::format("Created {} (private, encrypted, with versioning)\n", where_));
+      if (*made) context_.print(fmt::format("Created {} (private, encrypted, with versioning)\n", destination_));
     }
     for (Stack& stack : stacks_) {
       if (!stack.migration) continue;
@@ -226,7 +227,7 @@ class StatesMover {
       if (!written.ok()) break;
     }
     for (Stack& stack : stacks_) {
-      if (written.ok() && !stack.is_recorded) written = backends_.record(*stack.files, stack.wanted);
+      if (written.ok() && !stack.is_recorded) written = backends_.record(*stack.files, stack.desired);
     }
     if (written.ok()) return true;
     for (const stacks::ChangedFile& file : before) (void)write(file);
@@ -243,7 +244,7 @@ class StatesMover {
   ClusterAccess& access_;
   state::Backends& backends_;
   stacks::StatePlace place_;
-  std::string where_;
+  std::string destination_;
   bool bucket_is_new_ = false;
   std::vector<stacks::ChangedFile> changed_;
   std::vector<Stack> stacks_;

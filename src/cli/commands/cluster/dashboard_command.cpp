@@ -16,10 +16,10 @@ namespace {
 
 constexpr int kFirstPort = 49152;  // the start of the dynamic port range
 constexpr uint64_t kPorts = 16384;
-constexpr int kTries = 20;
-constexpr Duration kPause = std::chrono::seconds(30);
-constexpr Duration kTooOld = std::chrono::minutes(2);  // an older verdict is not shown as current
-constexpr Duration kTurn = std::chrono::milliseconds(250);
+constexpr int kPortAttempts = 20;
+constexpr Duration kPollInterval = std::chrono::seconds(30);
+constexpr Duration kMaxVerdictAge = std::chrono::minutes(2);  // an older verdict is not shown as current
+constexpr Duration kTick = std::chrono::milliseconds(250);
 
 class Dashboard {
  public:
@@ -28,7 +28,7 @@ class Dashboard {
         signals_(context),
         stacks_(std::move(stacks)),
         path_("/" + context.random.uuid() + "/"),
-        server_(context.loop, context.network, [this](const node::PageRequest& request) { return answer(request); }) {}
+        server_(context.loop, context.network, [this](const node::PageRequest& request) { return respond(request); }) {}
 
   int run(int port) {
     if (!listen(port)) return 1;
@@ -38,12 +38,12 @@ class Dashboard {
         "Press Ctrl-C to stop.\n",
         address_));
     while (!signals_.interrupt.requested) {
-      asked_ = false;
-      look();
-      const Duration end = context_.clock.monotonic() + kPause;
+      is_requested_ = false;
+      poll();
+      const Duration end = context_.clock.monotonic() + kPollInterval;
       // AWS is polled only while a browser requests the page.
-      while (!signals_.interrupt.requested && (!asked_ || context_.clock.monotonic() < end))
-        context_.loop.run(sleep(kTurn));
+      while (!signals_.interrupt.requested && (!is_requested_ || context_.clock.monotonic() < end))
+        context_.loop.run(sleep(kTick));
     }
     return 0;
   }
@@ -51,7 +51,7 @@ class Dashboard {
  private:
   bool listen(int port) {
     std::string why;
-    for (int i = 0; i < (port == 0 ? kTries : 1); ++i) {
+    for (int i = 0; i < (port == 0 ? kPortAttempts : 1); ++i) {
       const int tried = port != 0 ? port : kFirstPort + static_cast<int>(context_.random.next_u64() % kPorts);
       const std::string socket = fmt::format("127.0.0.1:{}", tried);
       const Status<std::string> listening = server_.listen(socket);
@@ -62,17 +62,17 @@ class Dashboard {
     return context_.refuse("Cannot start the dashboard", why + ".");
   }
 
-  node::Page answer(const node::PageRequest& request) {
+  node::Page respond(const node::PageRequest& request) {
     if (request.path != path_) return {404, "text/plain", "Not found. Use the address that terrace printed.\n"};
     if (request.method != "GET") return {405, "text/plain", "Only GET works here.\n"};
-    asked_ = true;
-    if (last_ && is_current_ && context_.clock.wall() - read_at_ > kTooOld)
+    is_requested_ = true;
+    if (last_ && is_current_ && context_.clock.wall() - read_at_ > kMaxVerdictAge)
       show_old("This status is from " + last_->time, "terrace is reading the cluster again.");
     return {200, "text/html; charset=utf-8", page_};
   }
 
   // Reads the status and renders the page. An error is shown on the page, above the previous status.
-  void look() {
+  void poll() {
     TextTerminal terminal;
     Context quiet{terminal,        context_.environment, context_.clock,   context_.files,
                   context_.random, context_.loop,        context_.network, context_.log};
@@ -117,9 +117,9 @@ class Dashboard {
   std::string address_;
   std::string page_;
   std::optional<ClusterStatus> last_;
-  Duration read_at_{0};      // wall time, which also passes while a laptop sleeps
-  bool is_current_ = false;  // the page shows the verdict of last_
-  bool asked_ = false;  // a browser has requested the page since the last poll
+  Duration read_at_{0};        // wall time, which also passes while a laptop sleeps
+  bool is_current_ = false;    // the page shows the verdict of last_
+  bool is_requested_ = false;  // a browser has requested the page since the last poll
   node::HttpServer server_;
 };
 

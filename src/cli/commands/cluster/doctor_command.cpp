@@ -21,11 +21,11 @@ const char* word_of(Level level) {
 }
 
 // Adds a finding for each diagnostic, with its file and line.
-void add_wrong(const Diagnostics& diagnostics, const char* name, std::vector<cluster::Finding>& findings) {
+void add_diagnostics(const Diagnostics& diagnostics, const char* name, std::vector<cluster::Finding>& findings) {
   for (const Diagnostic& each : diagnostics.items()) {
-    const std::string place = each.subject.valid() ? fmt::format("{}: ", file_and_line(each.subject)) : "";
-    findings.push_back(
-        {each.severity == Severity::kError ? Level::kError : Level::kWarning, name, place + each.summary, each.detail});
+    const std::string location = each.subject.valid() ? fmt::format("{}: ", file_and_line(each.subject)) : "";
+    findings.push_back({each.severity == Severity::kError ? Level::kError : Level::kWarning, name,
+                        location + each.summary, each.detail});
   }
 }
 
@@ -43,16 +43,16 @@ std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, c
                                       bool are_named) {
   std::vector<cluster::Finding> findings;
   std::vector<SourceFilePtr> sources;
-  Diagnostics wrong =
+  Diagnostics diagnostics =
       cluster::check_values(context.files, access.stacks(), names, context.environment.all(), {}, sources);
-  wrong.append(access.values().unused);
-  add_wrong(wrong, "values", findings);
-  if (wrong.has_errors()) return findings;
+  diagnostics.append(access.values().unused);
+  add_diagnostics(diagnostics, "values", findings);
+  if (diagnostics.has_errors()) return findings;
   if (findings.empty()) findings.push_back({Level::kOk, "values", "cluster.tfvars is valid", ""});
 
   Checked<std::shared_ptr<aws::Backend>> opened =
       context.loop.run(access.aws_access().pool.open(access.values().provider_config()));
-  add_wrong(opened.diagnostics, "credentials", findings);
+  add_diagnostics(opened.diagnostics, "credentials", findings);
   if (opened.diagnostics.has_errors() || !opened.value) return findings;
   const std::string& account = opened.value->account_id;
   const bool is_guarded = !access.values().allowed_account_ids.empty();

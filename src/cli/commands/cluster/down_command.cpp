@@ -24,7 +24,7 @@ class Down {
 
   int run(const Arguments& names, Listing listing) {
     const int code = take_down(names, listing);
-    if (code == 0 && !flags_.json) tell_of(snapshots_);
+    if (code == 0 && !flags_.json) print_snapshots(snapshots_);
     return code;
   }
 
@@ -38,14 +38,14 @@ class Down {
       if (!choose_stacks(context_, access_, shown, flags_, names) || !access_.check_session_lock()) return 1;
       shown.plan("OperationTypeApply");
       int code = shown.show_plans(listing);
-      const bool goes_on = code == 0 && shown.has_changes();
-      if (goes_on && !approve_all(shown, protections)) code = 1;
-      if (code == 0 && protections.empty() && (goes_on || listing == Listing::kFull)) code = shown.apply(signals_);
+      const bool has_changes = code == 0 && shown.has_changes();
+      if (has_changes && !approve_all(shown, protections)) code = 1;
+      if (code == 0 && protections.empty() && (has_changes || listing == Listing::kFull)) code = shown.apply(signals_);
       approved = destroyed_by(shown);
       shown.close();
       if (code != 0 || protections.empty()) return code;
     }
-    if (!lift(protections)) return 1;
+    if (!remove_protections(protections)) return 1;
     // Plan again, now that the protections are removed.
     ClusterRun again(context_, access_, flags_);
     if (!again.find(names, true)) return 1;
@@ -72,18 +72,18 @@ class Down {
         run_until_signal(context_, cluster::find_protections(access_.aws(), plans));
     if (!found) return false;
     protections = std::move(*found);
-    if (!protections.empty() && !force_ && flags_.auto_approve) return refuse(shown, protections);
+    if (!protections.empty() && !force_ && flags_.auto_approve) return reject(shown, protections);
     snapshots_ = cluster::final_snapshots(plans);
     if (!flags_.json && !protections.empty())
       context_.print("\nThese objects are protected from deletion:\n" + lines_of(protections));
-    if (!flags_.json) tell_of(snapshots_);
+    if (!flags_.json) print_snapshots(snapshots_);
     if (!shown.approved()) return false;
     return protections.empty() || force_ ||
            approve(context_, "Do you want to destroy the protected objects and everything in them?",
                    "  This removes the databases' deletion protection and deletes all objects in the buckets, in all "
                    "versions.\n  Only 'yes' will be accepted. Any other answer cancels the command, and nothing is "
                    "changed.") ||
-           refuse(shown, protections);
+           reject(shown, protections);
   }
 
   static cluster::Destructions plans_of(const ClusterRun& run) {
@@ -104,7 +104,7 @@ class Down {
     return objects;
   }
 
-  void tell_of(const std::vector<std::string>& snapshots) const {
+  void print_snapshots(const std::vector<std::string>& snapshots) const {
     if (snapshots.empty()) return;
     context_.print("\nThe last snapshot of each database stays in AWS, which charges for it until you delete it:\n");
     for (const std::string& name : snapshots)
@@ -120,7 +120,7 @@ class Down {
   }
 
   // Prints the error about protected objects and returns false.
-  bool refuse(const ClusterRun& shown, const std::vector<cluster::Protection>& protections) const {
+  bool reject(const ClusterRun& shown, const std::vector<cluster::Protection>& protections) const {
     // A protected object keeps its stack, and all stacks that this stack depends on.
     std::set<std::string> stays;
     for (const cluster::Protection& each : protections) keep(each.stack, stays);
@@ -143,7 +143,7 @@ class Down {
 
   // Removes the protections: of databases in AWS, of buckets in the states. Safe to repeat. Prints the error and
   // returns false on failure.
-  bool lift(const std::vector<cluster::Protection>& protections) {
+  bool remove_protections(const std::vector<cluster::Protection>& protections) {
     const Status<aws::ApiError> lifted = context_.loop.run(cluster::unprotect_databases(access_.aws(), protections));
     if (!lifted) {
       access_.fail("Removing the deletion protection of a database", lifted.error());
@@ -174,8 +174,7 @@ class Down {
     if (diagnostics.has_errors()) co_return diagnostics;
     Diagnostics opened = co_await session.open();
     diagnostics.append(std::move(opened));
-    if (diagnostics.has_errors() || !cluster::let_buckets_be_emptied(session.edit(), protections))
-      co_return diagnostics;
+    if (diagnostics.has_errors() || !cluster::set_force_destroy(session.edit(), protections)) co_return diagnostics;
     Diagnostics saved = co_await session.save();
     diagnostics.append(std::move(saved));
     co_return diagnostics;

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/provider/advice.h"
-#include "cli/commands/cluster/roll_look.h"
+#include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/signals.h"
@@ -25,10 +25,10 @@ namespace {
 using Json = nlohmann::ordered_json;
 using Kind = cluster::RollStep::Kind;
 
-constexpr Duration kFirstLook = std::chrono::seconds(1);
-constexpr Duration kLastLook = std::chrono::seconds(10);
-constexpr Duration kPatience = std::chrono::minutes(30);
-constexpr Duration kFirstPatience = std::chrono::minutes(10);  // until the first new node is ready
+constexpr Duration kMinPollInterval = std::chrono::seconds(1);
+constexpr Duration kMaxPollInterval = std::chrono::seconds(10);
+constexpr Duration kProgressTimeout = std::chrono::minutes(30);
+constexpr Duration kFirstNodeTimeout = std::chrono::minutes(10);  // until the first new node is ready
 
 struct RollOptions {
   bool json = false;
@@ -54,7 +54,7 @@ class Roll {
         access_(context),
         role_(std::move(role)),
         options_(options),
-        look_(context, access_, role_) {}
+        observer_(context, access_, role_) {}
 
   int run() {
     if (options_.max_unavailable && *options_.max_unavailable < 1)
@@ -66,17 +66,17 @@ class Roll {
     view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
     if (!access_.connect()) return 1;
     if (!options_.dry_run && (!access_.check_session_lock() || !take_lock())) return 1;
-    if (!look_.look(view_) || !look_.read_note(note_)) return 1;
+    if (!observer_.refresh(view_) || !observer_.read_record(record_)) return 1;
     read_size();
     // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
     for (const cluster::Node& node : view_.group.nodes) {
       if (options_.all || options_.back) view_.to_go.push_back(node.id);
     }
-    if (options_.back && (!note_.before || *note_.before == look_.launch(view_))) return nothing_to_go_back_to();
+    if (options_.back && (!record_.before || *record_.before == observer_.launch(view_))) return nothing_to_roll_back();
     const std::vector<cluster::Node> outdated = cluster::outdated_nodes(view_);
     cluster::RollStep step = cluster::next_roll_step(view_);
-    if (step.kind == Kind::kRefuse) return refuse(step);
-    say_what(outdated);
+    if (step.kind == Kind::kRefuse) return reject(step);
+    print_plan(outdated);
     if (options_.dry_run) return 0;
     if (outdated.empty() && step.kind == Kind::kDone) return done();
     if (!outdated.empty() && !options_.approved && !is_approved(outdated.size())) {
@@ -84,12 +84,12 @@ class Roll {
       return 1;
     }
     if (options_.back) {
-      if (!launch_as(*note_.before)) return 1;
+      if (!restore_launch(*record_.before)) return 1;
       step = cluster::next_roll_step(view_);
-    } else if (!note_what_was(outdated)) {
+    } else if (!record_old_launch(outdated)) {
       return 1;
     }
-    return go_on(std::move(step));
+    return replace_nodes(std::move(step));
   }
 
  private:
@@ -110,10 +110,10 @@ class Roll {
   // Determines the group's size after the roll. An interrupted roll may have left it larger than that.
   void read_size() {
     const cluster::Group& group = view_.group;
-    const bool is_grown = note_.usual && note_.grown && group.max == note_.grown->max &&
-                          group.desired >= note_.usual->desired && group.desired <= note_.grown->desired;
-    if (!is_grown) note_.usual = note_.grown = std::nullopt;
-    view_.size = is_grown ? note_.usual->desired : group.desired;
+    const bool is_grown = record_.usual && record_.grown && group.max == record_.grown->max &&
+                          group.desired >= record_.usual->desired && group.desired <= record_.grown->desired;
+    if (!is_grown) record_.usual = record_.grown = std::nullopt;
+    view_.size = is_grown ? record_.usual->desired : group.desired;
   }
 
   bool is_approved(std::size_t count) {
@@ -126,22 +126,22 @@ class Roll {
                          : "One at a time, each after the previous replacement is ready."));
   }
 
-  int refuse(const cluster::RollStep& step) {
+  int reject(const cluster::RollStep& step) {
     return context_.fail("The nodes of " + role_ + " cannot be rolled", step.why + ".");
   }
 
-  int nothing_to_go_back_to() {
+  int nothing_to_roll_back() {
     return context_.fail("There is nothing to roll back to",
                          fmt::format("The last roll of {} replaced no nodes, or was already rolled back. To choose an "
                                      "image, set os_version or image_id in cluster.tfvars.",
                                      role_));
   }
 
-  void say(const Json& event, const std::string& text) {
+  void print_event(const Json& event, const std::string& text) {
     context_.print(options_.json ? event.dump() + "\n" : text + "\n");
   }
 
-  void say_what(const std::vector<cluster::Node>& outdated) {
+  void print_plan(const std::vector<cluster::Node>& outdated) {
     Json ids = Json::array();
     for (const cluster::Node& node : outdated) ids.push_back(node.id);
     const Json event = {{"type", "plan"},
@@ -151,7 +151,7 @@ class Roll {
                         {"outdated", ids}};
     if (options_.json || outdated.empty()) {
       if (options_.json || options_.dry_run)
-        say(event, fmt::format("All nodes of {} are up to date.", view_.group.name));
+        print_event(event, fmt::format("All nodes of {} are up to date.", view_.group.name));
       return;
     }
     std::vector<std::vector<std::string>> rows = {{"ID", "ADDRESS", "ZONE", "AGE", "WHY"}};
@@ -169,19 +169,19 @@ class Roll {
   }
 
   // Records the launch settings of the old nodes for a rollback. Must run before the first node is terminated.
-  bool note_what_was(const std::vector<cluster::Node>& outdated) {
+  bool record_old_launch(const std::vector<cluster::Node>& outdated) {
     if (outdated.empty()) return true;
-    const cluster::Launch before = cluster::launch_of(outdated.back(), look_.configurations());
-    if (before == look_.launch(view_)) return true;
+    const cluster::Launch before = cluster::launch_of(outdated.back(), observer_.configurations());
+    if (before == observer_.launch(view_)) return true;
     before_ = before;
-    if (note_.before == before) return true;
-    note_.before = before;
-    return look_.write_note(note_);
+    if (record_.before == before) return true;
+    record_.before = before;
+    return observer_.write_record(record_);
   }
 
   // Restores the earlier launch template, and the earlier configuration if it still exists.
-  bool launch_as(const cluster::Launch& before) {
-    const cluster::Launch now = look_.launch(view_);
+  bool restore_launch(const cluster::Launch& before) {
+    const cluster::Launch now = observer_.launch(view_);
     std::string version = before.template_version;
     if (version != now.template_version) {
       std::string group = view_.group.name;
@@ -191,26 +191,26 @@ class Roll {
     std::string kept;
     std::string configuration = before.configuration;
     if (configuration != now.configuration) {
-      std::string bucket = look_.bucket();
+      std::string bucket = observer_.bucket();
       std::string role = role_;
       const Result<std::string, aws::ApiError> done =
           context_.loop.run(cluster::use_configuration(access_.aws(), bucket, role, configuration));
       if (!done) return access_.refuse("Changing the configuration of " + role_, done.error());
       kept = *done;
     }
-    say({{"type", "back"}, {"template", version}, {"configuration_kept", kept}},
-        fmt::format("rolling back to launch template {}{}", version,
-                    kept.empty() ? " and the previous configuration" : "; the configuration stays: " + kept));
-    note_.before.reset();
-    return look_.write_note(note_) && look_.look(view_);
+    print_event({{"type", "back"}, {"template", version}, {"configuration_kept", kept}},
+                fmt::format("rolling back to launch template {}{}", version,
+                            kept.empty() ? " and the previous configuration" : "; the configuration stays: " + kept));
+    record_.before.reset();
+    return observer_.write_record(record_) && observer_.refresh(view_);
   }
 
   // Restores the group's size if this roll increased it.
-  bool take_back_size() {
-    if (!note_.usual) return true;
-    if (view_.group.max != note_.usual->max && !resize({*view_.size, note_.usual->max})) return false;
-    note_.usual = note_.grown = std::nullopt;
-    return look_.write_note(note_);
+  bool restore_size() {
+    if (!record_.usual) return true;
+    if (view_.group.max != record_.usual->max && !resize({*view_.size, record_.usual->max})) return false;
+    record_.usual = record_.grown = std::nullopt;
+    return observer_.write_record(record_);
   }
 
   bool resize(cluster::GroupSize size) {
@@ -224,15 +224,15 @@ class Roll {
     const cluster::Group& group = view_.group;
     const int64_t more = desired - group.desired;
     if (more < 0) return resize({desired, group.max});
-    if (!note_.usual) note_.usual = cluster::GroupSize{*view_.size, group.max};
-    note_.grown = cluster::GroupSize{desired, std::max(group.max, desired)};
-    if (!look_.write_note(note_) || !resize(*note_.grown)) return false;
-    say({{"type", "add"}, {"nodes", more}}, fmt::format("starting {} new node{}", more, more == 1 ? "" : "s"));
+    if (!record_.usual) record_.usual = cluster::GroupSize{*view_.size, group.max};
+    record_.grown = cluster::GroupSize{desired, std::max(group.max, desired)};
+    if (!observer_.write_record(record_) || !resize(*record_.grown)) return false;
+    print_event({{"type", "add"}, {"nodes", more}}, fmt::format("starting {} new node{}", more, more == 1 ? "" : "s"));
     return true;
   }
 
   int done() {
-    if (!take_back_size()) return 1;
+    if (!restore_size()) return 1;
     if (!failed_.empty())
       return context_.fail(
           "The first new node did not become ready",
@@ -242,10 +242,10 @@ class Roll {
                                     "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
                                     role_)
                       : ""));
-    say({{"type", "done"}, {"replaced", replaced_}},
-        replaced_ == 0 ? fmt::format("All nodes of {} are up to date and ready.", view_.group.name)
-                       : fmt::format("Done: {} node{} of {} replaced, all are ready.", replaced_,
-                                     replaced_ == 1 ? "" : "s", view_.group.name));
+    print_event({{"type", "done"}, {"replaced", replaced_}},
+                replaced_ == 0 ? fmt::format("All nodes of {} are up to date and ready.", view_.group.name)
+                               : fmt::format("Done: {} node{} of {} replaced, all are ready.", replaced_,
+                                             replaced_ == 1 ? "" : "s", view_.group.name));
     return 0;
   }
 
@@ -262,17 +262,18 @@ class Roll {
     for (const cluster::ScalingActivity& each : cluster::failed_launches(*activities)) {
       if (launch_failure_.empty()) launch_failure_ = each.message;
       if (shown_failures_.insert(each.message).second)
-        say({{"type", "launch_failed"}, {"reason", each.message}}, "  a launch failed: " + visible(each.message));
+        print_event({{"type", "launch_failed"}, {"reason", each.message}},
+                    "  a launch failed: " + visible(each.message));
     }
   }
 
   // Fails because no new node was launched. Restores the size of a grown group, which terminates no node.
   int fail_to_launch(Duration waited) {
-    const bool was_grown = note_.usual && std::ssize(view_.group.nodes) <= *view_.size;
+    const bool was_grown = record_.usual && std::ssize(view_.group.nodes) <= *view_.size;
     if (was_grown) {
-      if (!resize({*view_.size, note_.usual->max})) return 1;
-      note_.usual = note_.grown = std::nullopt;
-      if (!look_.write_note(note_)) return 1;
+      if (!resize({*view_.size, record_.usual->max})) return 1;
+      record_.usual = record_.grown = std::nullopt;
+      if (!observer_.write_record(record_)) return 1;
     }
     const std::string advice = aws::launch_advice(launch_failure_);
     return context_.fail(
@@ -285,94 +286,94 @@ class Roll {
   }
 
   // Handles a timeout. Returns nullopt if the roll continues as a rollback, otherwise the exit code.
-  std::optional<int> give_up(const std::string& why, Duration waited) {
+  std::optional<int> handle_timeout(const std::string& why, Duration waited) {
     const std::vector<std::string> waiting = cluster::new_nodes(view_, false);
     if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch(waited);
     const bool none_works = !waiting.empty() && cluster::new_nodes(view_, true).empty();
     // Without a quorum of voters, terminating a member could remove the one that etcd needs.
     const bool is_safe = !view_.voters || static_cast<int64_t>(view_.voters->size()) > *view_.size / 2;
-    if (!none_works || !is_safe || !failed_.empty() || (!before_ && !note_.grown))
+    if (!none_works || !is_safe || !failed_.empty() || (!before_ && !record_.grown))
       return context_.fail(
           "The nodes did not become ready",
           fmt::format(
               "{}, and nothing has changed for {}. No more nodes are replaced. Check them with \"terrace nodes {}\", "
               "and run the same command again when they are ready.{}",
               why, time_text(waited), role_,
-              note_.before
+              record_.before
                   ? fmt::format(" To restore the previous image and configuration, run \"terrace roll -back {}\".",
                                 role_)
                   : ""));
-    say({{"type", "failed"}, {"instances", waiting}},
-        fmt::format("{} did not become ready within {}", fmt::join(waiting, ", "), time_text(waited)));
-    if (before_ && !launch_as(*before_)) return 1;
+    print_event({{"type", "failed"}, {"instances", waiting}},
+                fmt::format("{} did not become ready within {}", fmt::join(waiting, ", "), time_text(waited)));
+    if (before_ && !restore_launch(*before_)) return 1;
     view_.to_go.clear();
     failed_ = waiting;
     for (const std::string& id : waiting) {
       const bool is_extra = view_.group.desired > *view_.size;
-      if (!end(id, is_extra)) return 1;
+      if (!terminate(id, is_extra)) return 1;
       if (is_extra) --view_.group.desired;
     }
     return std::nullopt;
   }
 
-  int go_on(cluster::RollStep step) {
+  int replace_nodes(cluster::RollStep step) {
     Signals signals(context_);
     signals.is_changing = true;
     Duration progress = context_.clock.monotonic();
-    Duration pause = kFirstLook;
-    std::string said;
+    Duration interval = kMinPollInterval;
+    std::string last_reason;
     while (true) {
       if (step.kind == Kind::kDone) return done();
-      if (step.kind == Kind::kRefuse) return refuse(step);
+      if (step.kind == Kind::kRefuse) return reject(step);
       if (step.kind == Kind::kWait) {
-        const std::string& silent = look_.etcd_silent();
-        const std::string why = silent.empty() ? step.why : step.why + ": " + silent;
-        if (why != said) {
-          say({{"type", "wait"}, {"why", why}}, "  waiting: " + why);
-          said = why;
+        const std::string& unreachable = observer_.etcd_problem();
+        const std::string why = unreachable.empty() ? step.why : step.why + ": " + unreachable;
+        if (why != last_reason) {
+          print_event({{"type", "wait"}, {"why", why}}, "  waiting: " + why);
+          last_reason = why;
           progress = context_.clock.monotonic();
-          pause = kFirstLook;
+          interval = kMinPollInterval;
         }
         show_failed_launches();
         const bool is_first = cluster::new_nodes(view_, true).empty();
-        const Duration patience = options_.timeout.value_or(is_first ? kFirstPatience : kPatience);
-        if (context_.clock.monotonic() - progress > patience) {
-          if (const std::optional<int> code = give_up(why, patience)) return *code;
+        const Duration timeout = options_.timeout.value_or(is_first ? kFirstNodeTimeout : kProgressTimeout);
+        if (context_.clock.monotonic() - progress > timeout) {
+          if (const std::optional<int> code = handle_timeout(why, timeout)) return *code;
           progress = context_.clock.monotonic();
         }
       } else {
         if (step.kind == Kind::kResize ? !grow_or_shrink(step.desired) : !replace(step)) return 1;
         progress = context_.clock.monotonic();
-        pause = kFirstLook;
-        said.clear();
+        interval = kMinPollInterval;
+        last_reason.clear();
       }
-      context_.loop.run(sleep(pause));
-      pause = std::min(pause + pause / 2, kLastLook);
+      context_.loop.run(sleep(interval));
+      interval = std::min(interval + interval / 2, kMaxPollInterval);
       if (signals.interrupt.requested) {
         context_.print("Interrupted. To continue, run the same command again.\n");
         return 1;
       }
-      if (!look_.look(view_)) return 1;
+      if (!observer_.refresh(view_)) return 1;
       step = cluster::next_roll_step(view_);
     }
   }
 
-  Task<void> sleep(Duration pause) { co_await context_.loop.sleep(pause); }
+  Task<void> sleep(Duration interval) { co_await context_.loop.sleep(interval); }
 
   bool replace(const cluster::RollStep& step) {
     int64_t desired = view_.group.desired;
     for (const std::string& id : step.instances) {
       const bool is_extra = desired > step.desired;
-      if (!end(id, is_extra)) return false;
+      if (!terminate(id, is_extra)) return false;
       if (is_extra) --desired;
       ++replaced_;
-      say({{"type", "replace"}, {"instance", id}}, "replacing " + id);
+      print_event({{"type", "replace"}, {"instance", id}}, "replacing " + id);
     }
     return true;
   }
 
   // Terminates an instance. The group launches no replacement for an extra one.
-  bool end(const std::string& id, bool is_extra) {
+  bool terminate(const std::string& id, bool is_extra) {
     nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", is_extra}};
     const aws::ApiResult ended = context_.loop.run(
         access_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params)));
@@ -385,10 +386,10 @@ class Roll {
   ClusterAccess access_;
   std::string role_;
   RollOptions options_;
-  RollLook look_;
+  RollObserver observer_;
   std::unique_ptr<FileLock> lock_;
   cluster::RollView view_;
-  cluster::RollNote note_;
+  cluster::RollRecord record_;
   std::optional<cluster::Launch> before_;  // of the old nodes, if it differs from the new
   std::size_t replaced_ = 0;
   std::string launch_failure_;  // the newest, while the group lacks nodes

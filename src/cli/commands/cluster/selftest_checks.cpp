@@ -219,17 +219,17 @@ CheckResult SelftestChecks::replace(const std::string& role) {
   const aws::ApiResult terminated =
       context_.loop.run(cluster_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", params));
   if (!terminated) return failed(terminated.error());
-  const int64_t begun_s = now_s();
+  const int64_t started_s = now_s();
   const Doing doing(context_, fmt::format("Waiting until {} has left the cluster", id));
   while (std::any_of(nodes.begin(), nodes.end(), [&](const cluster::Node& node) {
     return node.id == id && node.lifecycle != "Terminating:Proceed" && node.lifecycle != "Terminated";
   })) {
-    if (now_s() - begun_s >= kHookTimeout_s || !cluster_.pause(kCheckPoll))
+    if (now_s() - started_s >= kHookTimeout_s || !cluster_.pause(kCheckPoll))
       return failed(fmt::format("{} did not complete its lifecycle hook in five minutes", id),
                     cluster::last_lines(cluster_.run({"nodes", "-console", id}).output, 40, ""));
     if (auto failure = read_nodes(role, nodes)) return *failure;
   }
-  const int64_t left_s = now_s() - begun_s;
+  const int64_t left_s = now_s() - started_s;
   if (auto failure = wait_until_healthy()) return *failure;
   if (auto failure = wait_for_write()) return *failure;
   return passed(fmt::format("The old node left its group after {}. With the new one, etcd has all writes",

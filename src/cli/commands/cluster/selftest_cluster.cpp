@@ -195,18 +195,18 @@ CommandRun SelftestCluster::run(const Arguments& arguments) {
   Doing doing(context_, run.command);
   Child child;
   if (!child.start(words, variables)) return run;
-  bool was_told = false;
+  bool was_interrupted = false;
   std::optional<int> code;
   while (!code) {
     context_.loop.run(sleep_for(context_.loop, kChildPoll));
-    if (is_interrupted() && !std::exchange(was_told, true)) child.interrupt();
+    if (is_interrupted() && !std::exchange(was_interrupted, true)) child.interrupt();
     std::deque<std::string> lines;
     code = child.read(lines, 0);
     for (const std::string& line : lines) {
       run.output += line + "\n";
       static const RE2 kProgress(R"(\s*(?:\[[^\]]*\] )?(\S.*))");  // without the command's own elapsed time
       if (std::string step; RE2::FullMatch(line, kProgress, &step))
-        doing.say(fmt::format("terrace {}: {}", arguments[0], visible(step)));
+        doing.update(fmt::format("terrace {}: {}", arguments[0], visible(step)));
     }
   }
   run.code = *code;

@@ -142,10 +142,10 @@ class Selftest {
   }
 
   CheckResult timed(const char* name, const std::function<CheckResult()>& check) {
-    const Duration begun = context_.clock.monotonic();
+    const Duration started = context_.clock.monotonic();
     CheckResult result = check();
     result.name = name;
-    result.seconds = whole_seconds(context_.clock.monotonic() - begun);
+    result.seconds = whole_seconds(context_.clock.monotonic() - started);
     return result;
   }
 

@@ -50,11 +50,11 @@ int lock_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (!open(access)) return 1;
-  cluster::SessionLock wanted{context.random.uuid(), whoami(), rfc3339(context.clock.wall()), why};
+  cluster::SessionLock requested{context.random.uuid(), whoami(), rfc3339(context.clock.wall()), why};
   Result<cluster::SessionLock, aws::ApiError> held =
-      context.loop.run(cluster::take_session_lock(access.aws(), access.bucket("config"), wanted));
+      context.loop.run(cluster::take_session_lock(access.aws(), access.bucket("config"), requested));
   if (!held) return access.fail("Locking the cluster", held.error());
-  if (held->id != wanted.id && held->who == wanted.who && !why.empty() && why != held->why) {
+  if (held->id != requested.id && held->who == requested.who && !why.empty() && why != held->why) {
     held->why = why;
     const Result<std::optional<std::string>, aws::ApiError> changed =
         context.loop.run(change_reason(access.aws(), access.bucket("config"), *held));
@@ -62,15 +62,15 @@ int lock_command(Context& context, const Arguments& arguments) {
     if (!changed->has_value())
       return context.fail("The lock has changed", "Nothing was changed. To see it, run \"terrace session show\".");
   }
-  if (json && held->who == wanted.who) {
+  if (json && held->who == requested.who) {
     context.print(cluster::session_lock_json(*held));
     return 0;
   }
-  if (held->id == wanted.id) {
+  if (held->id == requested.id) {
     context.print("The cluster is locked: " + visible(cluster::describe(*held)) + ".\n");
     return 0;
   }
-  if (held->who == wanted.who) {
+  if (held->who == requested.who) {
     context.print("You already hold the lock: " + visible(cluster::describe(*held)) + ".\n");
     return 0;
   }

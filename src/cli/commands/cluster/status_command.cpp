@@ -152,7 +152,7 @@ int status_command(Context& context, const Arguments& arguments) {
   }
   if (!page.empty() && !write_status_page(context, page, *status)) return 1;
   if (check) return status->verdict.exit_code();
-  return status->is_whole() ? 0 : 1;
+  return status->is_complete() ? 0 : 1;
 }
 
 }  // namespace terrace::cli

@@ -34,7 +34,7 @@ std::string section(const char* title, const std::string& body) {
 
 const char* kind_of(const StackStatus& stack) {
   switch (stack.condition) {
-    case Condition::kInStep:
+    case Condition::kUpToDate:
       return "create";
     case Condition::kChanged:
     case Condition::kDrifted:
@@ -73,11 +73,11 @@ std::string stacks_part(const ClusterStatus& status) {
       absent.push_back(fmt::format("{} ({})", stack.name, name_of(stack.condition)));
       continue;
     }
-    const std::string anchor = stack.condition == Condition::kInStep ? "stacks" : fmt::format("stack-{}", i + 1);
+    const std::string anchor = stack.condition == Condition::kUpToDate ? "stacks" : fmt::format("stack-{}", i + 1);
     // The longest note sets the width of all boxes, so the counts are left to the table.
-    const std::string note = stack.condition == Condition::kInStep ? "up to date" : sentence(stack);
+    const std::string note = stack.condition == Condition::kUpToDate ? "up to date" : sentence(stack);
     graph.push_back({stack.name, stack.needs, note.substr(0, note.find(" (")), kind_of(stack), anchor});
-    if (stack.condition == Condition::kInStep) continue;
+    if (stack.condition == Condition::kUpToDate) continue;
     std::string more;
     if (stack.lock) more += html_text(fmt::format("Locked by {} since {}\n", stack.lock->who, stack.lock->created));
     for (const std::string& drift : stack.drifted) more += html_text("Changed outside of terrace: " + drift) + "\n";

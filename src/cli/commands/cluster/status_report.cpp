@@ -28,7 +28,7 @@ std::size_t objects_of(const state::State& state) {
 
 // Returns the drifted attributes that an apply would revert. Attributes that AWS or other objects of the cluster fill
 // in do not count as drift.
-std::vector<std::string> put_back(const plan::Drift& drift, const plan::ResourceChange& change) {
+std::vector<std::string> reverted_attributes(const plan::Drift& drift, const plan::ResourceChange& change) {
   std::vector<std::string> names = changed_attributes(drift.before, drift.after);
   std::vector<std::string> planned = changed_attributes(change.before, change.after);
   std::erase_if(
@@ -48,7 +48,7 @@ void judge(StackStatus& status, const plan::Plan& plan) {
     auto change = changes.find(address);
     bool gone = drift.action == plan::Action::kDelete;
     if (!gone && change == changes.end()) continue;
-    std::vector<std::string> names = gone ? std::vector<std::string>() : put_back(drift, *change->second);
+    std::vector<std::string> names = gone ? std::vector<std::string>() : reverted_attributes(drift, *change->second);
     if (!gone && names.empty()) continue;
     status.drifted.push_back(gone ? address + " is gone" : address + ": " + joined(names));
     if (change != changes.end()) changes.erase(change);
@@ -59,7 +59,7 @@ void judge(StackStatus& status, const plan::Plan& plan) {
   bool by_files = !changes.empty() || (status.drifted.empty() && outputs);
   status.condition = by_files                  ? Condition::kChanged
                      : !status.drifted.empty() ? Condition::kDrifted
-                                               : Condition::kInStep;
+                                               : Condition::kUpToDate;
 }
 
 class StatusReader {
@@ -74,12 +74,12 @@ class StatusReader {
     status.region = access_.values().region;
     status.account = access_.account();
     status.time = rfc3339(context_.clock.wall());
-    look_at_states();
+    read_states();
     run_.plan("OperationTypePlan");
     for (StackStatus& each : stacks_) finish(each);
     run_.close();
     const Doing doing(context_, "Reading the cluster's health");
-    if (!read_health() || !look_at_certificates() || !look_at_cloud()) return false;
+    if (!read_health() || !read_certificates() || !read_buckets()) return false;
     std::vector<std::string> created;
     for (const StackStatus& each : stacks_) {
       if (each.objects > 0) created.push_back(each.name);
@@ -94,7 +94,7 @@ class StatusReader {
   ClusterStatus status;
 
  private:
-  void look_at_states() {
+  void read_states() {
     const std::vector<std::string> names = run_.selected();
     for (const std::string& name : names) {
       StackStatus stack;
@@ -112,13 +112,13 @@ class StatusReader {
       } else if (state.resources.empty()) {
         stack.condition = state.lineage.empty() ? Condition::kNeverCreated : Condition::kTakenDown;
       }
-      if (stack.condition != Condition::kInStep) run_.leave_out(name);
+      if (stack.condition != Condition::kUpToDate) run_.leave_out(name);
       stacks_.push_back(std::move(stack));
     }
   }
 
   void finish(StackStatus& stack) {
-    if (stack.condition != Condition::kInStep) return;
+    if (stack.condition != Condition::kUpToDate) return;
     const plan::Plan* plan = run_.plan_of(stack.name);
     if (plan != nullptr) return judge(stack, *plan);
     stack.condition = Condition::kError;
@@ -126,7 +126,7 @@ class StatusReader {
       stack.errors.push_back(diagnostic.summary + ": " + diagnostic.detail);
   }
 
-  bool look_at_certificates() {
+  bool read_certificates() {
     const cluster::Values& values = access_.values();
     cluster::Certificates certificates(
         context_.files, context_.clock, context_.random,
@@ -153,7 +153,7 @@ class StatusReader {
     return true;
   }
 
-  bool look_at_cloud() {
+  bool read_buckets() {
     if (!access_.was_created("s3")) return true;
     Result<std::optional<cluster::SessionLock>, aws::ApiError> lock =
         context_.loop.run(cluster::read_session_lock(access_.aws(), access_.bucket("config")));
@@ -190,7 +190,7 @@ const char* name_of(Condition condition) {
       return "never created";
     case Condition::kTakenDown:
       return "taken down";
-    case Condition::kInStep:
+    case Condition::kUpToDate:
       return "in step";
     case Condition::kChanged:
       return "changed in the files";
@@ -209,7 +209,7 @@ const char* name_of(Condition condition) {
 }
 
 std::string sentence(const StackStatus& status) {
-  std::string text = status.condition == Condition::kInStep    ? "up to date"
+  std::string text = status.condition == Condition::kUpToDate  ? "up to date"
                      : status.condition == Condition::kChanged ? "configuration changed"
                                                                : name_of(status.condition);
   const plan::Counts& counts = status.counts;
@@ -224,7 +224,7 @@ std::string sentence(const StackStatus& status) {
   return text;
 }
 
-bool ClusterStatus::is_whole() const {
+bool ClusterStatus::is_complete() const {
   return std::none_of(facts.stacks.begin(), facts.stacks.end(), [](const StackStatus& status) {
     return status.condition == Condition::kUnreadable || status.condition == Condition::kError;
   });

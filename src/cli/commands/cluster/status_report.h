@@ -41,7 +41,7 @@ struct ClusterStatus {
   cluster::Costs costs;  // of the stacks that exist
 
   // Returns whether the status of every stack could be determined.
-  bool is_whole() const;
+  bool is_complete() const;
   // Counts the nodes of a group that a roll would replace.
   std::size_t outdated_nodes(const cluster::Group& group) const;
   // Formats an image with its age: "ami-0123 (40 days)".

@@ -31,7 +31,7 @@ struct FileChange {
 };
 
 // Returns the path of a platform file in a cluster directory.
-std::string place_of(const std::string& path) {
+std::string cluster_path(const std::string& path) {
   constexpr std::string_view kCluster = "cluster/";
   return path.starts_with(kCluster) ? path.substr(kCluster.size()) : path;
 }
@@ -48,7 +48,7 @@ class Upgrade {
   explicit Upgrade(Context& context) : context_(context), states_(stacks::written_place(context.files)) {}
 
   // Computes the changes without writing anything. Prints the error and returns false on failure.
-  bool look() {
+  bool compare_all() {
     if (!read_record() || !read_values()) return false;
     std::set<std::string> paths;
     for (const cluster::PlatformText* files : {&old_, &new_}) {
@@ -143,8 +143,8 @@ class Upgrade {
     if (file.diagnostics.has_errors()) return false;
     std::map<std::string, std::string> values;
     for (const hcl::Attribute& attribute : file.value.body->just_attributes().value) {
-      const SourceRange& place = attribute.expression->range;
-      values[attribute.name] = text->substr(place.start, place.end - place.start);
+      const SourceRange& range = attribute.expression->range;
+      values[attribute.name] = text->substr(range.start, range.end - range.start);
     }
     const auto written = [&](const char* name, const char* otherwise) {
       return values.contains(name) ? values[name] : otherwise;
@@ -165,39 +165,39 @@ class Upgrade {
     const auto found = files.find(path);
     if (found == files.end()) return std::nullopt;
     if (path.starts_with("stacks/") && path.ends_with(".tf")) return stacks::reading_from(states_, found->second);
-    return path == place_of(path) ? found->second : cluster::filled(found->second, placeholders_);
+    return path == cluster_path(path) ? found->second : cluster::filled(found->second, placeholders_);
   }
 
   bool compare(const std::string& path) {
-    const std::string place = place_of(path);
-    const std::optional<std::string> base = text_in(old_, path), wanted = text_in(new_, path);
-    const Result<std::string, FileError> own = context_.files.read(place);
+    const std::string target = cluster_path(path);
+    const std::optional<std::string> base = text_in(old_, path), incoming = text_in(new_, path);
+    const Result<std::string, FileError> own = context_.files.read(target);
     if (!own && !own.error().not_found()) return failed(own.error());
     if (own && has_conflict_marks(*own)) {
       context_.fail("A file has conflicts that are not resolved",
                     fmt::format("{} still has lines that begin with <<<<<<<. Resolve the conflicts, remove the "
                                 "conflict markers, and run the command again. Nothing was changed.",
-                                place));
+                                target));
       return false;
     }
     if (!own) {
       // Do not restore a file that the operator removed, or add files to a removed stack.
       const std::string unit = unit_of(path);
       const bool was_removed = base || (!unit.empty() && knows(old_, unit) && !context_.files.exists(unit));
-      if (wanted && !was_removed) add_new(place, *wanted);
-    } else if (wanted == own.value() || wanted == base || (!base && is_carried_over(*own, *wanted))) {
+      if (incoming && !was_removed) add_new(target, *incoming);
+    } else if (incoming == own.value() || incoming == base || (!base && is_carried_over(*own, *incoming))) {
       return true;
-    } else if (!wanted) {
+    } else if (!incoming) {
       if (*own == *base)
-        changes_.push_back({place, *own, std::nullopt, false, 0});
+        changes_.push_back({target, *own, std::nullopt, false, 0});
       else
-        notes_.push_back(place + " is no longer part of the platform. You changed it, so it stays.");
+        notes_.push_back(target + " is no longer part of the platform. You changed it, so it stays.");
     } else {
-      const OnConflict on_conflict = place == cluster::kValuesFile ? OnConflict::kKeepOwn : OnConflict::kMark;
-      MergedText merged = merge_texts(without_moved(path, base.value_or("")), without_moved(path, *own), *wanted,
+      const OnConflict on_conflict = target == cluster::kValuesFile ? OnConflict::kKeepOwn : OnConflict::kMark;
+      MergedText merged = merge_texts(without_moved(path, base.value_or("")), without_moved(path, *own), *incoming,
                                       on_conflict, "yours", "terrace upgrade");
       if (on_conflict == OnConflict::kKeepOwn) merged.conflicts = 0;
-      if (merged.text != *own) changes_.push_back({place, *own, std::move(merged.text), false, merged.conflicts});
+      if (merged.text != *own) changes_.push_back({target, *own, std::move(merged.text), false, merged.conflicts});
     }
     return true;
   }
@@ -219,16 +219,16 @@ class Upgrade {
   }
 
   // Returns whether an interrupted upgrade wrote this new file. If so, it begins with the platform's first comment.
-  static bool is_carried_over(const std::string& own, const std::string& wanted) {
-    return wanted.starts_with("# ") && own.starts_with(wanted.substr(0, wanted.find('\n') + 1));
+  static bool is_carried_over(const std::string& own, const std::string& incoming) {
+    return incoming.starts_with("# ") && own.starts_with(incoming.substr(0, incoming.find('\n') + 1));
   }
 
   // Removes the blocks that moved to a new platform file, unless the operator has an unrelated file of that name.
   std::string without_moved(const std::string& path, std::string text) const {
-    for (const auto& [other, wanted] : new_) {
+    for (const auto& [other, incoming] : new_) {
       if (!are_of_one_module(path, other) || old_.contains(other)) continue;
       const Result<std::string, FileError> own = context_.files.read(other);
-      if (!own || is_carried_over(*own, wanted)) text = without_blocks_of(wanted, std::move(text));
+      if (!own || is_carried_over(*own, incoming)) text = without_blocks_of(incoming, std::move(text));
     }
     return text;
   }
@@ -271,7 +271,7 @@ int upgrade_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   if (!is_cluster_directory(context)) return not_a_cluster(context);
   Upgrade upgrade(context);
-  if (!upgrade.look()) return 1;
+  if (!upgrade.compare_all()) return 1;
   if (upgrade.is_up_to_date()) {
     context.print("The files of this directory are up to date.\n");
     return 0;

@@ -182,17 +182,17 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
   if (rest.size() > 2 || !is_number || (role != "etcd" && role != "worker"))
     return context.fail("Size missing", "Usage: terrace lab scale [etcd|worker] N.");
   const int size = std::stoi(number);
-  if (role == "worker" && size > kMostLabWorkers)
-    return context.fail("Invalid number of workers", fmt::format("From 0 to {}.", kMostLabWorkers));
+  if (role == "worker" && size > kMaxLabWorkers)
+    return context.fail("Invalid number of workers", fmt::format("From 0 to {}.", kMaxLabWorkers));
   Lab lab(context, directory);
   if (!enter_own_cluster(context, lab)) return 1;
   const std::string path = lab.cluster() + "/cluster.tfvars";
   const Result<std::string, FileError> values = context.files.read(path);
   if (!values.ok()) return context.fail("The lab's cluster", values.error().message);
-  const std::string text =
-      role == "etcd" ? with_value(*values, "etcd_size", number)
-                     : with_value(*values, "worker_size",
-                                  fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMostLabWorkers));
+  const std::string text = role == "etcd"
+                               ? with_value(*values, "etcd_size", number)
+                               : with_value(*values, "worker_size",
+                                            fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMaxLabWorkers));
   const Status<FileError> written = context.files.write_atomic(path, text);
   if (!written.ok()) return context.fail("The lab's cluster", written.error().message);
   const int code = inner(context, lab, {"apply", "-auto-approve", role});

@@ -141,10 +141,10 @@ Result<Json, std::string> Lab::control(const std::string& method, const std::str
   request.url = std::string("http://") + lab::kControlAddress + path;
   request.use_proxy = false;
   request.timeout = std::chrono::seconds(30);
-  const HttpResult answer = context_.loop.run(context_.network.send(std::move(request)));
-  if (!answer.ok()) return Failure{answer.error().message};
-  if (answer->status != 200) return Failure{answer->body};
-  return checked_json(answer->body);
+  const HttpResult response = context_.loop.run(context_.network.send(std::move(request)));
+  if (!response.ok()) return Failure{response.error().message};
+  if (response->status != 200) return Failure{response->body};
+  return checked_json(response->body);
 }
 
 Result<int, std::string> Lab::run(const std::vector<std::string>& arguments, const std::string& network,

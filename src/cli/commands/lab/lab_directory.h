@@ -15,7 +15,7 @@
 namespace terrace::cli {
 
 inline constexpr const char* kLabRegion = "us-west-2";
-inline constexpr int kMostLabWorkers = 20;
+inline constexpr int kMaxLabWorkers = 20;
 
 class Lab {
  public:

@@ -22,13 +22,13 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr const char* kCluster = "lab";
-constexpr Duration kAsk = std::chrono::milliseconds(300);
-constexpr Duration kStartPatience = std::chrono::seconds(90);
+constexpr Duration kPollInterval = std::chrono::milliseconds(300);
+constexpr Duration kStartTimeout = std::chrono::seconds(90);
 constexpr const char* kContainerNetwork = "10.240.0.0/13";
 // A new account has 5 vCPUs, and a node takes 2.
-constexpr int kMostNodesOfNewAccount = 2;
+constexpr int kMaxNodesOfNewAccount = 2;
 // A socket path has at most 107 characters, and the path of a Docker socket adds this suffix to the lab's directory.
-constexpr size_t kLongestDirectory = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
+constexpr size_t kMaxDirectoryLength = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
 
 // Finds a program next to terrace or on PATH. Returns an empty string if there is none.
 std::string find_program(Context& context, const std::string& name) {
@@ -45,9 +45,9 @@ std::string find_program(Context& context, const std::string& name) {
 // Returns the Python of moto_server's virtual environment, or else the one on PATH.
 std::string python_with_moto(Context& context) {
   std::error_code error;
-  const std::string beside =
+  const std::string sibling =
       (std::filesystem::canonical(find_program(context, "moto_server"), error).parent_path() / "python3").string();
-  return !error && ::access(beside.c_str(), X_OK) == 0 ? beside : "python3";
+  return !error && ::access(sibling.c_str(), X_OK) == 0 ? sibling : "python3";
 }
 
 struct LabUpOptions {
@@ -63,15 +63,15 @@ struct LabUpOptions {
 bool are_valid(Context& context, const LabUpOptions& options) {
   if (options.size < 1 || options.size > 9 || options.size % 2 == 0)
     return context.refuse("Invalid size", "-size must be 1, 3, 5, 7 or 9.");
-  if (options.workers < 0 || options.workers > kMostLabWorkers)
-    return context.refuse("Invalid number of workers", fmt::format("-workers must be from 0 to {}.", kMostLabWorkers));
+  if (options.workers < 0 || options.workers > kMaxLabWorkers)
+    return context.refuse("Invalid number of workers", fmt::format("-workers must be from 0 to {}.", kMaxLabWorkers));
   if (options.empty && (options.size != LabUpOptions().size || options.workers != LabUpOptions().workers))
     return context.refuse("-size and -workers do not work with -empty",
                           "Set the sizes in your cluster's cluster.tfvars.");
   if (!options.empty && options.emulator.pending_verification)
     return context.refuse("-pending-verification needs -empty",
                           "Such an account can't launch the nodes of the lab's own cluster.");
-  if (!options.empty && options.emulator.new_account && options.size + options.workers > kMostNodesOfNewAccount)
+  if (!options.empty && options.emulator.new_account && options.size + options.workers > kMaxNodesOfNewAccount)
     return context.refuse("The cluster is too large for a new account",
                           "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
   if (!options.preload.empty() && !options.containers)
@@ -136,11 +136,11 @@ class Up {
         !has_tools({"dockerd", "docker", "containerd", "runc", "iptables"},
                    "With -containers each node runs a Docker Engine. Install Debian's package docker.io."))
       return false;
-    if (options_.containers && lab_.directory().size() > kLongestDirectory) {
+    if (options_.containers && lab_.directory().size() > kMaxDirectoryLength) {
       context_.fail(
           "The path of the lab's directory is too long",
           fmt::format("With -containers it can have up to {} characters. To use another directory, add -dir=DIR.",
-                      kLongestDirectory));
+                      kMaxDirectoryLength));
       keep_ = true;
       return false;
     }
@@ -206,7 +206,7 @@ class Up {
       ::kill(*started, SIGKILL);
       return context_.refuse("The lab cannot be started", written.error().message);
     }
-    const Duration end = context_.clock.monotonic() + kStartPatience;
+    const Duration end = context_.clock.monotonic() + kStartTimeout;
     bool joined = false;
     while (!interrupts_.noted()) {
       ::waitpid(*started, nullptr, WNOHANG);
@@ -242,7 +242,7 @@ class Up {
     std::string text = with_value(*values, "etcd_size", std::to_string(options_.size));
     text = with_value(text, "worker_size",
                       fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
-                                  std::max(options_.workers, kMostLabWorkers)));
+                                  std::max(options_.workers, kMaxLabWorkers)));
     text = with_value(text, "image_id", "\"ami-0123456789abcdef0\"");
     text = with_value(text, "buckets_force_destroy", "true");
     text = with_value(text, "reboot_window", "\"\"");
@@ -272,10 +272,10 @@ class Up {
       const Result<Json, std::string> status = lab_.control("GET", "/status");
       if (!status.ok()) return context_.fail("The lab does not answer", status.error());
       const Json& nodes = (*status)["nodes"];
-      const auto well =
+      const auto healthy =
           std::count_if(nodes.begin(), nodes.end(), [](const Json& node) { return node["state"] == "well"; });
       if (options_.containers && !docker_runs(nodes)) return 1;
-      if (well == options_.size + options_.workers && (!options_.containers || is_swarm_complete(nodes))) {
+      if (healthy == options_.size + options_.workers && (!options_.containers || is_swarm_complete(nodes))) {
         context_.print("\n" + lab_status_text(*status, context_.terminal.color()));
         context_.print(fmt::format(
             "\nThe lab is up. Its cluster is in {}; to run terrace there: terrace lab exec terrace status\n"
@@ -289,7 +289,7 @@ class Up {
         return context_.fail("Not every node is ready after five minutes",
                              "The lab is still running. See the nodes' logs, " + lab_.directory() + "/nodes/*/log.");
       }
-      context_.loop.run(sleep(kAsk));
+      context_.loop.run(sleep(kPollInterval));
     }
     return 1;
   }

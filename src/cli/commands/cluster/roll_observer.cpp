@@ -1,4 +1,4 @@
-#include "cli/commands/cluster/roll_look.h"
+#include "cli/commands/cluster/roll_observer.h"
 
 #include <algorithm>
 
@@ -11,11 +11,11 @@
 
 namespace terrace::cli {
 
-RollLook::Object RollLook::read(const std::string& key) {
+RollObserver::Object RollObserver::read(const std::string& key) {
   return context_.loop.run(aws::read_object(access_.aws(), bucket(), key));
 }
 
-bool RollLook::look(cluster::RollView& view) {
+bool RollObserver::refresh(cluster::RollView& view) {
   std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, role_);
   if (!groups) return false;
   if (groups->empty()) {
@@ -30,23 +30,23 @@ bool RollLook::look(cluster::RollView& view) {
   if (!found) return access_.refuse("Reading the configuration of " + role_, found.error());
   configurations_ = std::move(*found);
   view.config_changed_s = configurations_.empty() ? 0 : configurations_[0].changed_s;
-  return role_ == "etcd" ? look_at_etcd(view) : look_at_registry(view) && look_at_applications(view);
+  return role_ == "etcd" ? read_etcd(view) : read_registry(view) && read_applications(view);
 }
 
-bool RollLook::look_at_etcd(cluster::RollView& view) {
+bool RollObserver::read_etcd(cluster::RollView& view) {
   const Object object = read(node::kStatusObject);
   if (!object) return access_.refuse("Reading the state of etcd", object.error());
   view.voters.emplace();
   view.members.clear();
   if (!object->has_value()) {
-    etcd_silent_ = "etcd's nodes have published nothing";
+    etcd_problem_ = "etcd's nodes have published nothing";
     return true;
   }
   const Result<node::ClusterReport, std::string> report = node::parse_cluster_report((*object)->body);
   if (!report.ok()) return context_.refuse("The state of etcd cannot be read", report.error());
-  etcd_silent_.clear();
+  etcd_problem_.clear();
   if (!cluster::is_recent_report(report->time, access_.aws())) {
-    etcd_silent_ = "no leader of etcd has published since " + report->time;
+    etcd_problem_ = "no leader of etcd has published since " + report->time;
     return true;
   }
   for (const node::MemberReport& each : report->members) {
@@ -56,7 +56,7 @@ bool RollLook::look_at_etcd(cluster::RollView& view) {
   return true;
 }
 
-bool RollLook::look_at_registry(cluster::RollView& view) {
+bool RollObserver::read_registry(cluster::RollView& view) {
   const Object object = read(node::kMachinesObject);
   if (!object) return access_.refuse("Reading the registry of machines", object.error());
   if (!object->has_value()) return true;
@@ -74,7 +74,7 @@ bool RollLook::look_at_registry(cluster::RollView& view) {
   return true;
 }
 
-bool RollLook::look_at_applications(cluster::RollView& view) {
+bool RollObserver::read_applications(cluster::RollView& view) {
   const Object object = read(node::kAppsStatus);
   if (!object) return access_.refuse("Reading the state of the applications", object.error());
   view.short_of_tasks.clear();
@@ -90,24 +90,24 @@ bool RollLook::look_at_applications(cluster::RollView& view) {
   return true;
 }
 
-bool RollLook::read_note(cluster::RollNote& note) {
-  const std::string key = cluster::roll_note_key(role_);
+bool RollObserver::read_record(cluster::RollRecord& record) {
+  const std::string key = cluster::roll_record_key(role_);
   const Object object = read(key);
   if (!object) return access_.refuse("Reading " + key, object.error());
-  if (object->has_value()) note = cluster::parse_roll_note((*object)->body);
+  if (object->has_value()) record = cluster::parse_roll_record((*object)->body);
   return true;
 }
 
-bool RollLook::write_note(const cluster::RollNote& note) {
+bool RollObserver::write_record(const cluster::RollRecord& record) {
   std::string to = bucket();
-  std::string key = cluster::roll_note_key(role_);
-  std::string text = cluster::to_text(note);
+  std::string key = cluster::roll_record_key(role_);
+  std::string text = cluster::to_text(record);
   const Result<std::optional<std::string>, aws::ApiError> written =
       context_.loop.run(aws::write_object(access_.aws(), to, key, text, {{"ContentType", "application/json"}}));
   return written.ok() || access_.refuse("Writing " + key, written.error());
 }
 
-cluster::Launch RollLook::launch(const cluster::RollView& view) const {
+cluster::Launch RollObserver::launch(const cluster::RollView& view) const {
   return {view.group.template_version, configurations_.empty() ? std::string() : configurations_[0].version_id};
 }
 

@@ -13,36 +13,36 @@
 
 namespace terrace::cli {
 
-class RollLook {
+class RollObserver {
  public:
-  RollLook(Context& context, ClusterAccess& access, std::string role)
+  RollObserver(Context& context, ClusterAccess& access, std::string role)
       : context_(context), access_(access), role_(std::move(role)) {}
 
   // Each gives false after an error was shown.
-  bool look(cluster::RollView& view);
-  bool read_note(cluster::RollNote& note);
-  bool write_note(const cluster::RollNote& note);
+  bool refresh(cluster::RollView& view);
+  bool read_record(cluster::RollRecord& record);
+  bool write_record(const cluster::RollRecord& record);
 
   // Returns the launch settings of the group's next node.
   cluster::Launch launch(const cluster::RollView& view) const;
   const std::vector<cluster::Configuration>& configurations() const { return configurations_; }
   // Returns why etcd's voters are unknown, or an empty string if its report is recent.
-  const std::string& etcd_silent() const { return etcd_silent_; }
+  const std::string& etcd_problem() const { return etcd_problem_; }
   std::string bucket() const { return access_.bucket("cloudinit"); }
 
  private:
   using Object = Result<std::optional<aws::StoredObject>, aws::ApiError>;
 
   Object read(const std::string& key);
-  bool look_at_etcd(cluster::RollView& view);
-  bool look_at_registry(cluster::RollView& view);
-  bool look_at_applications(cluster::RollView& view);
+  bool read_etcd(cluster::RollView& view);
+  bool read_registry(cluster::RollView& view);
+  bool read_applications(cluster::RollView& view);
 
   Context& context_;
   ClusterAccess& access_;
   std::string role_;
   std::vector<cluster::Configuration> configurations_;
-  std::string etcd_silent_;
+  std::string etcd_problem_;
   std::map<std::string, uint64_t> tasks_before_;  // each application's running tasks at the first poll
 };
 
