@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/views/block_header.h"
+#include "cli/block_header.h"
 
 namespace terrace::cli {
 

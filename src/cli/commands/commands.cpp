@@ -4,7 +4,7 @@
 #include "cli/activity.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/root_commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cluster/values.h"
 #include "hcl/scanner.h"
@@ -193,16 +193,11 @@ bool is_about_here(Context& context, const Arguments& arguments) {
   });
 }
 
-bool is_cluster(Context& context, const std::string& directory) {
-  const Result<FileInfo, FileError> stacks = context.files.info(join_path(directory, "stacks"));
-  return stacks && stacks->is_directory && context.files.exists(join_path(directory, cluster::kValuesFile));
-}
-
 // Returns the cluster directory that contains the working directory, or an empty string.
 std::string cluster_around(Context& context) {
   std::error_code error;
   for (std::filesystem::path at = std::filesystem::current_path(error); at.has_relative_path(); at = at.parent_path()) {
-    if (is_cluster(context, at.string())) return at.string();
+    if (is_cluster_directory(context, at.string())) return at.string();
   }
   return {};
 }

@@ -65,6 +65,7 @@ int machines_command(Context& context, const Arguments& arguments);
 int metadata_command(Context& context, const Arguments& arguments);
 int modules_command(Context& context, const Arguments& arguments);
 int menu_command(Context& context, const Arguments& arguments);
+int new_command(Context& context, const Arguments& arguments);
 int nodes_command(Context& context, const Arguments& arguments);
 int output_command(Context& context, const Arguments& arguments);
 int permissions_command(Context& context, const Arguments& arguments);

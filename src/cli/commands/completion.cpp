@@ -10,7 +10,7 @@
 
 #include "base/shell.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 

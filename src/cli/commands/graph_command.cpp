@@ -5,7 +5,7 @@
 #include <array>
 
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
@@ -13,6 +13,7 @@
 #include "cli/views/picture.h"
 #include "cli/views/resource_graph.h"
 #include "plan/plan_file.h"
+#include "stacks/stacks.h"
 
 namespace terrace::cli {
 

@@ -10,7 +10,7 @@
 #include "cli/commands/root_commands.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/bucket_modules.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 #include "cli/run/provider_setup.h"

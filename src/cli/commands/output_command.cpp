@@ -5,7 +5,8 @@
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/commands/stack_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/root_state.h"
 #include "cli/views/apply_text.h"

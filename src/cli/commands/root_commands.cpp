@@ -8,8 +8,10 @@
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/generated_configuration.h"
+#include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/etcd_replacement.h"
 #include "cli/run/own_process.h"
@@ -17,7 +19,6 @@
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/run/variable_questions.h"
-#include "cli/views/generated_configuration.h"
 #include "cli/views/plan_page.h"
 #include "cli/views/run_view.h"
 #include "lang/function.h"

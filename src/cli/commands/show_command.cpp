@@ -2,7 +2,8 @@
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/commands/stack_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/root_state.h"
@@ -57,7 +58,7 @@ int show_command(Context& context, const Arguments& arguments) {
         json_format::json_text(json_format::state_json(providers.registry(working_directory(), *state), *state)) +
         "\n");
   } else {
-    std::string text = state_text(context, *state);
+    std::string text = state_text(providers.registry(working_directory(), *state), *state, context.terminal.color());
     context.print(text.empty() ? (state->lineage.empty() ? "No state.\n"
                                                          : "The state file is empty. No resources are represented.\n")
                                : text);

@@ -11,7 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/state_edit.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"

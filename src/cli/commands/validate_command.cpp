@@ -5,13 +5,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/block_header.h"
 #include "cli/commands/root_commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
-#include "cli/views/block_header.h"
 #include "diag/render.h"
 
 namespace terrace::cli {

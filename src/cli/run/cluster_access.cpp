@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/provider/advice.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
 #include "cli/views/state_view.h"

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "cli/run/cluster_commands.h"
 #include "cli/run/etcd_replacement.h"
 #include "cli/run/own_process.h"
 #include "cli/run/stack_run.h"

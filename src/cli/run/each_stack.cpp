@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "hcl/native_body.h"
 
 namespace terrace::cli {

@@ -1,9 +1,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/block_header.h"
 #include "cli/version.h"
 #include "cli/views/apply_text.h"
-#include "cli/views/block_header.h"
 #include "cli/views/run_view.h"
 #include "json_format/json_values.h"
 #include "json_format/plan_json.h"

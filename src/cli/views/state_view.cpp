@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "cli/run/own_process.h"
-#include "cli/run/providers.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "plan/provider_table.h"
@@ -53,9 +51,7 @@ std::string output_listing(const std::string& name, const state::Output& output,
   return text;
 }
 
-std::string state_text(Context& context, const state::State& state) {
-  Providers providers(context, nullptr);
-  schema::ProviderRegistry& registry = providers.registry(working_directory(), state);
+std::string state_text(schema::ProviderRegistry& registry, const state::State& state, bool color) {
   std::string text, module;
   for (const auto& [address, resource] : state.resources) {
     // A line more stands between modules.
@@ -63,14 +59,13 @@ std::string state_text(Context& context, const state::State& state) {
     module = address.module;
     for (const auto& [key, instance] : resource.instances) {
       if (instance.current)
-        text +=
-            object_listing(registry, address, resource, key, "", *instance.current, context.terminal.color()) + "\n\n";
+        text += object_listing(registry, address, resource, key, "", *instance.current, color) + "\n\n";
       for (const auto& [deposed, object] : instance.deposed)
-        text += object_listing(registry, address, resource, key, deposed, *object, context.terminal.color()) + "\n\n";
+        text += object_listing(registry, address, resource, key, deposed, *object, color) + "\n\n";
     }
   }
   if (!state.outputs.empty()) text += "\nOutputs:\n\n";
-  for (const auto& [name, output] : state.outputs) text += output_listing(name, output, context.terminal.color());
+  for (const auto& [name, output] : state.outputs) text += output_listing(name, output, color);
   return text;
 }
 

@@ -17,6 +17,6 @@ std::string object_listing(schema::ProviderRegistry& registry, const state::Reso
                            const state::Object& object, bool color);
 
 // Every object of a state as `show` lists it.
-std::string state_text(Context& context, const state::State& state);
+std::string state_text(schema::ProviderRegistry& registry, const state::State& state, bool color);
 
 }  // namespace terrace::cli

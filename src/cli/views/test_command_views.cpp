@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/views/block_header.h"
+#include "cli/block_header.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/run_view.h"
@@ -62,7 +62,7 @@ class TextView final : public TestView {
                 const state::State* state) override {
     line(fmt::format("  run \"{}\"", run.name), shown(result.status));
     if (verbose_ && state != nullptr)
-      context_.print("\n" + state_text(context_, *state) + "\n");
+      context_.print("\n" + state_text(providers_, *state, context_.terminal.color()) + "\n");
     else if (verbose_ && plan != nullptr)
       context_.print(plan_text(*plan, providers_, context_.terminal.color(), context_.terminal.width()) + "\n");
     context_.show(result.diagnostics);

@@ -1,5 +1,5 @@
 // Tests the block or JSON path that an error is attributed to.
-#include "cli/views/block_header.h"
+#include "cli/block_header.h"
 
 #include <gtest/gtest.h>
 

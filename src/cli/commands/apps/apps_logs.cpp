@@ -15,13 +15,13 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kPollInterval = std::chrono::milliseconds(500);
+constexpr Duration kLogPollInterval = std::chrono::milliseconds(500);
 constexpr Duration kResponseTimeout = std::chrono::minutes(2);
 constexpr int kMaxLines = 10000;
 constexpr Duration kOverlap = std::chrono::seconds(5);
 
 Task<void> pause(Loop& loop) {
-  co_await loop.sleep(kPollInterval);
+  co_await loop.sleep(kLogPollInterval);
 }
 
 class Logs {

@@ -9,7 +9,6 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/state_migration.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_commands.h"
 #include "cluster/state_bucket.h"
 #include "stacks/state_places.h"
 

@@ -4,7 +4,7 @@
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/views/page.h"

@@ -6,7 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/commands/stack_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"

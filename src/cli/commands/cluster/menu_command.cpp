@@ -15,7 +15,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/child.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 
 namespace terrace::cli {
 

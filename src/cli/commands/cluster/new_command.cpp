@@ -1,10 +1,11 @@
 // terrace new: validates its options and writes a cluster directory.
+#include "cli/commands/cluster/new_command.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "aws/endpoint.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_commands.h"
 #include "cli/run/own_process.h"
 #include "cluster/new_cluster.h"
 #include "cluster/prices.h"

@@ -5,11 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "cli/commands/cluster/new_command.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/moved_blocks.h"
 #include "cli/commands/text_merge.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/views/line_diff.h"
 #include "cluster/new_cluster.h"
 #include "cluster/platform_record.h"

@@ -1,8 +1,10 @@
-#include "cli/run/cluster_commands.h"
+#include "cli/commands/stack_commands.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/health_wait.h"
 #include "cli/run/own_process.h"
@@ -17,26 +19,6 @@
 #include "stacks/stacks.h"
 
 namespace terrace::cli {
-
-bool has_configuration(Context& context, const std::string& directory) {
-  Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(directory);
-  if (!entries) return false;
-  for (const DirectoryEntry& entry : *entries) {
-    if (entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json")) return true;
-  }
-  return false;
-}
-
-bool is_cluster_directory(Context& context) {
-  Result<FileInfo, FileError> stacks = context.files.info("stacks");
-  return stacks && stacks->is_directory && context.files.exists(cluster::kValuesFile);
-}
-
-int not_a_cluster(Context& context) {
-  return context.fail("Not a cluster directory",
-                      "This command needs a cluster directory, which has a cluster.tfvars and a folder stacks/. Change "
-                      "to one, or create one with \"terrace new NAME\".");
-}
 
 bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names) {
@@ -193,13 +175,13 @@ int show_stacks(Context& context, bool json, const Arguments& names) {
     const std::string& directory = access.stacks().at(name).directory;
     std::optional<state::State> state = access.root_state(name).read();
     if (!state) return 1;
+    schema::ProviderRegistry& registry = providers.registry(join_path(working_directory(), directory), *state);
     if (json) {
-      object[name] =
-          json_format::state_json(providers.registry(join_path(working_directory(), directory), *state), *state);
+      object[name] = json_format::state_json(registry, *state);
       continue;
     }
     context.print(context.style("[bold]") + "──── " + name + context.style("[reset]") + "\n");
-    std::string text = state_text(context, *state);
+    std::string text = state_text(registry, *state, context.terminal.color());
     context.print(text.empty() ? (state->lineage.empty() ? "Never created.\n\n" : "The state is empty.\n\n")
                                : text + "\n");
   }

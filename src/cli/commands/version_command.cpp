@@ -1,10 +1,10 @@
-#include "cli/version.h"
-
+// terrace version
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
 
 #include "cli/commands/commands.h"
+#include "cli/version.h"
 #include "plugins/lock_file.h"
 #include "plugins/package.h"
 #include "state/version.h"

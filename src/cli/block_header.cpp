@@ -1,4 +1,4 @@
-#include "cli/views/block_header.h"
+#include "cli/block_header.h"
 
 #include <algorithm>
 #include <memory>

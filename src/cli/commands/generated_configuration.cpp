@@ -1,4 +1,4 @@
-#include "cli/views/generated_configuration.h"
+#include "cli/commands/generated_configuration.h"
 
 #include <algorithm>
 

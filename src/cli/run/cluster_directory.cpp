@@ -1,0 +1,27 @@
+#include "cli/run/cluster_directory.h"
+
+#include "cluster/values.h"
+
+namespace terrace::cli {
+
+bool has_configuration(Context& context, const std::string& directory) {
+  Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(directory);
+  if (!entries) return false;
+  for (const DirectoryEntry& entry : *entries) {
+    if (entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json")) return true;
+  }
+  return false;
+}
+
+bool is_cluster_directory(Context& context, const std::string& directory) {
+  const Result<FileInfo, FileError> stacks = context.files.info(join_path(directory, "stacks"));
+  return stacks && stacks->is_directory && context.files.exists(join_path(directory, cluster::kValuesFile));
+}
+
+int not_a_cluster(Context& context) {
+  return context.fail("Not a cluster directory",
+                      "This command needs a cluster directory, which has a cluster.tfvars and a folder stacks/. Change "
+                      "to one, or create one with \"terrace new NAME\".");
+}
+
+}  // namespace terrace::cli
