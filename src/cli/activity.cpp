@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -18,7 +20,7 @@ constexpr Duration kMaxLineInterval = std::chrono::minutes(1);
 }  // namespace
 
 std::string elapsed_text(Duration elapsed) {
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
+  const auto seconds = whole_seconds(elapsed);
   if (seconds < 60) return fmt::format("{}s", seconds);
   return fmt::format("{}m{:02}s", seconds / 60, seconds % 60);
 }

@@ -1,5 +1,7 @@
 #include "cli/context.h"
 
+#include <cctype>
+
 #include <re2/re2.h>
 
 #include <fmt/format.h>
@@ -74,6 +76,15 @@ int Context::fail(std::string summary, std::string detail) const {
   diagnostics.error(std::move(summary), std::move(detail));
   show(diagnostics);
   return 1;
+}
+
+int Context::fail_action(const std::string& action, std::string cause) const {
+  if (!cause.empty()) cause[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(cause[0])));
+  return fail(action + " failed", cause + ".");
+}
+
+void Context::sleep(Duration length) const {
+  loop.run([](Loop& timers, Duration time) -> Task<void> { co_await timers.sleep(time); }(loop, length));
 }
 
 std::optional<int> Context::parse(Flags& flags, const Arguments& arguments, Arguments* rest) const {

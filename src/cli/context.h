@@ -66,12 +66,17 @@ struct Context {
   int fail(std::string summary, std::string detail) const;
   // The same in a step that tells whether it went well; gives false.
   bool refuse(std::string summary, std::string detail) const;
+  // Prints "ACTION failed" with `cause` as a sentence. Returns exit code 1.
+  int fail_action(const std::string& action, std::string cause) const;
   RenderOptions render_options() const;
 
   // Parses `arguments`. An exit code means that the command is over: the help was shown, or what was wrong.
   std::optional<int> parse(Flags& flags, const Arguments& arguments, Arguments* rest) const;
   // The same for a command that takes flags alone.
   std::optional<int> parse(Flags& flags, const Arguments& arguments) const;
+
+  // Runs the loop for `length`. Coroutines use Loop::sleep() instead.
+  void sleep(Duration length) const;
 
   void print(std::string_view text) const { terminal.print(text); }
   // A literal with colour tags.

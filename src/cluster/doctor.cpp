@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/doctor_capacity.h"
 #include "cluster/images.h"
@@ -103,8 +104,7 @@ class Examination {
     }
     if (!theirs)
       co_return found(Level::kWarning, "clock", "Cannot read the time from AWS", "Check this machine's clock.");
-    const auto ahead =
-        std::chrono::duration_cast<std::chrono::seconds>(backend_.loop().clock().wall() - *theirs).count();
+    const auto ahead = whole_seconds(backend_.loop().clock().wall() - *theirs);
     if (std::abs(ahead) <= 60) co_return found(Level::kOk, "clock", "agrees with AWS's");
     found(std::abs(ahead) > 300 ? Level::kError : Level::kWarning, "clock",
           fmt::format("this machine's clock is {} s {} AWS's", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
@@ -401,7 +401,7 @@ class Examination {
     for (const auto& [stack, purpose] :
          {std::pair("s3", "cloudinit"), std::pair("s3", "config"), std::pair("s3", "jenkins"),
           std::pair("s3", "dockerhub"), std::pair("s3", "logs"), std::pair("cloudtrail", "cloudtrail")}) {
-      const std::string bucket = fmt::format("{}-{}-{}", backend_.account_id, cluster, purpose);
+      const std::string bucket = values_.bucket(backend_.account_id, purpose);
       names.push_back({stack, "s3", "HeadBucket", {{"Bucket", bucket}}, "bucket " + bucket, ""});
     }
     for (const char* role : {"etcd", "worker", "admiral"}) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 
 namespace terrace::cluster {
@@ -65,8 +66,7 @@ void add_instance(Node& node, const Json& instance) {
   if (instance.contains("State")) node.state = text_at(instance["State"], "Name");
   if (instance.contains("Placement")) node.zone = text_at(instance["Placement"], "AvailabilityZone");
   node.launched = text_at(instance, "LaunchTime");
-  if (std::optional<Duration> moment = aws::parse_timestamp(node.launched))
-    node.launched_s = std::chrono::duration_cast<std::chrono::seconds>(*moment).count();
+  if (std::optional<Duration> moment = aws::parse_timestamp(node.launched)) node.launched_s = whole_seconds(*moment);
 }
 
 Task<Result<bool, aws::ApiError>> describe_instances(aws::Backend& backend, std::vector<Group>& groups) {

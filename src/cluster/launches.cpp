@@ -6,6 +6,7 @@
 
 #include "aws/objects.h"
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 
 namespace terrace::cluster {
@@ -89,7 +90,7 @@ Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws:
   for (const Json& version : listed->value("Versions", Json::array())) {
     if (text_at(version, "Key") != key) continue;
     const std::optional<Duration> changed = aws::parse_timestamp(text_at(version, "LastModified"));
-    const int64_t seconds = changed ? std::chrono::duration_cast<std::chrono::seconds>(*changed).count() : 0;
+    const int64_t seconds = changed ? whole_seconds(*changed) : 0;
     // AWS lists the newest first. The stable sort keeps that order within one second.
     found.push_back({text_at(version, "VersionId"), seconds});
   }

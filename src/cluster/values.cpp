@@ -56,6 +56,10 @@ std::vector<std::string> Values::texts(const std::string& name, const char* attr
   return texts;
 }
 
+std::string Values::bucket(const std::string& account, const std::string& purpose) const {
+  return account + "-" + name + "-" + purpose;
+}
+
 nlohmann::json Values::provider_config() const {
   nlohmann::json config = nlohmann::json::object();
   config["region"] = region;

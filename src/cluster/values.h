@@ -39,6 +39,8 @@ struct Values {
   std::vector<std::string> texts(const std::string& name, const char* attribute = nullptr) const;
   // The arguments of a provider block that means this cluster's account and region.
   nlohmann::json provider_config() const;
+  // Returns the name of one of the cluster's buckets: ACCOUNT-CLUSTER-PURPOSE.
+  std::string bucket(const std::string& account, const std::string& purpose) const;
 };
 
 // The values as a plan would take them: `options` of the command line before cluster.tfvars, that before TF_VAR_ names

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -87,7 +89,7 @@ bool BackendSetup::approved(const state::BackendChoice& before, const state::Bac
   std::string listed;
   for (const StateMigration::Workspace& each : migration.workspaces()) {
     if (!each.is_copied()) continue;
-    listed += fmt::format("    {}: {}{}\n", each.name, objects_text(each.objects),
+    listed += fmt::format("    {}: {}{}\n", each.name, count_text(each.objects, "object"),
                           each.is_replaced() ? ". THIS REPLACES THE STATE IN THE NEW BACKEND" : "");
   }
   if (!flags_.input) {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -10,7 +12,7 @@ RootState::Place place_of(Context& context, const StateEditFlags& flags) {
   RootState::Place place;
   place.flags.state_path = flags.path;
   place.flags.backup_path = flags.backup;
-  place.flags.edited_s = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  place.flags.edited_s = whole_seconds(context.clock.wall());
   return place;
 }
 

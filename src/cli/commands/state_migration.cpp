@@ -10,9 +10,9 @@ namespace {
 
 using Action = StateMigration::Action;
 
-std::size_t objects_in(const state::State& state) {
-  std::size_t count = 0;
-  for (const auto& [address, resource] : state.resources) count += resource.instances.size();
+int64_t objects_in(const state::State& state) {
+  int64_t count = 0;
+  for (const auto& [address, resource] : state.resources) count += std::ssize(resource.instances);
   return count;
 }
 
@@ -28,10 +28,6 @@ Action action_for(const state::State& source, const state::State& destination) {
 }
 
 }  // namespace
-
-std::string objects_text(std::size_t count) {
-  return fmt::format("{} object{}", count, count == 1 ? "" : "s");
-}
 
 std::size_t StateMigration::copied() const {
   return static_cast<std::size_t>(

@@ -25,7 +25,7 @@ class StateMigration {
   struct Workspace {
     std::string name;
     Action action = Action::kCopied;
-    std::size_t objects = 0;  // in the destination after the migration
+    int64_t objects = 0;  // in the destination after the migration
     int64_t serial = 0, destination_serial = 0;
     std::string text;
     std::unique_ptr<state::StateStore> from, to;
@@ -63,8 +63,5 @@ class StateMigration {
   std::unique_ptr<state::Backend> old_backend_, new_backend_;
   std::vector<Workspace> workspaces_;
 };
-
-// Formats a count: "36 objects".
-std::string objects_text(std::size_t count);
 
 }  // namespace terrace::cli

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <sys/types.h>
+#include "base/subprocess.h"
 
 namespace terrace::cli {
 
@@ -24,7 +24,7 @@ class Child {
   // Starts this program with `arguments`, without colours. False where no process could be made. It is interrupted when
   // this process ends.
   bool start(const std::vector<std::string>& arguments, const Variables& variables = {});
-  bool running() const { return pid_ > 0; }
+  bool running() const { return process_.has_value(); }
   // The lines that came since the last call, waiting up to `wait_ms` for the first; the last one may lack its end until
   // it comes. Gives the exit code when the process is over.
   std::optional<int> read(std::deque<std::string>& lines, int wait_ms);
@@ -35,9 +35,9 @@ class Child {
   void interrupt();
 
  private:
-  pid_t pid_ = 0;
-  int input_ = -1;
-  int output_ = -1;
+  std::optional<Subprocess> process_;
+  std::optional<Descriptor> input_;
+  std::optional<Descriptor> output_;
   std::string partial_;
 };
 

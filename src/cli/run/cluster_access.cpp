@@ -14,6 +14,14 @@
 
 namespace terrace::cli {
 
+std::shared_ptr<aws::Backend> connect_to_aws(Context& context, AwsAccess& aws, const cluster::Values& values) {
+  std::optional<Checked<std::shared_ptr<aws::Backend>>> opened =
+      run_until_signal(context, aws.pool.open(values.provider_config()));
+  if (!opened) return nullptr;
+  context.show(opened->diagnostics);
+  return opened->diagnostics.has_errors() ? nullptr : std::move(opened->value);
+}
+
 bool ClusterAccess::read(const std::vector<config::VariableOption>& options) {
   if (!is_cluster_directory(context_)) {
     not_a_cluster(context_);
@@ -38,13 +46,8 @@ bool ClusterAccess::connect() {
   if (backend_) return true;
   if (!was_read_ && !read()) return false;
   if (!require_values()) return false;
-  nlohmann::json config = values().provider_config();
-  std::optional<Checked<std::shared_ptr<aws::Backend>>> opened =
-      run_until_signal(context_, aws_.pool.open(std::move(config)));
-  if (!opened) return false;
-  context_.show(opened->diagnostics);
-  backend_ = std::move(opened->value);
-  return !opened->diagnostics.has_errors() && backend_ != nullptr;
+  backend_ = connect_to_aws(context_, aws_, values());
+  return backend_ != nullptr;
 }
 
 Diagnostics ClusterAccess::other_profile() const {
@@ -62,7 +65,7 @@ Diagnostics ClusterAccess::other_profile() const {
 }
 
 std::string ClusterAccess::bucket(const std::string& purpose) const {
-  return fmt::format("{}-{}-{}", backend_->account_id, values().name, purpose);
+  return values().bucket(backend_->account_id, purpose);
 }
 
 const state::State& ClusterAccess::state(const std::string& stack) {
@@ -112,8 +115,7 @@ bool ClusterAccess::is_free() {
     return false;
   }
   if (!lock->has_value()) return true;
-  state::Identity me = process_identity();
-  if ((*lock)->who == me.user + "@" + me.host) return true;
+  if ((*lock)->who == user_at_host()) return true;
   context_.fail("The cluster is locked",
                 fmt::format("{} holds the session lock. Nothing was changed. Ask them to unlock the cluster. If they "
                             "can't, remove the lock with \"terrace session unlock -force\".",

@@ -22,6 +22,9 @@
 
 namespace terrace::cli {
 
+// Connects to the account and region of `values`. Returns null after Ctrl-C, or after printing the error.
+std::shared_ptr<aws::Backend> connect_to_aws(Context& context, AwsAccess& aws, const cluster::Values& values);
+
 class ClusterAccess {
  public:
   explicit ClusterAccess(Context& context) : context_(context), aws_(context) {}

@@ -17,6 +17,11 @@ state::Identity process_identity() {
   return {user != nullptr ? user->pw_name : std::to_string(getuid()), host.data(), process_mark(), process_is_gone};
 }
 
+std::string user_at_host() {
+  const state::Identity identity = process_identity();
+  return identity.user + "@" + identity.host;
+}
+
 std::string own_program() {
   std::error_code error;
   return std::filesystem::read_symlink("/proc/self/exe", error).string();

@@ -12,5 +12,7 @@ std::string working_directory();
 std::string own_program();
 // Returns the user, host and process that locks record as their holder.
 state::Identity process_identity();
+// Returns "ada@laptop".
+std::string user_at_host();
 
 }  // namespace terrace::cli

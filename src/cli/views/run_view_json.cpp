@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/block_header.h"
 #include "cli/version.h"
 #include "cli/views/apply_text.h"
@@ -91,10 +92,6 @@ StepWords words_of(plan::Step step) {
     default:
       return {"delete", "Destroying...", "destroying", "Destruction"};
   }
-}
-
-int64_t seconds_of(Duration elapsed) {
-  return std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
 }
 
 void put_id(Json& hook, const std::string& id) {
@@ -219,8 +216,8 @@ class JsonView final : public RunView, plan::PlanObserver, apply::Observer {
   void read_completed(const std::string& address, const std::string& id, Duration elapsed) override {
     Json hook = {{"resource", resource_json(address)}, {"action", "read"}};
     put_id(hook, id);
-    hook["elapsed_seconds"] = seconds_of(elapsed);
-    line("info", fmt::format("{}: Refresh complete after {}s{}", address, seconds_of(elapsed), id_text(id)),
+    hook["elapsed_seconds"] = whole_seconds(elapsed);
+    line("info", fmt::format("{}: Refresh complete after {}s{}", address, whole_seconds(elapsed), id_text(id)),
          "apply_complete", {{"hook", hook}});
   }
 
@@ -232,8 +229,8 @@ class JsonView final : public RunView, plan::PlanObserver, apply::Observer {
   void lease_completed(const std::string& address, plan::LeaseStep step, Duration elapsed) override {
     const Json hook = {{"resource", resource_json(address)},
                        {"action", lease_words(step).action},
-                       {"elapsed_seconds", seconds_of(elapsed)}};
-    line("info", fmt::format("{}: {} complete after {}s", address, lease_words(step).doing, seconds_of(elapsed)),
+                       {"elapsed_seconds", whole_seconds(elapsed)}};
+    line("info", fmt::format("{}: {} complete after {}s", address, lease_words(step).doing, whole_seconds(elapsed)),
          "ephemeral_op_complete", {{"hook", hook}});
   }
 
@@ -250,8 +247,8 @@ class JsonView final : public RunView, plan::PlanObserver, apply::Observer {
   void still_running(const Event& event) override {
     StepWords words = words_of(event.step);
     Json hook = hook_of(event, words);
-    hook["elapsed_seconds"] = seconds_of(event.elapsed);
-    line("info", fmt::format("{}: Still {}... [{}s elapsed]", event.address, words.still, seconds_of(event.elapsed)),
+    hook["elapsed_seconds"] = whole_seconds(event.elapsed);
+    line("info", fmt::format("{}: Still {}... [{}s elapsed]", event.address, words.still, whole_seconds(event.elapsed)),
          "apply_progress", {{"hook", hook}});
   }
   void completed(const Event& event) override {
@@ -259,17 +256,17 @@ class JsonView final : public RunView, plan::PlanObserver, apply::Observer {
     Json hook = hook_of(event, words);
     bool gone = event.step == plan::Step::kDelete || event.step == plan::Step::kDeleteReplaced;
     if (!gone) put_id(hook, event.id);
-    hook["elapsed_seconds"] = seconds_of(event.elapsed);
+    hook["elapsed_seconds"] = whole_seconds(event.elapsed);
     line("info",
-         fmt::format("{}: {} complete after {}s{}", event.address, words.done, seconds_of(event.elapsed),
+         fmt::format("{}: {} complete after {}s{}", event.address, words.done, whole_seconds(event.elapsed),
                      gone ? "" : id_text(event.id)),
          "apply_complete", {{"hook", hook}});
   }
   void failed(const Event& event) override {
     StepWords words = words_of(event.step);
     Json hook = hook_of(event, words);
-    hook["elapsed_seconds"] = seconds_of(event.elapsed);
-    line("info", fmt::format("{}: {} errored after {}s", event.address, words.done, seconds_of(event.elapsed)),
+    hook["elapsed_seconds"] = whole_seconds(event.elapsed);
+    line("info", fmt::format("{}: {} errored after {}s", event.address, words.done, whole_seconds(event.elapsed)),
          "apply_errored", {{"hook", hook}});
   }
   void provisioning(const std::string& address, const std::string& provisioner) override {

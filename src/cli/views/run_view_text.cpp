@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "base/text.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/plan_text.h"
@@ -91,7 +92,7 @@ class TextView final : public RunView, plan::PlanObserver {
   }
   void read_started(const std::string& address) override { context_.print(fmt::format("{}: Reading...\n", address)); }
   void read_completed(const std::string& address, const std::string& id, Duration elapsed) override {
-    auto seconds = std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
+    auto seconds = whole_seconds(elapsed);
     context_.print(fmt::format("{}: Read complete after {}s{}\n", address, seconds,
                                id.empty() ? "" : fmt::format(" [id={}]", id)));
   }

@@ -1,11 +1,11 @@
 #include "cli/commands/apps/apps_access.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/run/own_process.h"
 #include "cluster/health_facts.h"
 
@@ -31,18 +31,8 @@ bool AppsAccess::refuse(const std::string& what, std::string error) const {
   return false;
 }
 
-int AppsAccess::fail(const std::string& what, std::string error) const {
-  if (!error.empty()) error[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(error[0])));
-  return context_.fail(what + " failed", error + ".");
-}
-
-std::string AppsAccess::author() const {
-  const state::Identity identity = process_identity();
-  return identity.user + "@" + identity.host;
-}
-
 int64_t AppsAccess::now() const {
-  return std::chrono::duration_cast<std::chrono::seconds>(context_.clock.wall()).count();
+  return whole_seconds(context_.clock.wall());
 }
 
 std::optional<node::AppsReport> AppsAccess::report() {
@@ -115,7 +105,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
     }
     if (!drop_rolled_back(app, &desired) || !change(desired)) return std::nullopt;
     desired.request = context_.random.uuid();
-    desired.who = author();
+    desired.who = user_at_host();
     desired.time = rfc3339(context_.clock.wall());
     const std::string text = to_text(desired);
     const Result<bool, std::string> written = context_.loop.run(

@@ -44,7 +44,7 @@ class AppsAccess {
   };
   std::optional<std::vector<Version>> versions(const std::string& app);
 
-  int fail(const std::string& what, std::string error) const;
+  int fail(const std::string& what, std::string error) const { return context_.fail_action(what, std::move(error)); }
   int fail(const node::AppProblem& problem) const { return context_.fail(problem.summary, problem.detail); }
   bool refuse(const std::string& what, std::string error) const;
   bool refuse(const node::AppProblem& problem) const { return context_.refuse(problem.summary, problem.detail); }
@@ -52,7 +52,6 @@ class AppsAccess {
   Context& context() { return context_; }
   ClusterAccess& cluster() { return cluster_; }
   node::BucketStore& store() { return *store_; }
-  std::string author() const;  // "ada@laptop"
   int64_t now() const;
 
  private:

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "cli/commands/apps/apps_access.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
@@ -63,7 +64,7 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
   rows = {{"VERSION", "STORED", "IS"}};
   for (const AppsAccess::Version& each : versions) {
     const std::optional<Duration> stored = aws::parse_timestamp(each.time);
-    const int64_t when = stored ? std::chrono::duration_cast<std::chrono::seconds>(*stored).count() : 0;
+    const int64_t when = stored ? whole_seconds(*stored) : 0;
     rows.push_back({each.name, age_text(when, access.now()) + " ago",
                     each.name == app.version  ? "in use"
                     : each.name == app.failed ? "failed"

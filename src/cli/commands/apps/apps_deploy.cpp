@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands/apps/apps_access.h"
+#include "cli/run/own_process.h"
 #include "cluster/parameters.h"
 #include "node/apps/compose.h"
 #include "node/apps/deployment.h"
@@ -52,8 +53,7 @@ class Deploy {
     for (const std::string& each : composition->warnings) warn(each);
     if (!check_not_from_repository() || !store_secrets(*composition) || !check_secrets(*composition)) return 1;
     const std::string version = node::version_of(reader_.taken());
-    const std::string text =
-        to_text(node::AppVersion{reader_.taken(), access_.author(), rfc3339(context_.clock.wall())});
+    const std::string text = to_text(node::AppVersion{reader_.taken(), user_at_host(), rfc3339(context_.clock.wall())});
     const Status<std::string> put = context_.loop.run(access_.store().put(node::version_key(name_, version), text));
     if (!put.ok()) return access_.fail("Sending the application", put.error());
     const std::optional<std::string> request = access_.update_desired(name_, [&](node::WantedApp& desired) {

@@ -20,10 +20,6 @@ constexpr Duration kResponseTimeout = std::chrono::minutes(2);
 constexpr int kMaxLines = 10000;
 constexpr Duration kOverlap = std::chrono::seconds(5);
 
-Task<void> pause(Loop& loop) {
-  co_await loop.sleep(kLogPollInterval);
-}
-
 class Logs {
  public:
   Logs(Context& context, AppsAccess& access, node::LogRequest request, bool json)
@@ -54,7 +50,7 @@ class Logs {
     if (!put.ok() || !access_.notify_leader()) return std::nullopt;
     const Duration end = context_.clock.monotonic() + kResponseTimeout;
     while (context_.clock.monotonic() < end && !signals_.interrupt.requested) {
-      context_.loop.run(pause(context_.loop));
+      context_.sleep(kLogPollInterval);
       const Result<std::optional<node::StoredObject>, std::string> object =
           context_.loop.run(access_.store().get(response_key));
       if (!object.ok()) {

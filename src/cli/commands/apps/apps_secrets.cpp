@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "cli/commands/apps/apps_access.h"
@@ -104,8 +105,7 @@ int list(Context& context, const Arguments& arguments) {
     const std::string changed = each.value("LastModifiedDate", "");
     secrets.push_back({{"key", key}, {"changed", changed}});
     const Duration when = aws::parse_timestamp(changed).value_or(Duration{0});
-    rows.push_back(
-        {key, age_text(std::chrono::duration_cast<std::chrono::seconds>(when).count(), access.now()) + " ago"});
+    rows.push_back({key, age_text(whole_seconds(when), access.now()) + " ago"});
   }
   if (json) {
     context.print(secrets.dump(2) + "\n");

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/commands/apps/apps_access.h"
 #include "cli/run/signals.h"
 
@@ -14,10 +15,6 @@ namespace {
 
 constexpr Duration kPollInterval = std::chrono::seconds(1);
 constexpr int kStillRunning = 2;
-
-Task<void> pause(Loop& loop) {
-  co_await loop.sleep(kPollInterval);
-}
 
 class Wait {
  public:
@@ -37,7 +34,7 @@ class Wait {
       const Duration elapsed = context_.clock.monotonic() - started_;
       if (elapsed >= options_.timeout) return stop_waiting(fmt::format("{} is not done yet", app_));
       show_progress(elapsed);
-      context_.loop.run(pause(context_.loop));
+      context_.sleep(kPollInterval);
       if (signals.interrupt.requested) return stop_waiting("Interrupted");
     }
   }
@@ -143,7 +140,7 @@ class Wait {
 
   void show_progress(Duration elapsed) {
     if (options_.json || !context_.terminal.is_live()) return;
-    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
+    const auto seconds = whole_seconds(elapsed);
     std::string line = fmt::format("Waiting for {}, {} s", waiting_.empty() ? "the swarm" : waiting_, seconds);
     line.resize(std::min<size_t>(line.size(), static_cast<size_t>(std::max(context_.terminal.width() - 1, 20))));
     context_.print("\r\x1b[K" + line);

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apply/directory_view.h"
+#include "base/age.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/state_migration.h"
@@ -162,15 +163,15 @@ class StatesMover {
   static std::string action_text(const StateMigration::Workspace& each) {
     switch (each.action) {
       case StateMigration::Action::kCopied:
-        return objects_text(each.objects) + ", will be copied";
+        return count_text(each.objects, "object") + ", will be copied";
       case StateMigration::Action::kReplacesOlder:
-        return fmt::format("{}, replaces an older state (serial {}, this one has {})", objects_text(each.objects),
-                           each.destination_serial, each.serial);
+        return fmt::format("{}, replaces an older state (serial {}, this one has {})",
+                           count_text(each.objects, "object"), each.destination_serial, each.serial);
       case StateMigration::Action::kKeepsNewer:
         return fmt::format("{}, not copied: the state there is newer (serial {}, this one has {})",
-                           objects_text(each.objects), each.destination_serial, each.serial);
+                           count_text(each.objects, "object"), each.destination_serial, each.serial);
       default:
-        return objects_text(each.objects) + ", already there";
+        return count_text(each.objects, "object") + ", already there";
     }
   }
 

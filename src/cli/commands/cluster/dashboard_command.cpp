@@ -43,7 +43,7 @@ class Dashboard {
       const Duration end = context_.clock.monotonic() + kPollInterval;
       // AWS is polled only while a browser requests the page.
       while (!signals_.interrupt.requested && (!is_requested_ || context_.clock.monotonic() < end))
-        context_.loop.run(sleep(kTick));
+        context_.sleep(kTick);
     }
     return 0;
   }
@@ -107,8 +107,6 @@ class Dashboard {
     page_ = status_page(context_, *last_, PageKind::kLive);
     is_current_ = false;
   }
-
-  Task<void> sleep(Duration pause) { co_await context_.loop.sleep(pause); }
 
   Context& context_;
   Signals signals_;

@@ -1,13 +1,13 @@
 // etcd: how the cluster of etcd is, its snapshots, and going back to one. All of it goes through the cloudinit bucket,
 // where the etcd nodes publish and listen: an operator needs no way into their network.
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "aws/objects.h"
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
@@ -41,19 +41,11 @@ struct EtcdAccess {
     if (!report->has_value()) cluster.never_created("etcd");
     return report->has_value();
   }
-  int fail(const std::string& what, std::string error) const {
-    if (!error.empty()) error[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(error[0])));
-    return context.fail(what + " failed", error + ".");
-  }
 
   Context& context;
   ClusterAccess cluster;
   std::optional<node::BucketStore> store;
 };
-
-int64_t seconds_of(Duration wall) {
-  return std::chrono::duration_cast<std::chrono::seconds>(wall).count();
-}
 
 std::string size_text(uint64_t bytes) {
   constexpr double kMebi = 1024.0 * 1024.0;
@@ -74,7 +66,7 @@ Task<Result<node::ClusterReport, std::string>> read_report(node::BucketStore& st
 
 std::string age_of(Context& context, const std::string& moment) {
   const std::optional<Duration> then = aws::parse_timestamp(moment);
-  return age_text(then ? seconds_of(*then) : 0, seconds_of(context.clock.wall()));
+  return age_text(then ? whole_seconds(*then) : 0, whole_seconds(context.clock.wall()));
 }
 
 std::string role_of(const node::ClusterReport& report, const node::MemberReport& each) {
@@ -118,7 +110,8 @@ int check_etcd(EtcdAccess& access, bool json) {
 // Says why there is no report, such as that the nodes have only just started.
 int explain_missing_report(EtcdAccess& access, const std::string& error) {
   const cluster::Verdict verdict = etcd_verdict(access);
-  if (verdict.state() != cluster::HealthState::kCritical) return access.fail("Reading the state of etcd", error);
+  if (verdict.state() != cluster::HealthState::kCritical)
+    return access.context.fail_action("Reading the state of etcd", error);
   const cluster::Problem& worst = verdict.problems[0];
   return access.context.fail(worst.summary, fmt::format("{} Run \"{}\".", worst.cause, worst.command));
 }
@@ -198,8 +191,8 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
   const Doing doing(context, "Waiting for an etcd node to take the snapshot");
   const Result<node::BackupAnswer, std::string> answer =
       context.loop.run(await_backup(context.loop, *access.store, context.random.uuid()));
-  if (!answer.ok()) return access.fail("Taking a snapshot", answer.error());
-  if (!answer->error.empty()) return access.fail("Taking a snapshot", answer->error);
+  if (!answer.ok()) return access.context.fail_action("Taking a snapshot", answer.error());
+  if (!answer->error.empty()) return access.context.fail_action("Taking a snapshot", answer->error);
   const std::string url = fmt::format("s3://{}/{}", access.cluster.bucket("cloudinit"), answer->snapshot);
   context.print(json ? nlohmann::json{{"snapshot", url}}.dump(2) + "\n" : url + "\n");
   return 0;
@@ -213,7 +206,7 @@ int snapshots_subcommand(Context& context, const Arguments& arguments) {
   EtcdAccess access(context);
   if (!access.open()) return 1;
   Result<std::vector<std::string>, std::string> keys = context.loop.run(access.store->list_keys(node::kSnapshotPrefix));
-  if (!keys.ok()) return access.fail("Listing snapshots", keys.error());
+  if (!keys.ok()) return access.context.fail_action("Listing snapshots", keys.error());
   std::sort(keys->begin(), keys->end(), std::greater<>());
   if (json) {
     context.print(nlohmann::json(*keys).dump(2) + "\n");
@@ -237,7 +230,7 @@ Task<Status<std::string>> ask_for_restore(node::BucketStore& store, std::string 
   marker.restore = std::move(request);
   // Members take a restore for new only where this is more than they know of. The marker may be lost, broken or another
   // cluster's: the time is more than what any restore before had.
-  marker.generation = static_cast<uint64_t>(seconds_of(now));
+  marker.generation = static_cast<uint64_t>(whole_seconds(now));
   if (*object) {
     const Result<node::Marker, std::string> known = node::parse_marker((*object)->content);
     if (known.ok()) marker.generation = std::max(marker.generation, known->generation + 1);
@@ -272,7 +265,7 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
   EtcdAccess access(context);
   if (!access.open() || !access.cluster.check_session_lock()) return 1;
   Result<std::vector<std::string>, std::string> keys = context.loop.run(access.store->list_keys(node::kSnapshotPrefix));
-  if (!keys.ok()) return access.fail("Listing snapshots", keys.error());
+  if (!keys.ok()) return access.context.fail_action("Listing snapshots", keys.error());
   if (keys->empty())
     return context.fail("There is no snapshot",
                         "No snapshots found under " + std::string(node::kSnapshotPrefix) + " in the bucket.");
@@ -291,7 +284,7 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
     return context.fail("Restore cancelled", "Nothing was changed.");
   const Status<std::string> asked =
       context.loop.run(ask_for_restore(*access.store, snapshot, context.random.uuid(), context.clock.wall()));
-  if (!asked.ok()) return access.fail("Requesting the restore", asked.error());
+  if (!asked.ok()) return access.context.fail_action("Requesting the restore", asked.error());
   context.print("Requested. The etcd nodes are now restoring " + snapshot +
                 ". To see their progress, run \"terrace etcd status\".\n");
   return 0;

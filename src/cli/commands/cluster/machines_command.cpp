@@ -4,6 +4,7 @@
 
 #include "aws/objects.h"
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -79,9 +80,9 @@ int machines_command(Context& context, const Arguments& arguments) {
   }
   if (object->has_value()) {
     const std::optional<Duration> published = aws::parse_timestamp((*object)->modified);
-    auto seconds = [](Duration wall) { return std::chrono::duration_cast<std::chrono::seconds>(wall).count(); };
-    context.print(fmt::format("Machines registered in etcd, reported {} ago:\n\n",
-                              age_text(published ? seconds(*published) : 0, seconds(context.clock.wall()))));
+    context.print(
+        fmt::format("Machines registered in etcd, reported {} ago:\n\n",
+                    age_text(published ? whole_seconds(*published) : 0, whole_seconds(context.clock.wall()))));
   } else {
     context.print("No machines are registered in etcd yet. Instances of the node groups:\n\n");
   }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -98,7 +99,7 @@ int nodes_command(Context& context, const Arguments& arguments) {
   if (groups->empty()) return no_nodes(context, access, role);
   std::vector<std::vector<std::string>> rows = {
       {"ID", "ROLE", "PRIVATE", "PUBLIC", "ZONE", "TYPE", "STATE", "AGE", "IMAGE"}};
-  int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  int64_t now = whole_seconds(context.clock.wall());
   for (const cluster::Group& group : *groups) {
     for (const cluster::Node& node : group.nodes) {
       rows.push_back({node.id, node.role, node.private_address.empty() ? "-" : node.private_address,

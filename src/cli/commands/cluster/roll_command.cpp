@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/provider/advice.h"
+#include "base/age.h"
 #include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
@@ -42,7 +43,7 @@ struct RollOptions {
 };
 
 std::string time_text(Duration duration) {
-  const int64_t seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
+  const int64_t seconds = whole_seconds(duration);
   if (seconds < 120) return fmt::format("{} second{}", seconds, seconds == 1 ? "" : "s");
   return fmt::format("{} minutes", seconds / 60);
 }
@@ -155,7 +156,7 @@ class Roll {
       return;
     }
     std::vector<std::vector<std::string>> rows = {{"ID", "ADDRESS", "ZONE", "AGE", "WHY"}};
-    const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context_.clock.wall()).count();
+    const int64_t now = whole_seconds(context_.clock.wall());
     for (const cluster::Node& node : outdated)
       rows.push_back({node.id, node.private_address, node.zone, age_text(node.launched_s, now),
                       options_.back ? "-back"
@@ -347,7 +348,7 @@ class Roll {
         interval = kMinPollInterval;
         last_reason.clear();
       }
-      context_.loop.run(sleep(interval));
+      context_.sleep(interval);
       interval = std::min(interval + interval / 2, kMaxPollInterval);
       if (signals.interrupt.requested) {
         context_.print("Interrupted. To continue, run the same command again.\n");
@@ -357,8 +358,6 @@ class Roll {
       step = cluster::next_roll_step(view_);
     }
   }
-
-  Task<void> sleep(Duration interval) { co_await context_.loop.sleep(interval); }
 
   bool replace(const cluster::RollStep& step) {
     int64_t desired = view_.group.desired;

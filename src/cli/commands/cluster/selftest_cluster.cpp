@@ -12,12 +12,14 @@
 #include "cli/activity.h"
 #include "cli/commands/cluster/new_command.h"
 #include "cli/run/child.h"
+#include "cli/run/cluster_access.h"
 #include "cli/run/signals.h"
 #include "cluster/certificates.h"
 #include "cluster/console.h"
 #include "cluster/leftovers.h"
 #include "cluster/new_cluster.h"
 #include "cluster/parameters.h"
+#include "lang/quote.h"
 
 namespace terrace::cli {
 
@@ -30,17 +32,6 @@ constexpr const char* kSelftestLock = "/.lock";
 constexpr Duration kChildPoll = std::chrono::milliseconds(50);
 constexpr int kLeftoverPolls = 12;  // AWS lists deleted objects for a moment
 constexpr Duration kLeftoverPause = std::chrono::seconds(5);
-
-// A string of the Terraform language, whatever `text` holds.
-std::string hcl_string(const std::string& text) {
-  std::string quoted = json_text(text);
-  RE2::GlobalReplace(&quoted, R"(([$%])\{)", R"(\1\1{)");
-  return quoted;
-}
-
-Task<void> sleep_for(Loop& loop, Duration length) {
-  co_await loop.sleep(length);
-}
 
 }  // namespace
 
@@ -70,7 +61,7 @@ bool SelftestCluster::has_record() const {
 }
 
 std::string SelftestCluster::bucket() const {
-  return fmt::format("{}-{}-cloudinit", backend_->account_id, values_.name);
+  return values_.bucket(backend_->account_id, "cloudinit");
 }
 
 bool SelftestCluster::is_interrupted() const {
@@ -88,12 +79,8 @@ bool SelftestCluster::lock() {
 }
 
 bool SelftestCluster::connect() {
-  std::optional<Checked<std::shared_ptr<aws::Backend>>> opened =
-      run_until_signal(context_, access_.pool.open(values_.provider_config()));
-  if (!opened) return false;
-  context_.show(opened->diagnostics);
-  backend_ = std::move(opened->value);
-  return !opened->diagnostics.has_errors() && backend_ != nullptr;
+  backend_ = connect_to_aws(context_, access_, values_);
+  return backend_ != nullptr;
 }
 
 bool SelftestCluster::write_record() {
@@ -178,8 +165,8 @@ Status<FileError> SelftestCluster::set_workers(int count) {
                                "rds_backup_days         = 1\n"
                                "rds_deletion_protection = false\n"
                                "rds_skip_final_snapshot = true\n",
-                               hcl_string(backend_->account_id), count) +
-                   (values_.profile.empty() ? "" : "profile = " + hcl_string(values_.profile) + "\n"));
+                               lang::quoted_literal(backend_->account_id), count) +
+                   (values_.profile.empty() ? "" : "profile = " + lang::quoted_literal(values_.profile) + "\n"));
 }
 
 CommandRun SelftestCluster::run(const Arguments& arguments) {
@@ -198,7 +185,7 @@ CommandRun SelftestCluster::run(const Arguments& arguments) {
   bool was_interrupted = false;
   std::optional<int> code;
   while (!code) {
-    context_.loop.run(sleep_for(context_.loop, kChildPoll));
+    context_.sleep(kChildPoll);
     if (is_interrupted() && !std::exchange(was_interrupted, true)) child.interrupt();
     std::deque<std::string> lines;
     code = child.read(lines, 0);
@@ -215,7 +202,7 @@ CommandRun SelftestCluster::run(const Arguments& arguments) {
 
 bool SelftestCluster::pause(Duration length) {
   const Duration end = context_.clock.monotonic() + length;
-  while (!is_interrupted() && context_.clock.monotonic() < end) context_.loop.run(sleep_for(context_.loop, kChildPoll));
+  while (!is_interrupted() && context_.clock.monotonic() < end) context_.sleep(kChildPoll);
   return !is_interrupted();
 }
 
@@ -224,7 +211,7 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   const auto failed = [](std::string text) { return CheckResult{CheckResult::Outcome::kFailed, std::move(text)}; };
   // The folder may have been edited or hold another cluster's files. Never destroy that cluster.
   const Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);
-  if (!text || text->find("\ncluster_name = " + hcl_string(values_.name)) == std::string::npos)
+  if (!text || text->find("\ncluster_name = " + lang::quoted_literal(values_.name)) == std::string::npos)
     return failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
   // The command of a killed self-test may still be saving its states.
   const CommandRun down = run({"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"});

@@ -12,11 +12,6 @@ namespace terrace::cli {
 
 namespace {
 
-std::string whoami() {
-  state::Identity me = process_identity();
-  return me.user + "@" + me.host;
-}
-
 // Connects to the cluster. Prints the error and returns false if that fails or its config bucket does not exist.
 bool open(ClusterAccess& access) {
   if (!access.connect()) return false;
@@ -50,7 +45,7 @@ int lock_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (!open(access)) return 1;
-  cluster::SessionLock requested{context.random.uuid(), whoami(), rfc3339(context.clock.wall()), why};
+  cluster::SessionLock requested{context.random.uuid(), user_at_host(), rfc3339(context.clock.wall()), why};
   Result<cluster::SessionLock, aws::ApiError> held =
       context.loop.run(cluster::take_session_lock(access.aws(), access.bucket("config"), requested));
   if (!held) return access.fail("Locking the cluster", held.error());
@@ -95,7 +90,7 @@ int unlock_command(Context& context, const Arguments& arguments) {
     context.print("The cluster is not locked.\n");
     return 0;
   }
-  if ((*held)->who != whoami() && !force)
+  if ((*held)->who != user_at_host() && !force)
     return context.fail("The lock belongs to another user",
                         fmt::format("{} holds it. Ask them to unlock the cluster. If they can't, use -force.",
                                     visible(cluster::describe(**held))));

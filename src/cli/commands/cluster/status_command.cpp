@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
@@ -34,7 +35,7 @@ std::string lock_text(const StackStatus& status) {
 
 void print_groups(const Context& context, const ClusterStatus& status) {
   if (status.facts.groups.empty()) return;
-  int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  int64_t now = whole_seconds(context.clock.wall());
   std::vector<std::vector<std::string>> rows = {
       {"GROUP", "DESIRED", "IN SERVICE", "ZONES", "AGE", "IMAGE", "TEMPLATE", "CONFIGURATION", "OUT OF DATE"}};
   for (const cluster::Group& group : status.facts.groups) {

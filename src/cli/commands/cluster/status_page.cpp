@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/text.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
@@ -131,7 +132,7 @@ std::string certificates_part(const ClusterStatus& status) {
 
 std::string ago(const std::string& moment, int64_t now) {
   const std::optional<Duration> then = aws::parse_timestamp(moment);
-  return then ? age_text(std::chrono::duration_cast<std::chrono::seconds>(*then).count(), now) + " ago" : "-";
+  return then ? age_text(whole_seconds(*then), now) + " ago" : "-";
 }
 
 std::string etcd_part(const node::ClusterReport& etcd, int64_t now) {
@@ -196,7 +197,7 @@ std::string activities_part(const cluster::HealthFacts& facts) {
 }  // namespace
 
 std::string status_page(const Context& context, const ClusterStatus& status, PageKind kind) {
-  const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(context.clock.wall()).count();
+  const int64_t now = whole_seconds(context.clock.wall());
   const cluster::HealthFacts& facts = status.facts;
   std::string body = verdict_part(status.verdict);
   if (status.session_lock)

@@ -6,6 +6,7 @@
 
 #include "aws/objects.h"
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/text.h"
 #include "cli/activity.h"
 #include "cli/run/cluster_run.h"
@@ -170,7 +171,7 @@ class StatusReader {
       cluster::RollView view;
       view.group = group;
       if (const std::optional<Duration> changed = aws::parse_timestamp(config.modified))
-        view.config_changed_s = std::chrono::duration_cast<std::chrono::seconds>(*changed).count();
+        view.config_changed_s = whole_seconds(*changed);
       for (const cluster::Node& node : cluster::outdated_nodes(view)) config.outdated.push_back(node.id);
     }
     return true;
@@ -241,8 +242,7 @@ std::string ClusterStatus::image_text(const std::string& id, int64_t now_s) cons
   if (image == facts.images.end()) return id + " (gone)";
   const std::optional<Duration> created = aws::parse_timestamp(image->second.created);
   if (!created) return id;
-  return fmt::format("{} ({})", id,
-                     age_text(std::chrono::duration_cast<std::chrono::seconds>(*created).count(), now_s));
+  return fmt::format("{} ({})", id, age_text(whole_seconds(*created), now_s));
 }
 
 std::optional<ClusterStatus> read_status(Context& context, const RunFlags& flags, const Arguments& names) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
@@ -118,10 +119,7 @@ int clock_subcommand(Context& context, const Arguments& arguments) {
                              flags.duration("ahead", &ahead, "DURATION", "How far ahead of the right time: 10m, 36h.");
                              flags.duration("behind", &behind, "DURATION", "How far behind it.");
                            },
-                           [&] {
-                             return fmt::format(
-                                 "&ahead={}", std::chrono::duration_cast<std::chrono::seconds>(ahead - behind).count());
-                           }};
+                           [&] { return fmt::format("&ahead={}", whole_seconds(ahead - behind)); }};
   return act(context, arguments, "clock",
              "Simulates a power cut and sets the clocks of the agent and etcd ahead or behind. Without -ahead and "
              "-behind, resets them.",

@@ -289,7 +289,7 @@ class Up {
         return context_.fail("Not every node is ready after five minutes",
                              "The lab is still running. See the nodes' logs, " + lab_.directory() + "/nodes/*/log.");
       }
-      context_.loop.run(sleep(kPollInterval));
+      context_.sleep(kPollInterval);
     }
     return 1;
   }
@@ -316,8 +316,6 @@ class Up {
     }
     return true;
   }
-
-  Task<void> sleep(Duration length) { co_await context_.loop.sleep(length); }
 
   Context& context_;
   Lab& lab_;
