@@ -30,8 +30,9 @@ class FactReader {
 
   HealthFacts facts;
 
-  Task<void> read_nodes() {
-    Result<std::vector<Group>, aws::ApiError> groups = co_await read_groups(backend_, cluster_);
+  // Reads the group of `role`, or all groups if it is empty.
+  Task<void> read_nodes(std::string role) {
+    Result<std::vector<Group>, aws::ApiError> groups = co_await read_groups(backend_, cluster_, role);
     if (!succeeded(Part::kGroups, groups)) co_return;
     facts.groups = std::move(*groups);
     for (const Group& group : facts.groups) {
@@ -138,10 +139,12 @@ const Group* HealthFacts::group(std::string_view role) const {
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket,
                                     HealthDepth depth) {
   FactReader reader(backend, values.name, std::move(bucket));
-  reader.facts.wants_containers = !values.text("container_network").empty();
-  co_await reader.read_nodes();
-  if (depth == HealthDepth::kAll && !reader.facts.groups.empty()) {
-    co_await reader.read_images();
+  const bool only_etcd = depth == HealthDepth::kEtcd;
+  reader.facts.wants_containers = !only_etcd && !values.text("container_network").empty();
+  std::string role = only_etcd ? "etcd" : "";
+  co_await reader.read_nodes(std::move(role));
+  if (depth != HealthDepth::kFormation && !reader.facts.groups.empty()) {
+    if (!only_etcd) co_await reader.read_images();
     co_await reader.read_snapshots();
     co_await reader.read_ca();
   }

@@ -43,7 +43,7 @@ struct HealthFacts {
 
   std::vector<Group> groups;
   std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
-  std::map<std::string, Image> images;  // those that are still published, by ID
+  std::map<std::string, Image> images;                             // those that are still published, by ID
 
   std::optional<node::Marker> marker;
   std::optional<node::ClusterReport> etcd;
@@ -66,6 +66,7 @@ struct HealthFacts {
 
 enum class HealthDepth : uint8_t {
   kFormation,  // groups and reports: enough to tell whether the cluster has formed, cheap enough to poll
+  kEtcd,       // etcd's group, reports, snapshots and CA; neither images nor the swarm
   kAll,
 };
 

@@ -88,28 +88,29 @@ std::string members_text(Context& context, const node::ClusterReport& report) {
   return table_text(rows, context.terminal.color());
 }
 
-// The part of the cluster's verdict that is about etcd.
-cluster::Verdict etcd_verdict(EtcdAccess& access) {
+cluster::HealthFacts read_etcd_facts(EtcdAccess& access) {
   ClusterAccess& cluster = access.cluster;
-  cluster::HealthFacts facts = access.context.loop.run(cluster::read_health_facts(
-      cluster.aws(), cluster.values(), cluster.bucket("cloudinit"), cluster::HealthDepth::kAll));
-  std::erase_if(facts.groups, [](const cluster::Group& group) { return group.role != "etcd"; });
-  facts.wants_containers = false;
+  return access.context.loop.run(cluster::read_health_facts(cluster.aws(), cluster.values(),
+                                                            cluster.bucket("cloudinit"), cluster::HealthDepth::kEtcd));
+}
+
+// The part of the cluster's verdict that is about etcd.
+cluster::Verdict etcd_verdict(const cluster::HealthFacts& facts) {
   return cluster::judge_health(facts).about(
       {cluster::HealthArea::kEtcd, cluster::HealthArea::kNodes, cluster::HealthArea::kEtcdUpkeep});
 }
 
 int check_etcd(EtcdAccess& access, bool json) {
   if (!access.cluster.connect()) return 1;
-  const cluster::Verdict verdict = etcd_verdict(access);
+  const cluster::Verdict verdict = etcd_verdict(read_etcd_facts(access));
   access.context.print(json ? nlohmann::ordered_json{{"health", verdict_json(verdict)}}.dump(2) + "\n"
                             : verdict_text(verdict, access.context.terminal.color()));
   return verdict.exit_code();
 }
 
 // Says why there is no report, such as that the nodes have only just started.
-int explain_missing_report(EtcdAccess& access, const std::string& error) {
-  const cluster::Verdict verdict = etcd_verdict(access);
+int explain_missing_report(EtcdAccess& access, const cluster::HealthFacts& facts, const std::string& error) {
+  const cluster::Verdict verdict = etcd_verdict(facts);
   if (verdict.state() != cluster::HealthState::kCritical)
     return access.context.fail_action("Reading the state of etcd", error);
   const cluster::Problem& worst = verdict.problems[0];
@@ -132,8 +133,12 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
   EtcdAccess access(context);
   if (check) return check_etcd(access, json);
   if (!access.open()) return 1;
-  const Result<node::ClusterReport, std::string> report = context.loop.run(read_report(*access.store));
-  if (!report.ok()) return explain_missing_report(access, report.error());
+  // The table and the verdict show the same report. Without a verdict, the report alone is read.
+  std::optional<cluster::HealthFacts> facts;
+  if (!json && !members_only) facts = read_etcd_facts(access);
+  using Report = Result<node::ClusterReport, std::string>;
+  const Report report = facts && facts->etcd ? Report(*facts->etcd) : context.loop.run(read_report(*access.store));
+  if (!report.ok()) return explain_missing_report(access, facts ? *facts : read_etcd_facts(access), report.error());
   if (json) {
     context.print(to_text(*report));
     return 0;
@@ -152,7 +157,7 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
       taken ? fmt::format("\nNewest snapshot {}, {} ago\n", report->newest_snapshot, age_of(context, rfc3339(*taken)))
             : std::string("\nNo snapshot yet\n"));
   for (const std::string& alarm : report->alarms) context.print("Alarm " + alarm + "\n");
-  context.print("\n" + verdict_text(etcd_verdict(access), context.terminal.color()));
+  context.print("\n" + verdict_text(etcd_verdict(*facts), context.terminal.color()));
   return 0;
 }
 
