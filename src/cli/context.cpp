@@ -51,9 +51,12 @@ void Context::show_once(const Diagnostics& diagnostics, const std::string& direc
   show(shown, directory);
 }
 
+std::string value_prompt(const Context& context) {
+  return "  " + context.style(fmt::format("[bold]{}[reset]", kValuePrompt)) + " ";
+}
+
 bool approve(Context& context, const std::string& question, const std::string& detail, const std::string& wanted) {
-  context.print(context.style("\n[bold]" + question + "[reset]") + "\n" + detail + "\n\n  " +
-                context.style("[bold]Enter a value:[reset]") + " ");
+  context.print(context.style("\n[bold]" + question + "[reset]") + "\n" + detail + "\n\n" + value_prompt(context));
   std::optional<std::string> answer = context.terminal.read_line();
   context.print("\n");
   return answer && *answer == wanted;

@@ -83,6 +83,11 @@ struct Context {
   std::string style(std::string_view tagged) const { return colorize(tagged, terminal.color()); }
 };
 
+// The prompt that ends every question. The menu recognizes a waiting command by it.
+inline constexpr std::string_view kValuePrompt = "Enter a value:";
+// Returns that prompt indented and in bold, with a space after it.
+std::string value_prompt(const Context& context);
+
 // Asks with Terraform's words; true for "yes" alone.
 bool approve(Context& context, const std::string& question, const std::string& detail,
              const std::string& wanted = "yes");

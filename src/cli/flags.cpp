@@ -164,7 +164,7 @@ std::string Flags::help() const {
   }
   if (longest == 0) return out;
   const size_t column = std::min<size_t>(longest, 22) + 4;
-  out += "\nOptions:\n";
+  out += kOptionsHeading;
   for (const Flag& flag : flags_) {
     if (flag.help.empty()) continue;
     const std::string name = "  " + shown(flag);

@@ -15,6 +15,10 @@ namespace terrace::cli {
 
 using Arguments = std::vector<std::string>;
 
+// The headings in a help text. Completion reads the entries below them.
+inline constexpr const char* kOptionsHeading = "\nOptions:\n";
+inline constexpr const char* kSubcommandsHeading = "\nSubcommands:\n";
+
 class Flags {
  public:
   // `usage` is what follows the program's name, "plan [options]"; `description` one or more paragraphs.

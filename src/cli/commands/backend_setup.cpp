@@ -104,7 +104,7 @@ bool BackendSetup::approved(const state::BackendChoice& before, const state::Bac
       "  {} has states that {} does not have:\n\n{}\n  Enter \"yes\" to copy them, or \"no\" to start without them.",
       describe_backend(backends_, before), describe_backend(backends_, desired), listed);
   context_.print(context_.style("\n[bold]Do you want to copy existing state to the new backend?[reset]") + "\n" +
-                 detail + "\n\n  " + context_.style("[bold]Enter a value:[reset]") + " ");
+                 detail + "\n\n" + value_prompt(context_));
   std::optional<std::string> answer = context_.terminal.read_line();
   context_.print("\n");
   if (answer == "yes") return true;

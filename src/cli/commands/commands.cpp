@@ -283,8 +283,8 @@ std::string_view similar_name(std::string_view word, const std::vector<std::stri
 int run_subcommand(Context& context, std::string_view parent, std::string_view description,
                    std::span<const Command> subcommands, const Arguments& arguments) {
   const std::string help =
-      fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n\nSubcommands:\n{}{}",
-                  parent, description, list_of(subcommands, true), list_of(subcommands, false));
+      fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n{}{}{}", parent, description,
+                  kSubcommandsHeading, list_of(subcommands, true), list_of(subcommands, false));
   if (!arguments.empty()) {
     for (const Command& command : subcommands) {
       if (command.name == arguments[0]) return command.run(context, Arguments(arguments.begin() + 1, arguments.end()));

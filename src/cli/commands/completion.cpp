@@ -102,12 +102,12 @@ std::vector<std::string> completions(Context& context, const std::string& line) 
     found.insert({"-chdir", "-help", "-no-color", "-version"});
   } else if (command != commands().end()) {
     std::string help = help_of(context, *command, {});
-    const std::set<std::string> subcommands = listed(help, "\nSubcommands:\n");
+    const std::set<std::string> subcommands = listed(help, kSubcommandsHeading);
     if (!subcommands.empty() && words.size() > 2 && subcommands.contains(words[2]))
       help = help_of(context, *command, {words[2]});
     else
       found = subcommands;
-    found.merge(listed(help, "\nOptions:\n"));
+    found.merge(listed(help, kOptionsHeading));
     if (subcommands.empty() && help.find("STACK") != std::string::npos) {
       for (std::string& name : stack_names(context)) found.insert(std::move(name));
       if (is_cluster_directory(context)) found.insert("all");

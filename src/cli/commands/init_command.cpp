@@ -111,9 +111,10 @@ int init_here(Context& context, const InitOptions& options) {
     print_init_line(context, "initializing_modules_message", "Initializing modules...");
   }
   const auto print = [&](const std::string& line) {
-    if (json && (line.starts_with("Downloading") || line.starts_with("- ")))
+    if (json)
       print_json_line(context, "info", line, "log", nlohmann::ordered_json::object());
-    if (!json) context.print(line + "\n");
+    else
+      context.print(line + "\n");
   };
   const auto show = [&view](const Diagnostics& found) { view->diagnostics(found); };
   if (options.get && !install_modules(context, options.run, options.upgrade, print, show)) return 1;
@@ -122,6 +123,7 @@ int init_here(Context& context, const InitOptions& options) {
   if (options.backend && !diagnostics.has_errors()) diagnostics.append(setup.run(*operation.configuration().root));
   bool is_external = false;
   ProviderSetup provider_setup{options.plugins, options.backend};
+  provider_setup.prints_heading = !json;
   provider_setup.install.upgrade = options.upgrade;
   if (!diagnostics.has_errors())
     diagnostics.append(install_providers(context, operation, providers.registry(working_directory()), provider_setup,

@@ -8,6 +8,8 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "cli/context.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -87,7 +89,7 @@ std::optional<int> Child::read(std::deque<std::string>& lines, int wait_ms) {
 }
 
 std::string Child::question() const {
-  return running() && partial_.ends_with("Enter a value: ") ? partial_ : std::string();
+  return running() && partial_.ends_with(std::string(kValuePrompt) + " ") ? partial_ : std::string();
 }
 
 void Child::answer(std::string line) {

@@ -76,7 +76,7 @@ Diagnostics install_providers(Context& context, apply::Operation& operation, sch
   }
   *is_external = true;
   plugins::add_constraints(operation.graph(), &needs);
-  if (!setup.mirror) print("\nInitializing provider plugins...");
+  if (setup.prints_heading && !setup.mirror) print("\nInitializing provider plugins...");
   for (const plugins::ProviderNeed& need : needs) {
     if (!need.types.empty())
       print(fmt::format("- {} is needed for types that are not built in: {}", plugins::shown_source(need.source),

@@ -16,6 +16,7 @@ struct ProviderSetup {
   plugins::InstallOptions install;
   bool reads_state = true;                            // also install the providers that only the state needs
   std::optional<plugins::MirrorOptions> mirror = {};  // if set, mirror the providers instead of installing them
+  bool prints_heading = true;                         // `init -json` has a message of its own instead
 };
 
 // Calls `print` with a line for each step. Sets `is_external` if the configuration needs an external provider.

@@ -29,7 +29,7 @@ std::vector<config::VariableOption> ask_for_variables(Context& context, const co
     if (!is_missing) continue;
     context.print(context.style("[bold]var." + name + "[reset]") + "\n");
     if (!variable.description.empty()) context.print("  " + visible(variable.description) + "\n\n");
-    const std::string question = "  " + context.style("[bold]Enter a value:[reset]") + " ";
+    const std::string question = value_prompt(context);
     std::optional<std::string> answer;
     if (variable.sensitive && context.terminal.input_is_terminal()) {
       answer = context.terminal.read_secret(question);

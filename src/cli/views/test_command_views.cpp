@@ -60,7 +60,7 @@ class TextView final : public TestView {
   void run_started(const TestFile&, const Run&) override {}
   void run_done(const TestFile&, const Run& run, const RunResult& result, const plan::Plan* plan,
                 const state::State* state) override {
-    line(fmt::format("  run \"{}\"", run.name), shown(result.status));
+    line(fmt::format("  run \"{}\"", run.name), result.status);
     if (verbose_ && state != nullptr)
       context_.print("\n" + state_text(providers_, *state, context_.terminal.color()) + "\n");
     else if (verbose_ && plan != nullptr)
@@ -76,19 +76,19 @@ class TextView final : public TestView {
     context_.show(diagnostics);
     if (!left.empty()) context_.print(left_text(file, run, left));
   }
-  void file_done(const TestFile& file, Status status) override { line(file.path, shown(status)); }
+  void file_done(const TestFile& file, Status status) override { line(file.path, status); }
 
   void done(const TestCounts& counts) override {
-    const std::string text = counts.text();
-    const std::size_t end = text.find('!') + 1;
-    context_.print("\n" + context_.style(counts.is_good() ? "[green]" : "[red]") + text.substr(0, end) +
-                   context_.style("[reset]") + text.substr(end) + "\n");
+    context_.print("\n" + context_.style(counts.is_good() ? "[green]" : "[red]") + counts.headline() +
+                   context_.style("[reset]") + " " + counts.totals() + "\n");
   }
 
  private:
-  void line(const std::string& what, std::string_view status) {
-    const char* color = status == "pass" ? "[green]" : status == "fail" ? "[red]" : "";
-    context_.print(what + "... " + context_.style(color) + std::string(status) + context_.style("[reset]") + "\n");
+  void line(const std::string& what, Status status) {
+    line(what, shown(status), status == Status::kPass ? "[green]" : status == Status::kSkip ? "" : "[red]");
+  }
+  void line(const std::string& what, const char* status, const char* color = "") {
+    context_.print(what + "... " + context_.style(color) + status + context_.style("[reset]") + "\n");
   }
 
   Context& context_;
@@ -152,7 +152,7 @@ class JsonLines final : public TestView {
   }
 
   void done(const TestCounts& counts) override {
-    print_line("info", counts.text(), "test_summary",
+    print_line("info", counts.headline() + " " + counts.totals(), "test_summary",
                {{"test_summary",
                  {{"status", counts.errors > 0   ? "error"
                              : counts.failed > 0 ? "fail"
@@ -229,8 +229,8 @@ std::string xml_text(std::string_view text) {
 
 }  // namespace
 
-std::string TestCounts::text() const {
-  return fmt::format("{} {} passed, {} failed{}.", is_good() ? "Success!" : "Failure!", passed, failed + errors,
+std::string TestCounts::totals() const {
+  return fmt::format("{} passed, {} failed{}.", passed, failed + errors,
                      skipped > 0 ? fmt::format(", {} skipped", skipped) : "");
 }
 

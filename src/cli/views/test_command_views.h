@@ -14,8 +14,9 @@ namespace terrace::cli {
 struct TestCounts {
   int passed = 0, failed = 0, errors = 0, skipped = 0;
   bool is_good() const { return failed + errors == 0; }
-  // Returns "Failure! 1 passed, 2 failed, 1 skipped." or similar.
-  std::string text() const;
+  std::string headline() const { return is_good() ? "Success!" : "Failure!"; }
+  // Returns "1 passed, 2 failed, 1 skipped." or similar.
+  std::string totals() const;
 };
 
 class TestView : public tftest::Observer {

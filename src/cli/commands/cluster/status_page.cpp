@@ -76,8 +76,7 @@ std::string stacks_part(const ClusterStatus& status) {
     }
     const std::string anchor = stack.condition == Condition::kUpToDate ? "stacks" : fmt::format("stack-{}", i + 1);
     // The longest note sets the width of all boxes, so the counts are left to the table.
-    const std::string note = stack.condition == Condition::kUpToDate ? "up to date" : sentence(stack);
-    graph.push_back({stack.name, stack.needs, note.substr(0, note.find(" (")), kind_of(stack), anchor});
+    graph.push_back({stack.name, stack.needs, condition_text(stack.condition), kind_of(stack), anchor});
     if (stack.condition == Condition::kUpToDate) continue;
     std::string more;
     if (stack.lock) more += html_text(fmt::format("Locked by {} since {}\n", stack.lock->who, stack.lock->created));

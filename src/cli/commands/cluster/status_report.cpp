@@ -209,10 +209,13 @@ const char* name_of(Condition condition) {
   return "error";
 }
 
+const char* condition_text(Condition condition) {
+  if (condition == Condition::kUpToDate) return "up to date";
+  return condition == Condition::kChanged ? "configuration changed" : name_of(condition);
+}
+
 std::string sentence(const StackStatus& status) {
-  std::string text = status.condition == Condition::kUpToDate  ? "up to date"
-                     : status.condition == Condition::kChanged ? "configuration changed"
-                                                               : name_of(status.condition);
+  std::string text = condition_text(status.condition);
   const plan::Counts& counts = status.counts;
   if (status.condition == Condition::kChanged || status.condition == Condition::kDrifted) {
     std::string more;

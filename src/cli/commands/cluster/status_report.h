@@ -17,9 +17,11 @@ namespace terrace::cli {
 using cluster::Condition;
 using cluster::StackStatus;
 
-// name_of() returns the JSON value, such as "in step". sentence() returns the text for people, such as "configuration
-// changed (1 to add, ...)".
+// Returns the JSON value, such as "changed in the files".
 const char* name_of(Condition condition);
+// Returns the text for people, such as "configuration changed".
+const char* condition_text(Condition condition);
+// Returns that text with the counts: "configuration changed (1 to add, ...)".
 std::string sentence(const StackStatus& status);
 
 // The configuration that a node of the group would fetch now.
