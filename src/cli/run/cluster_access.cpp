@@ -22,6 +22,12 @@ std::shared_ptr<aws::Backend> connect_to_aws(Context& context, AwsAccess& aws, c
   return opened->diagnostics.has_errors() ? nullptr : std::move(opened->value);
 }
 
+Diagnostics request_failure(const std::string& action, const aws::ApiError& error) {
+  Diagnostics diagnostics;
+  diagnostics.error(action + " failed", aws::with_advice(error));
+  return diagnostics;
+}
+
 bool ClusterAccess::read(const std::vector<config::VariableOption>& options) {
   if (!is_cluster_directory(context_)) {
     not_a_cluster(context_);
@@ -147,7 +153,8 @@ bool ClusterAccess::refuse(const std::string& what, const aws::ApiError& error) 
 }
 
 int ClusterAccess::fail(const std::string& what, const aws::ApiError& error) const {
-  return context_.fail(what + " failed", aws::with_advice(error));
+  context_.show(request_failure(what, error));
+  return 1;
 }
 
 int ClusterAccess::never_created(const std::string& stack) {

@@ -25,6 +25,9 @@ namespace terrace::cli {
 // Connects to the account and region of `values`. Returns null after Ctrl-C, or after printing the error.
 std::shared_ptr<aws::Backend> connect_to_aws(Context& context, AwsAccess& aws, const cluster::Values& values);
 
+// Returns the error "ACTION failed", with AWS's response and advice.
+Diagnostics request_failure(const std::string& action, const aws::ApiError& error);
+
 class ClusterAccess {
  public:
   explicit ClusterAccess(Context& context) : context_(context), aws_(context) {}

@@ -13,6 +13,7 @@
 #include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/nodes.h"
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
 #include "cluster/activities.h"
@@ -67,7 +68,7 @@ class Roll {
     view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
     if (!access_.connect()) return 1;
     if (!options_.dry_run && (!access_.check_session_lock() || !take_lock())) return 1;
-    if (!observer_.refresh(view_) || !observer_.read_record(record_)) return 1;
+    if (!refresh() || !succeeded(observer_.read_record(record_))) return 1;
     read_size();
     // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
     for (const cluster::Node& node : view_.group.nodes) {
@@ -94,6 +95,21 @@ class Roll {
   }
 
  private:
+  // Prints the diagnostics, and returns false if there is an error among them.
+  bool succeeded(const Diagnostics& diagnostics) const {
+    context_.show(diagnostics);
+    return !diagnostics.has_errors();
+  }
+
+  // Updates view_. Prints the error and returns false if AWS cannot be read or the role has no group.
+  bool refresh() {
+    if (!succeeded(observer_.refresh(view_))) return false;
+    if (view_.group.name.empty()) no_nodes(context_, access_, role_);
+    return !view_.group.name.empty();
+  }
+
+  bool save_record() { return succeeded(observer_.write_record(record_)); }
+
   bool take_lock() {
     const auto& stacks = access_.stacks().stacks();
     const auto found = stacks.find(role_);
@@ -177,7 +193,7 @@ class Roll {
     before_ = before;
     if (record_.before == before) return true;
     record_.before = before;
-    return observer_.write_record(record_);
+    return save_record();
   }
 
   // Restores the earlier launch template, and the earlier configuration if it still exists.
@@ -203,7 +219,7 @@ class Roll {
                 fmt::format("rolling back to launch template {}{}", version,
                             kept.empty() ? " and the previous configuration" : "; the configuration stays: " + kept));
     record_.before.reset();
-    return observer_.write_record(record_) && observer_.refresh(view_);
+    return save_record() && refresh();
   }
 
   // Restores the group's size if this roll increased it.
@@ -211,7 +227,7 @@ class Roll {
     if (!record_.usual) return true;
     if (view_.group.max != record_.usual->max && !resize({*view_.size, record_.usual->max})) return false;
     record_.usual = record_.grown = std::nullopt;
-    return observer_.write_record(record_);
+    return save_record();
   }
 
   bool resize(cluster::GroupSize size) {
@@ -227,7 +243,7 @@ class Roll {
     if (more < 0) return resize({desired, group.max});
     if (!record_.usual) record_.usual = cluster::GroupSize{*view_.size, group.max};
     record_.grown = cluster::GroupSize{desired, std::max(group.max, desired)};
-    if (!observer_.write_record(record_) || !resize(*record_.grown)) return false;
+    if (!save_record() || !resize(*record_.grown)) return false;
     print_event({{"type", "add"}, {"nodes", more}}, fmt::format("starting {} new node{}", more, more == 1 ? "" : "s"));
     return true;
   }
@@ -274,7 +290,7 @@ class Roll {
     if (was_grown) {
       if (!resize({*view_.size, record_.usual->max})) return 1;
       record_.usual = record_.grown = std::nullopt;
-      if (!observer_.write_record(record_)) return 1;
+      if (!save_record()) return 1;
     }
     const std::string advice = aws::launch_advice(launch_failure_);
     return context_.fail(
@@ -354,7 +370,7 @@ class Roll {
         context_.print("Interrupted. To continue, run the same command again.\n");
         return 1;
       }
-      if (!observer_.refresh(view_)) return 1;
+      if (!refresh()) return 1;
       step = cluster::next_roll_step(view_);
     }
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "aws/objects.h"
-#include "cli/run/nodes.h"
 #include "cluster/health_facts.h"
 #include "node/apps/report.h"
 #include "node/etcd/cluster_report.h"
@@ -15,53 +14,61 @@ RollObserver::Object RollObserver::read(const std::string& key) {
   return context_.loop.run(aws::read_object(access_.aws(), bucket(), key));
 }
 
-bool RollObserver::refresh(cluster::RollView& view) {
-  std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, role_);
-  if (!groups) return false;
+Diagnostics RollObserver::refresh(cluster::RollView& view) {
+  Result<std::vector<cluster::Group>, aws::ApiError> groups =
+      context_.loop.run(cluster::read_groups(access_.aws(), access_.values().name, role_));
+  if (!groups) return request_failure("Reading the cluster's node groups", groups.error());
   if (groups->empty()) {
-    no_nodes(context_, access_, role_);
-    return false;
+    view.group = {};
+    return {};
   }
   view.group = std::move((*groups)[0]);
   std::string from = bucket();
   std::string role = role_;
   Result<std::vector<cluster::Configuration>, aws::ApiError> found =
       context_.loop.run(cluster::read_configurations(access_.aws(), from, role));
-  if (!found) return access_.refuse("Reading the configuration of " + role_, found.error());
+  if (!found) return request_failure("Reading the configuration of " + role_, found.error());
   configurations_ = std::move(*found);
   view.config_changed_s = configurations_.empty() ? 0 : configurations_[0].changed_s;
-  return role_ == "etcd" ? read_etcd(view) : read_registry(view) && read_applications(view);
+  if (role_ == "etcd") return read_etcd(view);
+  Diagnostics diagnostics = read_registry(view);
+  if (!diagnostics.has_errors()) diagnostics.append(read_applications(view));
+  return diagnostics;
 }
 
-bool RollObserver::read_etcd(cluster::RollView& view) {
+Diagnostics RollObserver::read_etcd(cluster::RollView& view) {
   const Object object = read(node::kStatusObject);
-  if (!object) return access_.refuse("Reading the state of etcd", object.error());
+  if (!object) return request_failure("Reading the state of etcd", object.error());
   view.voters.emplace();
   view.members.clear();
   if (!object->has_value()) {
     etcd_problem_ = "etcd's nodes have published nothing";
-    return true;
+    return {};
   }
   const Result<node::ClusterReport, std::string> report = node::parse_cluster_report((*object)->body);
-  if (!report.ok()) return context_.refuse("The state of etcd cannot be read", report.error());
+  if (!report.ok()) {
+    Diagnostics diagnostics;
+    diagnostics.error("The state of etcd cannot be read", report.error());
+    return diagnostics;
+  }
   etcd_problem_.clear();
   if (!cluster::is_recent_report(report->time, access_.aws())) {
     etcd_problem_ = "no leader of etcd has published since " + report->time;
-    return true;
+    return {};
   }
   for (const node::MemberReport& each : report->members) {
     if (!each.member.learner) view.members.push_back(each.member.name);
     if (each.member.healthy && !each.member.learner) view.voters->push_back(each.member.name);
   }
-  return true;
+  return {};
 }
 
-bool RollObserver::read_registry(cluster::RollView& view) {
+Diagnostics RollObserver::read_registry(cluster::RollView& view) {
   const Object object = read(node::kMachinesObject);
-  if (!object) return access_.refuse("Reading the registry of machines", object.error());
-  if (!object->has_value()) return true;
+  if (!object) return request_failure("Reading the registry of machines", object.error());
+  if (!object->has_value()) return {};
   const Result<std::vector<node::Machine>, std::string> machines = node::parse_machines((*object)->body);
-  if (!machines.ok()) return true;  // "terrace machines" reports the error
+  if (!machines.ok()) return {};  // "terrace machines" reports the error
   std::vector<std::string> registered;
   bool knows_group = view.registered.has_value();
   for (const node::Machine& machine : *machines) {
@@ -71,40 +78,40 @@ bool RollObserver::read_registry(cluster::RollView& view) {
                                              [&](const cluster::Node& node) { return node.id == machine.id; });
   }
   if (knows_group) view.registered = std::move(registered);
-  return true;
+  return {};
 }
 
-bool RollObserver::read_applications(cluster::RollView& view) {
+Diagnostics RollObserver::read_applications(cluster::RollView& view) {
   const Object object = read(node::kAppsStatus);
-  if (!object) return access_.refuse("Reading the state of the applications", object.error());
+  if (!object) return request_failure("Reading the state of the applications", object.error());
   view.short_of_tasks.clear();
   view.with_tasks.clear();
   const Result<node::AppsReport, std::string> report =
       node::parse_apps_report(object->has_value() ? (*object)->body : "");
-  if (!report.ok()) return true;  // no applications, or "terrace apps" reports the error
+  if (!report.ok()) return {};  // no applications, or "terrace apps" reports the error
   if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
   for (const node::AppReport& app : report->applications) {
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
     if (app.running() < std::min(before, app.wanted())) view.short_of_tasks.push_back(app.name);
   }
-  return true;
+  return {};
 }
 
-bool RollObserver::read_record(cluster::RollRecord& record) {
+Diagnostics RollObserver::read_record(cluster::RollRecord& record) {
   const std::string key = cluster::roll_record_key(role_);
   const Object object = read(key);
-  if (!object) return access_.refuse("Reading " + key, object.error());
+  if (!object) return request_failure("Reading " + key, object.error());
   if (object->has_value()) record = cluster::parse_roll_record((*object)->body);
-  return true;
+  return {};
 }
 
-bool RollObserver::write_record(const cluster::RollRecord& record) {
+Diagnostics RollObserver::write_record(const cluster::RollRecord& record) {
   std::string to = bucket();
   std::string key = cluster::roll_record_key(role_);
   std::string text = cluster::to_text(record);
   const Result<std::optional<std::string>, aws::ApiError> written =
       context_.loop.run(aws::write_object(access_.aws(), to, key, text, {{"ContentType", "application/json"}}));
-  return written.ok() || access_.refuse("Writing " + key, written.error());
+  return written.ok() ? Diagnostics() : request_failure("Writing " + key, written.error());
 }
 
 cluster::Launch RollObserver::launch(const cluster::RollView& view) const {

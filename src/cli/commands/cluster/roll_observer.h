@@ -18,10 +18,12 @@ class RollObserver {
   RollObserver(Context& context, ClusterAccess& access, std::string role)
       : context_(context), access_(access), role_(std::move(role)) {}
 
-  // Each gives false after an error was shown.
-  bool refresh(cluster::RollView& view);
-  bool read_record(cluster::RollRecord& record);
-  bool write_record(const cluster::RollRecord& record);
+  // Reads the group, etcd's voters and the registered machines into `view`. If the role has no group, the group in
+  // `view` has no name. Prints nothing; the command shows errors.
+  Diagnostics refresh(cluster::RollView& view);
+  // Leaves `record` unchanged if the bucket has none.
+  Diagnostics read_record(cluster::RollRecord& record);
+  Diagnostics write_record(const cluster::RollRecord& record);
 
   // Returns the launch settings of the group's next node.
   cluster::Launch launch(const cluster::RollView& view) const;
@@ -34,9 +36,9 @@ class RollObserver {
   using Object = Result<std::optional<aws::StoredObject>, aws::ApiError>;
 
   Object read(const std::string& key);
-  bool read_etcd(cluster::RollView& view);
-  bool read_registry(cluster::RollView& view);
-  bool read_applications(cluster::RollView& view);
+  Diagnostics read_etcd(cluster::RollView& view);
+  Diagnostics read_registry(cluster::RollView& view);
+  Diagnostics read_applications(cluster::RollView& view);
 
   Context& context_;
   ClusterAccess& access_;
