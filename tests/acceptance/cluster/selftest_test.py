@@ -68,6 +68,21 @@ class Selftest(unittest.TestCase):
             self.assertIn("Error", self.terrace("selftest", wrong, expect=1))
         self.assert_nothing_is_left()
 
+    def test_the_states_of_a_self_test_that_started_meanwhile_are_kept(self) -> None:
+        record = {"cluster": "harbor-st0abc", "region": world.REGION, "account": world.ACCOUNT, "changed_aws": True}
+        files = {self.folder / "selftest.json": json.dumps(record), self.folder / "cluster/terraform.tfstate": "{}"}
+
+        # Another self-test writes the folder and is killed while this one connects to AWS, before it takes the lock.
+        def write_folder(_: int, request: world.Request) -> None:
+            if request.operation == "GetCallerIdentity":
+                self.proxy.after = None
+                (self.folder / "cluster").mkdir(parents=True)
+                for path, text in files.items():
+                    path.write_text(text)
+        self.proxy.after = write_folder
+        self.assertIn("was not cleaned up", self.terrace("selftest", "-auto-approve", expect=1))
+        self.assertEqual({path: path.read_text() for path in files if path.exists()}, files)
+
     def test_clean_takes_no_other_cluster_down(self) -> None:
         self.assertIn("Nothing to remove", self.terrace("selftest", "-clean", "-dir=."))
         self.folder.mkdir()

@@ -78,6 +78,18 @@ bool SelftestCluster::lock() {
   return true;
 }
 
+// Prints the error and returns false if the folder has files, but no record of a self-test.
+bool SelftestCluster::has_no_foreign_files() const {
+  const auto entries = context_.files.list(folder_);
+  const bool is_used = entries && std::any_of(entries->begin(), entries->end(), [](const DirectoryEntry& each) {
+                         return "/" + each.name != kSelftestLock;
+                       });
+  if (is_used && !has_record())
+    return context_.refuse("The self-test's folder is not empty",
+                           folder_ + " has files that no self-test wrote. To use another folder, add -dir=PATH.");
+  return true;
+}
+
 bool SelftestCluster::connect() {
   backend_ = connect_to_aws(context_, access_, values_);
   return backend_ != nullptr;
@@ -103,19 +115,14 @@ bool SelftestCluster::create_folder(cluster::Values values) {
   if (!connect()) return false;
   const Status<FileError> made = context_.files.make_directories(folder_, 0700);
   if (!made) return context_.refuse("Cannot create the self-test's folder", made.error().message + ".");
-  const auto entries = context_.files.list(folder_);
-  const bool is_used = entries && std::any_of(entries->begin(), entries->end(), [](const DirectoryEntry& each) {
-                         return "/" + each.name != kSelftestLock;
-                       });
-  if (is_used && !has_record())
-    return context_.refuse("The self-test's folder is not empty",
-                           folder_ + " has files that no self-test wrote. To use another folder, add -dir=PATH.");
-  if (!lock()) return false;
+  // The first check keeps the lock file out of somebody else's folder. Only the checks under the lock decide.
+  if (!has_no_foreign_files() || !lock() || !has_no_foreign_files()) return false;
   if (has_record())
     return context_.refuse("An earlier self-test was not cleaned up",
                            fmt::format("Its cluster may still exist, and AWS charges for it. Its states are in {}. To "
                                        "remove it, run the same command with -clean.",
                                        folder_));
+  owns_folder_ = true;
   if (!write_record()) return false;
   const Checked<std::vector<std::string>> written =
       cluster::write_cluster(context_.files, {directory(), values_.name, values_.region, {}, agent});
@@ -142,6 +149,7 @@ bool SelftestCluster::open_folder() {
                            fmt::format("{0}{1} names no cluster of a self-test. Nothing was removed. To see what the "
                                        "folder's states have, run \"terrace -chdir={0}/cluster status\".",
                                        folder_, kSelftestRecord));
+  owns_folder_ = true;
   return !has_changed_aws_ || connect();
 }
 
@@ -229,7 +237,7 @@ std::optional<CheckResult> SelftestCluster::destroy() {
 }
 
 CheckResult SelftestCluster::remove() {
-  if (lock_ == nullptr || !has_record()) return {};
+  if (!owns_folder_ || !has_record()) return {};
   if (std::optional<CheckResult> failure = has_changed_aws_ ? destroy() : std::nullopt) return *failure;
   const bool had_objects = std::exchange(has_changed_aws_, false);
   // The record is deleted last, and shows by then that AWS is clean. An interrupted removal can thus be repeated.

@@ -30,7 +30,6 @@ class SelftestCluster {
  public:
   SelftestCluster(Context& context, std::string folder);
 
-
   bool has_record() const;
   // Starts a new self-test: connects to AWS and writes the folder. Changes nothing in AWS. Prints the error and returns
   // false on failure, as do the next two.
@@ -39,7 +38,8 @@ class SelftestCluster {
   bool open_folder();
   // Records that AWS is about to be changed. Only from then on does remove() destroy anything.
   bool begin_changes();
-  // Destroys the cluster, checks that AWS has nothing left of it, and then deletes the folder.
+  // Destroys the cluster, checks that AWS has nothing left of it, and then deletes the folder. Does nothing
+  // unless create_folder() wrote the folder or open_folder() opened it.
   cluster::CheckResult remove();
 
   // Writes a file of the cluster's directory.
@@ -59,6 +59,7 @@ class SelftestCluster {
 
  private:
   bool lock();
+  bool has_no_foreign_files() const;
   bool connect();
   bool write_record();
   std::optional<cluster::CheckResult> destroy();
@@ -69,6 +70,7 @@ class SelftestCluster {
   std::string passphrase_;  // of the cluster's CA; stored nowhere
   AwsAccess access_;
   cluster::Values values_;
+  bool owns_folder_ = false;  // decided under the lock
   bool has_changed_aws_ = false;
   std::string default_values_;  // cluster.tfvars as `terrace new` writes it
   std::unique_ptr<FileLock> lock_;

@@ -50,9 +50,8 @@ class Selftest {
   int run() {
     std::optional<cluster::Values> values = choose_values();
     if (!values) return 1;
-    const bool had_record = cluster_.has_record();
     if (!cluster_.create_folder(std::move(*values))) {
-      if (!had_record) cluster_.remove();
+      cluster_.remove();
       return 1;
     }
     SelftestChecks checks(context_, cluster_, options_.image, options_.timeout);
