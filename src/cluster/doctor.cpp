@@ -20,7 +20,6 @@ namespace terrace::cluster {
 namespace {
 
 using Json = nlohmann::json;
-using Level = Finding::Level;
 
 constexpr const char* kPolicy = "\"terrace permissions all\" prints the IAM policy that is needed.";
 constexpr const char* kUpgrade = "Upgrade to the paid plan under Billing and Cost Management in the AWS console.";
@@ -65,7 +64,7 @@ class Examination {
   }
 
  private:
-  void found(Level level, const char* name, std::string text, std::string fix = {}) {
+  void found(Finding::Level level, const char* name, std::string text, std::string fix = {}) {
     findings_.push_back({level, name, std::move(text), std::move(fix)});
   }
 
@@ -77,8 +76,8 @@ class Examination {
   }
 
   // Returns the level of an account limit that blocks these stacks: a warning if they are all optional.
-  Level level_for(const std::set<std::string>& stopped) const {
-    return std::ranges::includes(optional_, stopped) ? Level::kWarning : Level::kError;
+  Finding::Level level_for(const std::set<std::string>& stopped) const {
+    return std::ranges::includes(optional_, stopped) ? Finding::Level::kWarning : Finding::Level::kError;
   }
 
   // Returns the stacks that launch each instance type.
@@ -103,10 +102,11 @@ class Examination {
       if (date != nullptr) theirs = aws::parse_timestamp(*date);
     }
     if (!theirs)
-      co_return found(Level::kWarning, "clock", "Cannot read the time from AWS", "Check this machine's clock.");
+      co_return found(Finding::Level::kWarning, "clock", "Cannot read the time from AWS",
+                      "Check this machine's clock.");
     const auto ahead = whole_seconds(backend_.loop().clock().wall() - *theirs);
-    if (std::abs(ahead) <= 60) co_return found(Level::kOk, "clock", "agrees with AWS's");
-    found(std::abs(ahead) > 300 ? Level::kError : Level::kWarning, "clock",
+    if (std::abs(ahead) <= 60) co_return found(Finding::Level::kOk, "clock", "agrees with AWS's");
+    found(std::abs(ahead) > 300 ? Finding::Level::kError : Finding::Level::kWarning, "clock",
           fmt::format("this machine's clock is {} s {} AWS's", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
           "Set the clock, for example with \"timedatectl set-ntp true\". New certificates are valid from this "
           "machine's time.");
@@ -118,7 +118,7 @@ class Examination {
     const aws::ApiResult response = co_await call("ec2", "DescribeAvailabilityZones", std::move(params));
     if (!response) {
       const bool is_off = response.error().code == "OptInRequired" || response.error().code == "AuthFailure";
-      co_return found(Level::kError, "region", response.error().describe(),
+      co_return found(Finding::Level::kError, "region", response.error().describe(),
                       is_off ? "Enable the region for your account in the AWS console, or choose another." : kPolicy);
     }
     for (const Json& zone : response->value("AvailabilityZones", Json::array())) {
@@ -127,7 +127,7 @@ class Examination {
     std::sort(zones_.begin(), zones_.end());
     const auto desired = static_cast<std::size_t>(values_.number("zone_count", 3));
     if (zones_.size() > desired) zones_.resize(desired);
-    found(Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
+    found(Finding::Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
   }
 
   Task<void> image() {
@@ -139,23 +139,24 @@ class Examination {
       const aws::ApiResult response = co_await call("ec2", "DescribeImages", std::move(params));
       if (response && !response->value("Images", Json::array()).empty()) {
         image_ = given;
-        co_return found(Level::kOk, "image", given);
+        co_return found(Finding::Level::kOk, "image", given);
       }
-      co_return found(Level::kError, "image", fmt::format("{} has no image {} for you", backend_.region(), given),
+      co_return found(Finding::Level::kError, "image",
+                      fmt::format("{} has no image {} for you", backend_.region(), given),
                       "Fix image_id in cluster.tfvars, or remove it to use the newest image of the channel.");
     }
     const std::string channel = values_.text("update_channel", "stable");
     const OperatingSystem* system = find_operating_system(values_.text("os", "flatcar"));
     if (system == nullptr) co_return;
     const Result<std::optional<Image>, aws::ApiError> newest = co_await newest_image(backend_, *system, channel);
-    if (!newest) co_return found(Level::kError, "image", newest.error().describe(), kPolicy);
+    if (!newest) co_return found(Finding::Level::kError, "image", newest.error().describe(), kPolicy);
     if (!*newest)
       co_return found(
-          Level::kError, "image",
+          Finding::Level::kError, "image",
           fmt::format("{} of the channel {} is not published in {}", system->name, channel, backend_.region()),
           "Choose another region or update_channel, or set image_id to a copy of your own.");
     image_ = (*newest)->id;
-    found(Level::kOk, "image", fmt::format("{}, {}", (*newest)->name, image_));
+    found(Finding::Level::kOk, "image", fmt::format("{}, {}", (*newest)->name, image_));
   }
 
   Task<void> types() {
@@ -166,7 +167,7 @@ class Examination {
     params["LocationType"] = "availability-zone";
     params["Filters"] = filter_by("instance-type", names);
     const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypeOfferings", std::move(params));
-    if (!response) co_return found(Level::kWarning, "types", response.error().describe(), kPolicy);
+    if (!response) co_return found(Finding::Level::kWarning, "types", response.error().describe(), kPolicy);
     std::map<std::string, std::set<std::string>> offered;
     for (const Json& offer : response->value("InstanceTypeOfferings", Json::array()))
       offered[offer.value("InstanceType", "")].insert(offer.value("Location", ""));
@@ -180,13 +181,13 @@ class Examination {
       all_offered = false;
       if (missing.size() == zones_.size()) rejected_types_.insert(name);
       if (missing.size() == zones_.size())
-        found(Level::kError, "types", fmt::format("{} is not offered in {}", name, backend_.region()),
+        found(Finding::Level::kError, "types", fmt::format("{} is not offered in {}", name, backend_.region()),
               "Set another instance type in cluster.tfvars.");
       else
-        found(Level::kWarning, "types", fmt::format("{} is not offered in {}", name, fmt::join(missing, ", ")),
+        found(Finding::Level::kWarning, "types", fmt::format("{} is not offered in {}", name, fmt::join(missing, ", ")),
               "The nodes are spread over the other zones. For all of them, set another instance type.");
     }
-    if (all_offered) found(Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
+    if (all_offered) found(Finding::Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
   }
 
   // Describes one type per request, because EC2 rejects a whole request that has an unknown name.
@@ -209,18 +210,20 @@ class Examination {
     if (backend_.partition().id != "aws") co_return;
     const aws::ApiResult plan = co_await call("freetier", "GetAccountPlanState", Json::object());
     if (!plan && plan.error().code != "ResourceNotFoundException")
-      found(Level::kWarning, "plan", "Cannot tell whether the account is on the Free plan: " + plan.error().describe(),
+      found(Finding::Level::kWarning, "plan",
+            "Cannot tell whether the account is on the Free plan: " + plan.error().describe(),
             is_denied(plan.error()) ? kPolicy : "See Billing and Cost Management in the AWS console.");
     if (!plan || text_at(*plan, "accountPlanType") != "FREE") co_return;
     if (text_at(*plan, "accountPlanStatus") == "EXPIRED")
-      co_return found(Level::kError, "plan", "the account's Free plan has ended", kUpgrade);
+      co_return found(Finding::Level::kError, "plan", "the account's Free plan has ended", kUpgrade);
     std::string text = "the account is on the Free plan, and AWS closes it when the plan ends";
     const Json& credits = object_at(*plan, "accountPlanRemainingCredits");
     if (credits.contains("amount") && credits["amount"].is_number())
       text += fmt::format(". ${:.0f} of credits are left", credits["amount"].get<double>());
     if (const std::string end = text_at(*plan, "accountPlanExpirationDate"); !end.empty())
       text += fmt::format(". The plan ends on {} at the latest", end.substr(0, end.find('T')));
-    found(Level::kWarning, "plan", std::move(text), "To keep the cluster after that, upgrade to the paid plan.");
+    found(Finding::Level::kWarning, "plan", std::move(text),
+          "To keep the cluster after that, upgrade to the paid plan.");
     free_plan_types();
     if (stacks_.contains("rds")) free_plan_databases();
   }
@@ -255,23 +258,23 @@ class Examination {
   // Reports a dry run unless it succeeded, which only DryRunOperation shows. `stacks` would send the real request.
   void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& response) {
     if (response)
-      return found(Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
+      return found(Finding::Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
                    "Check whether it created something, and delete that.");
     const aws::ApiError& error = response.error();
     if (error.code == "DryRunOperation") return;
-    Level level = level_for(stacks);
+    Finding::Level level = level_for(stacks);
     std::string fix =
         "\"terrace up\" would get the same answer. If it names nothing that you can change, ask AWS Support.";
     if (error.code == "PendingVerification") {
       fix = "AWS is still verifying the account. Wait for its email, then run \"terrace doctor\" again.";
     } else if (error.code == "VPCIdNotSpecified") {
-      level = Level::kWarning;
+      level = Finding::Level::kWarning;
       fix = "The dry run needs a default VPC, and the cluster does not. This check was not made.";
     } else if (error.status == 0 || error.status >= 500 || error.code == "RequestLimitExceeded") {
-      level = Level::kWarning;
+      level = Finding::Level::kWarning;
       fix = "This check was not made. Run \"terrace doctor\" again.";
     } else if (error.code.ends_with("LimitExceeded")) {
-      if (std::ranges::includes(created_, stacks)) level = Level::kWarning;
+      if (std::ranges::includes(created_, stacks)) level = Finding::Level::kWarning;
       fix = kIncreaseQuota;
     }
     std::string cause = error.describe();
@@ -319,13 +322,14 @@ class Examination {
       else if (is_dry_run)
         judge_dry_run("creating a VPC", {trial.stack}, response);
       else if (!response)
-        found(Level::kWarning, "service", fmt::format("{} failed: {}", operation, response.error().describe()),
+        found(Finding::Level::kWarning, "service", fmt::format("{} failed: {}", operation, response.error().describe()),
               fmt::format("The stack {} needs this service. Run \"terrace doctor\" again later.", trial.stack));
     }
     if (denied.empty())
-      found(Level::kOk, "permissions", fmt::format("{} permissions checked, nothing was created", tried));
+      found(Finding::Level::kOk, "permissions", fmt::format("{} permissions checked, nothing was created", tried));
     else
-      found(Level::kError, "permissions", fmt::format("missing permissions: {}", fmt::join(denied, ", ")), kPolicy);
+      found(Finding::Level::kError, "permissions", fmt::format("missing permissions: {}", fmt::join(denied, ", ")),
+            kPolicy);
   }
 
   // Returns a quota of the account, or nullopt if it cannot be read.
@@ -348,7 +352,7 @@ class Examination {
   }
 
   void cannot_count(const char* what, const aws::ApiError& error) {
-    found(Level::kWarning, "quota", fmt::format("Cannot count the {} in use: {}", what, error.describe()),
+    found(Finding::Level::kWarning, "quota", fmt::format("Cannot count the {} in use: {}", what, error.describe()),
           is_denied(error) ? kPolicy : "Run \"terrace doctor\" again.");
   }
 
@@ -376,8 +380,8 @@ class Examination {
       vcpus[name] = static_cast<int>(number_at(object_at(type, "VCpuInfo"), "DefaultVCpus"));
     for (const auto& [name, roles] : desired_types()) {
       if (!vcpus.contains(name) && !rejected_types_.contains(name))
-        found(Level::kWarning, "quota", fmt::format("Cannot read how many vCPUs a {} has, so it is not counted", name),
-              kPolicy);
+        found(Finding::Level::kWarning, "quota",
+              fmt::format("Cannot read how many vCPUs a {} has, so it is not counted", name), kPolicy);
     }
     const std::vector<VcpuDemand> demands = vcpu_demands(groups_, optional_, running, vcpus);
     for (const VcpuDemand& demand : demands) {
@@ -438,8 +442,8 @@ class Examination {
       if (is_taken) taken.push_back(std::move(name.text));
     }
     if (checked == 0) co_return;
-    if (taken.empty()) co_return found(Level::kOk, "names", fmt::format("{} names are free", checked));
-    found(Level::kError, "names", fmt::format("taken already: {}", fmt::join(taken, ", ")),
+    if (taken.empty()) co_return found(Finding::Level::kOk, "names", fmt::format("{} names are free", checked));
+    found(Finding::Level::kError, "names", fmt::format("taken already: {}", fmt::join(taken, ", ")),
           "If they belong to this cluster, its states are missing here: restore them. Otherwise choose another "
           "cluster_name.");
   }

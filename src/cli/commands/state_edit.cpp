@@ -8,7 +8,7 @@ namespace terrace::cli {
 
 namespace {
 
-RootState::Place place_of(Context& context, const StateEditFlags& flags) {
+RootState::Place state_location(Context& context, const StateEditFlags& flags) {
   RootState::Place place;
   place.flags.state_path = flags.path;
   place.flags.backup_path = flags.backup;
@@ -38,7 +38,7 @@ StateEdit::StateEdit(Context& context, const StateEditFlags& flags, std::string 
       flags_(flags),
       operation_(std::move(operation)),
       aws_(context),
-      root_(context, aws_, place_of(context, flags)) {}
+      root_(context, aws_, state_location(context, flags)) {}
 
 StateEdit::~StateEdit() {
   if (session_) show(context_.loop.run(session_->unlock()));

@@ -18,7 +18,7 @@ std::string tasks_of(uint64_t running, uint64_t desired) {
   return fmt::format("{}/{}", running, desired);
 }
 
-int list(Context& context, const Arguments& arguments) {
+int list_apps(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
   flags.boolean("json", &json, "Print the list as JSON.");
@@ -100,7 +100,7 @@ int status(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kAppsSubcommands[] = {
-    {"list", "List the applications (the default)", list, true},
+    {"list", "List the applications (the default)", list_apps, true},
     {"status", "Show one: services, failed tasks, versions", status, true},
     {"deploy", "Deploy the application in a folder", apps_deploy_command, true},
     {"rollback", "Roll back to an earlier version", apps_rollback_command, true},
@@ -117,7 +117,7 @@ constexpr Command kAppsSubcommands[] = {
 int apps_command(Context& context, const Arguments& arguments) {
   const bool wants_help =
       !arguments.empty() && (arguments[0] == "-help" || arguments[0] == "--help" || arguments[0] == "-h");
-  if (arguments.empty() || (arguments[0].starts_with('-') && !wants_help)) return list(context, arguments);
+  if (arguments.empty() || (arguments[0].starts_with('-') && !wants_help)) return list_apps(context, arguments);
   return run_subcommand(context, "apps", "The cluster's applications: folders with a Compose file.", kAppsSubcommands,
                         arguments);
 }
