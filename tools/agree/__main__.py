@@ -1,37 +1,32 @@
-"""Do terrace and hashicorp/aws agree?
+"""Compares terrace with hashicorp/aws.
 
 usage: agree [-record | -recorded | -states | -sample] [TYPE... | platform]
 
-Arguments: objects of each resource type get other values for each argument, wrong ones too, and both programs say what they would do: refuse the
-value, do nothing, update or replace the object. States: terrace applies the types and the platform's stacks, and Terraform and OpenTofu plan; then
-the other way round.
+Arguments: each argument of each resource type gets other values, also invalid ones. Both programs must do the same:
+reject the value, do nothing, update the object or replace it.
+States: terrace applies the types and the platform's stacks, and Terraform and OpenTofu plan. Then the roles change.
 
-  -record    only the arguments, and write down the provider's answers (tests/golden/agree)
-  -recorded  only the arguments, against these answers; so does every run where the provider can't be installed
-  -states    only the states
-  -sample    the recorded answers, and Terraform on terrace's states of the platform and of some types, others each day
+  -record    compare only the arguments, and record the provider's answers and schema in tests/golden/agree
+  -recorded  compare only the arguments, with the recorded answers; the default if the provider can't be installed
+  -states    compare only the states
+  -sample    compare with the recorded answers, and let only Terraform plan terrace's states
 
-Prints a line for each difference. Exit code 1 if there is any."""
+Prints a line for each difference. The exit code is 1 if there is any."""
 from __future__ import annotations
 
 import argparse
 import collections
 import concurrent.futures
 import dataclasses
-import datetime
-import os
 import pathlib
 import sys
 import tempfile
 
 import objects
-import record
 import referee
 import states
 import values
-from programs import ROOT, Program
-
-DAYS = 8  # until every type was in a sample
+from programs import ROOT, Program, find_referees, find_terrace
 
 
 def compare_states(programs: list[Program], work: pathlib.Path, parts: list[list[str]], both_ways: bool) -> list[tuple[int, str]]:
@@ -40,12 +35,12 @@ def compare_states(programs: list[Program], work: pathlib.Path, parts: list[list
     print("Applying and planning states", flush=True)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         running = [[pool.submit(set, way(programs, work / f"{way.__name__}-{len(kinds)}", kinds)) for way in ways] for kinds in parts]
-    reason_for, known, results = record.known_in_states(), collections.defaultdict(set), []
+    known, results = collections.defaultdict(set), []
     for kinds, runs in zip(parts, running, strict=True):
         differ = set()
         found: set[states.Difference] = set().union(*(run.result() for run in runs))
         for each in sorted(found, key=dataclasses.astuple):
-            if reason := "the provider plans the same on a state of its own" if each.kind == "emulator" else reason_for(each.kind, each.address, each.attribute):
+            if reason := each.known_reason():
                 known[reason].add(each.owner)
             else:
                 differ.add(each.owner)
@@ -59,21 +54,19 @@ def compare_states(programs: list[Program], work: pathlib.Path, parts: list[list
 
 
 def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple[int, str]]:
-    # Terraform's own settings may name the provider, and terrace would run that instead of what it has built in.
-    terrace = Program("terrace", pathlib.Path(os.environ.get("TERRACE", ROOT / "build" / "dev" / "terrace")).resolve(), pathlib.Path(os.devnull))
+    terrace = find_terrace()
     kinds = [name for name in names if name != "platform"]
-    real = "as asked for" if how == "recorded" else referee.find()
+    real = "as asked for" if how == "recorded" else find_referees()
     if isinstance(real, str):
         if how in ("record", "states") or not kinds:
             return [(1, f"This needs hashicorp/aws itself, but {real}.")]
         print(f"Comparing with recorded answers of hashicorp/aws {referee.AWS} only: {real}.")
         return values.compare_recorded(terrace, work / "values", kinds)
     print(f"Comparing with hashicorp/aws {referee.AWS}, Terraform {referee.TERRAFORM} and OpenTofu {referee.TOFU}.", flush=True)
-    programs = [terrace, Program("Terraform", real.terraform, real.settings), Program("OpenTofu", real.tofu, real.settings)]
-    results = []
-    if kinds and how == "sample":
-        results = values.compare_recorded(terrace, work / "values", kinds)
-        programs, kinds = programs[:2], kinds[datetime.date.today().toordinal() % DAYS::DAYS]
+    programs, results = [terrace, *real], []
+    if how == "sample":
+        programs = programs[:2]
+        results = values.compare_recorded(terrace, work / "values", kinds) if kinds else []
     elif kinds and how != "states":
         results = values.compare_live(programs, work / "values", kinds, how == "record")
     parts = ([kinds] if kinds else []) + ([[]] if "platform" in names else [])

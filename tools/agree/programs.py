@@ -9,10 +9,12 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import threading
 from collections.abc import Iterator
 from typing import Any
 
+import referee
 from cases import Case
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -25,6 +27,9 @@ ROUNDS = 6  # a plan tells the errors of one stage after the other
 WIDE = "-parallelism=100"  # the provider waits a minute or more for some types
 PROVIDER = 'provider "aws" {\n  s3_use_path_style       = true\n  skip_metadata_api_check = true\n  max_retries             = 3\n}\n'
 STARTING = threading.Lock()
+# Without these, the provider writes megabytes of logs, which Terraform parses and drops.
+QUIET = {f"TF_LOG_{part}": "off" for part in ("SDK", "SDK_FRAMEWORK", "SDK_HELPER_SCHEMA", "SDK_MUX", "SDK_PROTO",
+                                              "PROVIDER_AWS", "AWS_BASE")}
 
 
 @dataclasses.dataclass
@@ -33,13 +38,21 @@ class Program:
     command: pathlib.Path
     settings: pathlib.Path
     endpoint: str = ""
+    running_provider: str = ""
+
+    def environment(self) -> dict[str, str]:
+        """Returns fake credentials, and the emulator as the proxy for all requests, so that none leaves the machine."""
+        assert self.endpoint, "programs run within emulated_aws()"
+        variables: dict[str, str] = world.environment(
+            self.endpoint, HTTP_PROXY=self.endpoint, CHECKPOINT_DISABLE="1", TF_IN_AUTOMATION="1", GOGC="400",
+            TF_CLI_CONFIG_FILE=os.fspath(self.settings), TF_DATA_DIR=f".data-{self.name}",
+            TERRACE_CA_PASSPHRASE="only for this test", **QUIET)
+        if self.running_provider:
+            variables["TF_REATTACH_PROVIDERS"] = self.running_provider
+        return variables
 
     def run(self, folder: pathlib.Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """With made-up credentials, and the emulated AWS as the proxy for everything: nothing else is asked."""
-        assert self.endpoint, "programs run within emulated_aws()"
-        environment = world.environment(self.endpoint, HTTP_PROXY=self.endpoint, CHECKPOINT_DISABLE="1", TF_IN_AUTOMATION="1", GOGC="400",
-                                        TF_CLI_CONFIG_FILE=os.fspath(self.settings), TF_DATA_DIR=f".data-{self.name}", TERRACE_CA_PASSPHRASE="only for this test")
-        return subprocess.run([self.command, *arguments], cwd=folder, env=environment, capture_output=True, text=True, check=False)
+        return subprocess.run([self.command, *arguments], cwd=folder, env=self.environment(), capture_output=True, text=True, check=False)
 
     def text(self, folder: pathlib.Path, *arguments: str) -> str:
         done = self.run(folder, *arguments)
@@ -50,10 +63,27 @@ class Program:
     def json(self, folder: pathlib.Path, *arguments: str) -> Any:
         return json.loads(self.text(folder, *arguments))
 
-    def schemas(self, folder: pathlib.Path) -> dict[str, Any]:
-        told = self.json(folder, "providers", "schema", "-json")["provider_schemas"]
-        found: dict[str, Any] = next(each for source, each in told.items() if source.endswith("/aws"))["resource_schemas"]
+    def provider_schema(self, folder: pathlib.Path) -> dict[str, Any]:
+        providers = self.json(folder, "providers", "schema", "-json")["provider_schemas"]
+        found: dict[str, Any] = next(each for source, each in providers.items() if source.endswith("/aws"))
         return found
+
+    def schemas(self, folder: pathlib.Path) -> dict[str, Any]:
+        found: dict[str, Any] = self.provider_schema(folder)["resource_schemas"]
+        return found
+
+
+def find_terrace() -> Program:
+    command = pathlib.Path(os.environ.get("TERRACE", ROOT / "build" / "dev" / "terrace")).resolve()
+    # The user's CLI configuration may name hashicorp/aws, and terrace would run that instead of its built-in provider.
+    return Program("terrace", command, pathlib.Path(os.devnull))
+
+
+def find_referees() -> tuple[Program, Program] | str:
+    """Returns Terraform and OpenTofu, or the reason why they are missing."""
+    if isinstance(found := referee.find(), str):
+        return found
+    return Program("Terraform", found.terraform, found.settings), Program("OpenTofu", found.tofu, found.settings)
 
 
 @contextlib.contextmanager
@@ -64,6 +94,23 @@ def emulated_aws(programs: list[Program]) -> Iterator[list[Program]]:
     with contextlib.closing(moto):
         moto.serve_provider()
         yield [dataclasses.replace(each, endpoint=moto.endpoint) for each in programs]
+
+
+@contextlib.contextmanager
+def shared_provider(program: Program) -> Iterator[Program]:
+    """Starts hashicorp/aws once, and yields `program` attached to it. Its commands must run one at a time.
+
+    Terraform would start the provider several times for each command."""
+    with (tempfile.TemporaryDirectory(prefix="provider-") as sockets,
+          subprocess.Popen([referee.provider(), "-debug"], env=program.environment() | {"PLUGIN_UNIX_SOCKET_DIR": sockets},
+                           text=True, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as provider):
+        try:
+            line = next((line for line in provider.stdout or () if "TF_REATTACH_PROVIDERS=" in line), "")
+            if not line:
+                raise RuntimeError(f"hashicorp/aws did not start: exit code {provider.wait()}")
+            yield dataclasses.replace(program, running_provider=line.split("'")[1])
+        finally:
+            provider.kill()
 
 
 def prepare(folder: pathlib.Path) -> None:

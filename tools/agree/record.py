@@ -2,6 +2,7 @@
 arguments with the answers to other values."""
 from __future__ import annotations
 
+import functools
 import json
 import pathlib
 import re
@@ -58,6 +59,7 @@ def on_purpose() -> Callable[[Case], bool]:
     return lambda case: (case.made.kind, case.argument, shown(case.value)) in rows
 
 
+@functools.cache
 def known_in_states() -> Callable[[str, str, str], str]:
     """Gives the reason for a difference of that kind, address and attribute; "" where none is known."""
     rows = rows_of("states.tsv")

@@ -20,6 +20,11 @@ class Installation(NamedTuple):
     settings: pathlib.Path  # for TF_CLI_CONFIG_FILE: with it, the provider needs neither `init` nor a lock file
 
 
+def provider() -> pathlib.Path:
+    """Returns the executable of hashicorp/aws, which must be installed."""
+    return next(CACHE.glob(f"env/plugins/*/hashicorp/aws/{AWS}/*/terraform-provider-aws*"))
+
+
 def install_packages(prefix: pathlib.Path, *packages: str) -> bool:
     """Installs packages of conda-forge into `prefix`. Returns whether that succeeded."""
     command = ["micromamba", "create", "-q", "-y", "-p", str(prefix), "-c", "conda-forge", "--override-channels"]
@@ -32,9 +37,9 @@ def install(settings: pathlib.Path) -> bool:
     packages = [f"terraform={TERRAFORM}", f"opentofu={TOFU}", f"terraform-provider-aws={AWS}"]
     if not install_packages(CACHE / "env", *packages):
         return False
-    provider = next(CACHE.glob(f"env/plugins/*/hashicorp/aws/{AWS}/*"))
+    folder = provider().parent
     draft = settings.with_suffix(".new")
-    draft.write_text(f'provider_installation {{\n  dev_overrides {{\n    "hashicorp/aws" = "{provider}"\n  }}\n}}\n')
+    draft.write_text(f'provider_installation {{\n  dev_overrides {{\n    "hashicorp/aws" = "{folder}"\n  }}\n}}\n')
     draft.rename(settings)
     return True
 

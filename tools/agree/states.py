@@ -9,7 +9,7 @@ from typing import Any
 
 import objects
 import record
-from programs import PROVIDER, WIDE, Program, diagnostics, emulated_aws
+from programs import PROVIDER, WIDE, Program, diagnostics, emulated_aws, shared_provider
 
 # Each after those that it needs.
 STACKS = ("s3", "vpc", "iam", "route53", "cloudtrail", "efs", "rds", "elb-ci", "elb-dockerhub", "etcd", "worker", "admiral")
@@ -24,6 +24,12 @@ class Difference:
     address: str
     attribute: str
     told: str
+
+    def known_reason(self) -> str:
+        """Returns the reason why this difference is accepted, or an empty string."""
+        if self.kind == "emulator":
+            return "the provider plans the same on a state of its own"
+        return record.known_in_states()(self.kind, self.address, self.attribute)
 
 
 def differing(before: Any, after: Any, unknown: Any, path: str = "") -> Iterator[tuple[str, Any, Any]]:
@@ -107,11 +113,11 @@ def roots_of(terrace: Program, folder: pathlib.Path, kinds: list[str], use: str)
 
 def from_terrace(programs: list[Program], folder: pathlib.Path, kinds: list[str]) -> Iterator[Difference]:
     """terrace applies, and the other programs plan."""
-    with emulated_aws(programs) as (terrace, *others):
+    with emulated_aws(programs) as (terrace, terraform, *others), shared_provider(terraform) as attached:
         for root in roots_of(terrace, folder, kinds, "read"):
             yield from root.apply(terrace)
             yield from root.apply(terrace, "-refresh-only")  # objects tell of those that were made after them
-            for other in others:
+            for other in (attached, *others):
                 yield from root.plan(terrace, other)
 
 

@@ -8,6 +8,7 @@ from typing import Any
 import objects
 import record
 import rules
+import schema
 from cases import Case, cases_of, shown
 from programs import Answers, Program, ask, emulated_aws, prepare
 
@@ -69,5 +70,6 @@ def compare_live(programs: list[Program], folder: pathlib.Path, kinds: list[str]
         learned = rules.learn(real, folder, schemas, kinds)
         if is_recorded:
             record.write(cases, theirs)
+            schema.write(real.provider_schema(folder), terrace.provider_schema(folder))
             rules.write(learned, kinds)
         return [report("Arguments", cases, theirs, ask(terrace, folder, cases)), rules.compare(terrace, folder, schemas, learned)]

@@ -50,15 +50,15 @@ constexpr const char* kZoneTable = R"(
   group_long_name string c
   group_name string c
   id string oc api=-
-  name string o api=ZoneName
+  name string oc api=ZoneName
   name_suffix string c api=-
   network_border_group string c
   opt_in_status string c
   parent_zone_id string c
   parent_zone_name string c
   region string oc api=-
-  state string o
-  zone_id string o
+  state string oc
+  zone_id string oc
   zone_type string c
   include filter
   timeouts read=20m

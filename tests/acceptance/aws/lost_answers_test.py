@@ -4,15 +4,17 @@ A cluster goes up and down while requests fail the first time that they are sent
 a 500, it answers with a 503 and does nothing, or it carries them out and the connection closes. After at most one more run there is what an
 undisturbed run makes, and no plan wants more; after at most one more `down` there is nothing.
 
-A selection of requests fails, of some stacks, in one way: others each day, by its number. With --whole every request fails, of all twelve, in all ways.
+A seeded selection of the requests of some stacks fails, in each of the three ways. `./terrace-dev fuzz` sets another seed in
+TERRACE_FUZZ_SEED. With --whole, every request of all twelve stacks fails.
 
 usage: lost_answers_test.py [--whole] [--seed N]"""
 import argparse
 import collections
+import concurrent.futures
 import contextlib
-import datetime
 import http.client
 import json
+import os
 import pathlib
 import random
 import sys
@@ -81,8 +83,8 @@ class Faults:
 
 class LostAnswersTest(unittest.TestCase):
     maxDiff = None
-    stacks, share, ways = ("vpc", "s3", "iam", "route53"), 0.3, WAYS
-    seed = datetime.date.today().toordinal()
+    stacks, share = ("vpc", "s3", "iam", "route53"), 0.3
+    seed = int(os.environ.get("TERRACE_FUZZ_SEED", 1))
 
     @classmethod
     def setUpClass(cls):
@@ -101,31 +103,29 @@ class LostAnswersTest(unittest.TestCase):
     def make(cls, endpoint):
         return cluster.Cluster(endpoint, cluster.EVERYTHING, cls.stacks)
 
-    def runs(self, terrace, faults, command):
-        """How many runs it took. Only the first is disturbed."""
+    def run_with_faults(self, terrace, proxy, faults, command):
+        """Runs `command` with faults. If it fails, runs it once more without them."""
+        proxy.before = faults
         before, started = len(faults.failed), time.monotonic()
         process = terrace.start(command, "-auto-approve", "all")
         output, _ = process.communicate(timeout=1500)
         print(f"{command}, {faults.fault}: {len(faults.failed) - before} requests failed, exit code {process.returncode}, "
               f"{time.monotonic() - started:.0f} s", flush=True)
-        self.proxy.before = None
-        if process.returncode == 0:
-            return 1
-        print(output[-3000:], flush=True)
-        terrace(command, "-auto-approve", "all")
-        return 2
+        proxy.before = None
+        if process.returncode != 0:
+            print(output[-3000:], flush=True)
+            terrace(command, "-auto-approve", "all")
 
     def disturb(self, fault):
         moto = world.Moto()
         self.addCleanup(moto.close)
-        self.proxy = world.Proxy(moto.endpoint)
-        self.addCleanup(self.proxy.close)
-        disturbed = self.make(self.proxy.endpoint)
+        proxy = world.Proxy(moto.endpoint)
+        self.addCleanup(proxy.close)
+        disturbed = self.make(proxy.endpoint)
         self.addCleanup(disturbed.close)
         faults = Faults(moto, fault, self.share, self.seed)
         for command, whole in (("up", self.up), ("down", self.down)):
-            self.proxy.before = faults
-            self.runs(disturbed.terrace, faults, command)
+            self.run_with_faults(disturbed.terrace, proxy, faults, command)
             self.assertEqual(self.different(moto.objects(), whole), {})
             if command == "up":
                 self.assertEqual({kind: len(found) for kind, found in disturbed.states().items()}, self.kinds)
@@ -133,9 +133,12 @@ class LostAnswersTest(unittest.TestCase):
         self.assertGreater(len(faults.failed), 0)
 
     def test_every_way(self):
-        for fault in self.ways:
+        """The three run at the same time, because they mostly wait before retries."""
+        with concurrent.futures.ThreadPoolExecutor(len(WAYS)) as pool:
+            runs = {fault: pool.submit(self.disturb, fault) for fault in WAYS}
+        for fault, run in runs.items():
             with self.subTest(fault=fault, seed=self.seed):
-                self.disturb(fault)
+                run.result()
 
     def test_an_answer_that_is_lost_while_another_loss_is_settled(self):
         """A security group that is found again still has its default rule taken away."""
@@ -163,6 +166,4 @@ if __name__ == "__main__":
     LostAnswersTest.seed = options.seed
     if options.whole:
         LostAnswersTest.stacks, LostAnswersTest.share = cluster.TWELVE, 1.0
-    else:
-        LostAnswersTest.ways = WAYS[options.seed % 3:][:1]
     unittest.main(argv=sys.argv[:1] + rest, verbosity=2)

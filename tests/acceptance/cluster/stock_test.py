@@ -1,78 +1,74 @@
-"""Stock Terraform as a referee of the platform and of what terrace wrote: it validates the stacks and reads the states, and the
-states hold exactly the attributes that hashicorp/aws would store. Runs where the referee's tools, go and terraform are.
-
-The referee stands in for an older hashicorp/aws, without versions of its schemas: it gets the states without what is newer."""
+"""Stock Terraform with hashicorp/aws as a referee of the platform and of terrace's states: it validates the stacks,
+reads the states and plans no changes. The states hold exactly the attributes of the provider's schema."""
 import json
-import os
 import pathlib
-import re
-import subprocess
+import sys
+import tempfile
 import unittest
 
 import cluster
+import missing
 import world
 
-TOOLS = pathlib.Path(os.environ["TERRACE_REFEREE"])
-STACKS = list(cluster.TWELVE)
-NEWER = {"aws_db_instance": ["upgrade_rollout_order"], "aws_launch_template": ["network_performance_options", "secondary_interfaces"], "aws_s3_bucket": ["bucket_namespace"],
-         "aws_subnet": ["ipv4_ipam_pool_id", "ipv4_netmask_length", "ipv6_ipam_pool_id", "ipv6_netmask_length"]}
-
-
-def make_older(path):
-    state = json.loads(path.read_text())
-    for resource in state["resources"]:
-        for instance in resource["instances"]:
-            if resource["provider"].endswith('/hashicorp/aws"]'):
-                instance["schema_version"] = 0
-            for name in NEWER.get(resource["type"], []) if resource["mode"] == "managed" else []:
-                instance["attributes"].pop(name)
-    path.write_text(json.dumps(state, indent=2))
+sys.path.append(str(world.ROOT / "tools" / "agree"))
+import programs
+import schema
+import states
 
 
 class StockTest(unittest.TestCase):
+    maxDiff = None
+
     @classmethod
     def setUpClass(cls):
-        cls.moto = world.Moto()
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING, cluster.TWELVE)
-        cls.cluster.terrace("apply", "-auto-approve", "all")
-        for path in cls.cluster.directory.glob("stacks/*/terraform.tfstate"):
-            make_older(path)
-        # The referee's schema has no such type.
-        balancers = cls.cluster.directory / "modules" / "load-balancer" / "main.tf"
-        balancers.write_text(re.sub(r'resource "aws_lb_ssl_negotiation_policy" .*?\n}\n', "", balancers.read_text(), flags=re.DOTALL))
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="terrace-")))
+        cls.referees = programs.find_referees()
+        installed = [] if isinstance(cls.referees, str) else cls.referees
+        cls.terrace, *cls.installed = cls.enterClassContext(programs.emulated_aws([programs.find_terrace(), *installed]))
+        cls.roots = states.roots_of(cls.terrace, folder / "cluster", [], "read")
+        assert {root.stack for root in cls.roots} == set(cluster.TWELVE)
+        errors = [error for root in cls.roots for error in root.apply(cls.terrace)]
+        assert not errors, errors
+        cls.applied = [json.loads((root.folder / "terraform.tfstate").read_text()) for root in cls.roots]
 
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.close()
-        cls.moto.close()
+    def terraform(self, part):
+        """Returns Terraform, or reports that `part` did not run and returns None."""
+        if self.installed:
+            return self.installed[0]
+        missing.report(part, self.referees)
+        return None
 
-    def stock(self, stack, *arguments):
-        done = subprocess.run([TOOLS / "stock-terraform" / "stock", *arguments], cwd=self.cluster.directory / "stacks" / stack,
-                              capture_output=True, text=True, timeout=300)
-        return done.returncode, done.stdout + done.stderr
+    def test_stock_terraform_validates_each_stack_and_plans_no_changes(self):
+        """A plan begins with all the checks of `terraform validate`."""
+        if not (terraform := self.terraform("Terraform's validation and plans of the stacks")):
+            return
+        with programs.shared_provider(terraform) as attached:
+            for root in self.roots:
+                with self.subTest(stack=root.stack):
+                    # Some attributes describe objects that were created later.
+                    self.assertEqual(root.apply(self.terrace, "-refresh-only"), [])
+                    differences = root.plan(self.terrace, attached)
+                    self.assertEqual([each for each in differences if not each.known_reason()], [])
 
-    def test_stock_terraform_validates_each_stack(self):
-        for stack in STACKS:
-            with self.subTest(stack=stack):
-                code, output = self.stock(stack, "init", "-backend=false", "-input=false", "-no-color")
-                self.assertEqual(code, 0, output)
-                code, output = self.stock(stack, "validate", "-no-color")
-                self.assertEqual(code, 0, output)
-
-    def test_stock_terraform_lists_and_pulls_the_states(self):
-        for stack in STACKS:
-            with self.subTest(stack=stack):
-                code, listed = self.stock(stack, "state", "list")
-                self.assertEqual(code, 0, listed)
-                ours = world.Terrace(self.cluster.directory / "stacks" / stack, self.cluster.terrace.environment)
-                self.assertEqual(listed, ours("state", "list"))
+    def test_stock_terraform_lists_the_states(self):
+        if not (terraform := self.terraform("Terraform's lists of the states")):
+            return
+        for root in self.roots:
+            with self.subTest(stack=root.stack):
+                listed = terraform.text(root.folder, "state", "list")
+                self.assertIn("aws_", listed)
+                self.assertEqual(listed, self.terrace.text(root.folder, "state", "list"))
 
     def test_the_states_hold_what_the_provider_would_store(self):
-        states = sorted(str(p) for p in self.cluster.directory.glob("stacks/*/terraform.tfstate"))
-        self.assertEqual(len(states), len(STACKS))
-        done = subprocess.run([TOOLS / "state-against-schema.py", *states], capture_output=True, text=True)
-        print(done.stdout.strip())
-        self.assertEqual(done.returncode, 0, done.stdout)
+        recorded = schema.read()
+        for root, state in zip(self.roots, self.applied, strict=True):
+            resources = [each for each in state["resources"] if each["type"].startswith("aws_")]
+            self.assertTrue(resources, root.stack)
+            for resource in resources:
+                name = ("data." if resource["mode"] == "data" else "") + resource["type"]
+                for instance in resource["instances"]:
+                    with self.subTest(stack=root.stack, type=name, name=resource["name"]):
+                        self.assertEqual(list(schema.violations(recorded[name], instance["attributes"])), [])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 // Every table of a resource type or data source is well-formed, knows its hooks, and names what hashicorp/aws names.
 #include <fstream>
+#include <map>
 #include <set>
 #include <sstream>
 
@@ -43,17 +44,6 @@ TEST(Tables, EveryServiceHasAModel) {
   for (const ResourceType& type : resource_types()) EXPECT_NE(models.service(type.service), nullptr) << type.name;
 }
 
-// A type as the provider's schema file writes it: "list(string)", or {"set": {"cidr_block": "string"}}.
-std::string type_text(const Json& type) {
-  if (type.is_string()) return type.get<std::string>();
-  const std::string nesting = type.begin().key();
-  std::string object = "object({";
-  for (const auto& [name, inner] : type.begin().value().items())
-    object += (object.ends_with('{') ? "" : ",") + name + "=" + type_text(inner);
-  object += "})";
-  return nesting == "object" ? object : nesting + "(" + object + ")";
-}
-
 // Every attribute as "path.name type modes" and every block as "path.name nesting min..max".
 void list_block(const schema::Block& block, const std::string& path, std::set<std::string>& out) {
   for (const schema::Attribute& attribute : block.attributes) {
@@ -72,17 +62,6 @@ void list_block(const schema::Block& block, const std::string& path, std::set<st
   }
 }
 
-void list_schema(const Json& block, const std::string& path, std::set<std::string>& out) {
-  for (const auto& [name, attribute] : block["attributes"].items())
-    out.insert(path + name + " " + type_text(attribute[0]) + " " + attribute[1].get<std::string>());
-  if (!block.contains("blocks")) return;
-  for (const auto& [name, nested] : block["blocks"].items()) {
-    out.insert(path + name + " " + nested["nesting"].get<std::string>() + " " + std::to_string(nested.value("min", 0)) +
-               ".." + std::to_string(nested.value("max", 0)));
-    list_schema(nested, path + name + ".", out);
-  }
-}
-
 // What one list has and the other lacks, a line each.
 std::string differences(const std::set<std::string>& ours, const std::set<std::string>& theirs) {
   std::string text;
@@ -91,88 +70,30 @@ std::string differences(const std::set<std::string>& ours, const std::set<std::s
   return text;
 }
 
-// What is otherwise in a later version of hashicorp/aws than the file's, which the tables follow.
-constexpr const char* kLater[] = {
-    "aws_autoscaling_policy "
-    "predictive_scaling_configuration.metric_specification.customized_capacity_metric_specification.metric_data_"
-    "queries",
-    "aws_autoscaling_policy "
-    "predictive_scaling_configuration.metric_specification.customized_load_metric_specification.metric_data_queries",
-    "aws_autoscaling_policy "
-    "predictive_scaling_configuration.metric_specification.customized_scaling_metric_specification.metric_data_queries",
-    "aws_cloudtrail event_selector",
-    "aws_cloudwatch_event_target ecs_target.ordered_placement_strategy",
-    "aws_cloudwatch_event_target ecs_target.placement_constraint",
-    "aws_cloudwatch_event_target run_command_targets",
-    "aws_cloudwatch_event_target sagemaker_pipeline_target.pipeline_parameter_list",
-    "aws_cloudwatch_metric_alarm comparison_operator",
-    "aws_cloudwatch_metric_alarm evaluation_criteria",
-    "aws_cloudwatch_metric_alarm evaluation_criteria.promql_criteria",
-    "aws_cloudwatch_metric_alarm evaluation_criteria.promql_criteria.pending_period",
-    "aws_cloudwatch_metric_alarm evaluation_criteria.promql_criteria.query",
-    "aws_cloudwatch_metric_alarm evaluation_criteria.promql_criteria.recovery_period",
-    "aws_cloudwatch_metric_alarm evaluation_interval",
-    "aws_cloudwatch_metric_alarm evaluation_periods",
-    "aws_db_instance upgrade_rollout_order",
-    "aws_dynamodb_table global_secondary_index.hash_key",
-    "aws_dynamodb_table global_secondary_index.key_schema",
-    "aws_dynamodb_table global_secondary_index.key_schema.attribute_name",
-    "aws_dynamodb_table global_secondary_index.key_schema.key_type",
-    "aws_dynamodb_table restore_backup_arn",
-    "aws_ecr_repository image_tag_mutability_exclusion_filter",
-    "aws_efs_file_system lifecycle_policy",
-    "aws_iam_policy delay_after_policy_creation_in_ms",
-    "aws_instance cpu_options.nested_virtualization",
-    "aws_launch_template cpu_options.nested_virtualization",
-    "aws_launch_template network_performance_options",
-    "aws_launch_template network_performance_options.bandwidth_weighting",
-    "aws_lb_listener default_action.forward.target_group",
-    "aws_lb_listener default_action.jwt_validation.additional_claim",
-    "aws_lb_listener_rule action.forward.target_group",
-    "aws_lb_listener_rule action.jwt_validation.additional_claim",
-    "aws_lb_listener_rule transform",
-    "aws_lb_target_group_attachment quic_server_id",
-    "aws_s3_bucket bucket_namespace",
-    "aws_s3_bucket_server_side_encryption_configuration rule.apply_server_side_encryption_by_default.kms_master_key_id",
-    "aws_s3_bucket_server_side_encryption_configuration rule.blocked_encryption_types",
-    "aws_s3_bucket_server_side_encryption_configuration rule.bucket_key_enabled",
-    "aws_subnet cidr_block",
-    "aws_subnet ipv4_ipam_pool_id",
-    "aws_subnet ipv4_netmask_length",
-    "aws_subnet ipv6_cidr_block",
-    "aws_subnet ipv6_ipam_pool_id",
-    "aws_subnet ipv6_netmask_length",
-    "aws_vpc_endpoint dns_options.private_dns_preference",
-    "aws_vpc_endpoint dns_options.private_dns_specified_domains",
-    "aws_launch_template cpu_options",
-    "aws_s3_object body_base64",
-    "aws_s3_object download_body"};
-
-// The lines of a type but those of kLater, and of the two blocks that came later as a whole.
-std::set<std::string> settled(const std::string& name, std::set<std::string> lines) {
-  std::erase_if(lines, [&](const std::string& line) {
-    const std::string place = name + " " + line.substr(0, line.find(' '));
-    if (line.starts_with("secondary_interfaces") || line.starts_with("secondary_network_interface")) return true;
-    return std::find(std::begin(kLater), std::end(kLater), place) != std::end(kLater);
-  });
-  return lines;
+// Reads the recorded schema of hashicorp/aws: for each type, its lines in the form of `list_block`.
+std::map<std::string, std::set<std::string>> recorded_schema() {
+  std::map<std::string, std::set<std::string>> types;
+  std::ifstream file("tests/golden/agree/schema.txt");
+  for (std::string line; std::getline(file, line);) {
+    const std::size_t space = line.find(' ');
+    if (!line.starts_with('#')) types[line.substr(0, space)].insert(line.substr(space + 1));
+  }
+  return types;
 }
 
-// The provider's schema lies beside the checkout where there is one; its absence leaves the tables as they were
-// compared last.
 TEST(Tables, AreTheProvidersSchema) {
-  std::ifstream file("../shared/aws-schema.json");
-  const Json schema = file ? Json::parse(file) : Json::object();
-  auto compare = [&schema](const char* section, const std::string& name, const char* table) {
-    std::set<std::string> ours, theirs;
+  const std::map<std::string, std::set<std::string>> recorded = recorded_schema();
+  auto compare = [&recorded](const std::string& name, const char* table) {
+    const auto theirs = recorded.find(name);
+    ASSERT_TRUE(theirs != recorded.end())
+        << "No schema is recorded for " << name << ". Run ./terrace-dev agree -record with any resource type.";
+    std::set<std::string> ours;
     list_block(block_of(parse_rows(table).value()), "", ours);
-    EXPECT_FALSE(ours.empty()) << name;
-    if (schema.empty() || !schema.at(section).contains(name)) return;
-    list_schema(schema.at(section).at(name), "", theirs);
-    EXPECT_EQ(differences(settled(name, ours), settled(name, theirs)), "") << name;
+    EXPECT_EQ(differences(ours, theirs->second), "") << name;
   };
-  for (const ResourceType& type : resource_types()) compare("resources", type.name, type.table);
-  for (const DataSource& source : data_sources()) compare("data_sources", source.name, source.table);
+  for (const ResourceType& type : resource_types()) compare(type.name, type.table);
+  for (const DataSource& source : data_sources()) compare(std::string("data.") + source.name, source.table);
+  EXPECT_EQ(recorded.size(), resource_types().size() + data_sources().size());
 }
 
 void list_secrets(const schema::Block& block, const std::string& path, std::vector<std::string>& out) {
