@@ -8,7 +8,6 @@ import os
 import pathlib
 import shutil
 import signal
-import socket
 import ssl
 import subprocess
 import tempfile
@@ -278,12 +277,6 @@ class LocalEtcd(Etcd):
 
     def __init__(self, node):
         self.base, self.context = f"http://{node.address}:2399", None
-
-
-def listens(node):
-    """Whether its etcd has the clients' port open. The answer comes at once."""
-    with socket.socket() as client:
-        return client.connect_ex((node.address, 2379)) == 0
 
 
 def voters(node):

@@ -2,12 +2,12 @@
 import os
 import subprocess
 import threading
-import time
 import unittest
 import uuid
 
 import cluster
 import world
+from polling import until
 
 
 class Terminal:
@@ -30,14 +30,11 @@ class Terminal:
 
     def until(self, *words, seconds=60, gone=False):
         """The screen once all of `words` stand on it, or none of them where `gone`."""
-        deadline = time.monotonic() + seconds
-        while True:
+        def matching():
             screen = self.screen()
-            if all((word in screen) != gone for word in words):
-                return screen
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{words} {'still' if gone else 'not'} on the screen after {seconds} s:\n{screen}")
-            time.sleep(0.05)
+            return all((word in screen) != gone for word in words) and screen
+
+        return until(f"{words} {'gone from' if gone else 'on'} the screen", matching, seconds, self.screen)
 
     def close(self):
         subprocess.run(["tmux", "-L", self.socket, "kill-server"], capture_output=True)

@@ -19,16 +19,9 @@ import unittest
 
 import cluster
 import world
+from polling import until
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
-
-
-def wait_for(what, condition, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {seconds} s: {what}")
-        threading.Event().wait(0.05)
 
 
 def setUpModule():
@@ -142,7 +135,7 @@ class RollTest(Operator):
         made from the newest version of the launch template.)"""
         launched = max(i["LaunchTime"] for r in self.ec2.describe_instances(InstanceIds=list(self.nodes(role)))["Reservations"]
                        for i in r["Instances"])
-        wait_for("a later second", lambda: time.time() > launched.timestamp() + 1)
+        until("a later second", lambda: time.time() > launched.timestamp() + 1)
         cluster.node_file(self.cluster.directory, role, "etc/motd", word + "\n")
         self.terrace("config", "push", "-auto-approve", role)
 
@@ -180,7 +173,7 @@ class RollTest(Operator):
         self.make_outdated("worker", "second")
         before = set(self.nodes("worker"))
         process = self.cluster.terrace.start("roll", "-auto-approve", "worker")
-        wait_for("one node is replaced", lambda: set(self.nodes("worker")) - before)
+        until("one node is replaced", lambda: set(self.nodes("worker")) - before)
         process.send_signal(signal.SIGKILL)
         process.communicate()
         self.assertTrue(set(self.nodes("worker")) & before)

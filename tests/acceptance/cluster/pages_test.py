@@ -6,14 +6,13 @@ import pathlib
 import re
 import signal
 import tempfile
-import threading
-import time
 import unittest
 import urllib.error
 import urllib.request
 
 import cluster
 import world
+from polling import until
 
 EVIL = '</pre><script>alert(1)</script><img src=x onerror=alert(1)> \u202e'
 
@@ -124,10 +123,7 @@ class PagesTest(unittest.TestCase):
             with urllib.request.urlopen(address) as answer:
                 return answer.read().decode()
 
-        deadline = time.monotonic() + 60
-        while "never created" not in shown():
-            self.assertLess(time.monotonic(), deadline)
-            threading.Event().wait(0.1)
+        until("the page shows the stacks", lambda: "never created" in shown())
         self.assertIn("connect-src 'self'", shown())
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.wait(60), 0)

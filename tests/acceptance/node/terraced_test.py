@@ -1,4 +1,6 @@
 """terraced on etcd nodes: real etcd with certificates of its own on loopback addresses, against an emulated AWS."""
+import datetime
+import itertools
 import json
 import os
 import pathlib
@@ -13,8 +15,10 @@ import unittest
 import urllib.error
 
 import cluster
+import missing
 import nodes
 import world
+from polling import until
 
 
 def another_ca():
@@ -53,11 +57,19 @@ class EtcdNodes(unittest.TestCase):
 
     def all_vote(self):
         names = set(self.nodes)
-        try:
-            nodes.until(f"{names} are the voters, seen by each",
-                        lambda: all(nodes.voters(node) == names for node in self.nodes.values()), 90)
-        except AssertionError as error:
-            raise AssertionError(f"{error}\n" + "\n".join(node.said()[-4000:] for node in self.nodes.values())) from None
+        until(f"{names} are the voters, seen by each", lambda: all(nodes.voters(node) == names for node in self.nodes.values()), 90,
+              lambda: "\n".join(node.said()[-4000:] for node in self.nodes.values()))
+
+    def change_etcd_configuration(self, sed_script):
+        """Makes the nodes that start from now on run etcd with an edited copy of its configuration file."""
+        tools = pathlib.Path(self.folder.name, "bin")
+        tools.mkdir()
+        (tools / "etcd").write_text(f"""#!/bin/sh
+file="${{1#--config-file=}}"
+sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --config-file="$file.edited"
+""")
+        (tools / "etcd").chmod(0o755)
+        self.path = f"{tools}:{os.environ['PATH']}"
 
     def published(self):
         return ",".join(f"{n.instance}=https://{n.address}:2380" for _, n in sorted(self.nodes.items())) + "\n"
@@ -65,9 +77,9 @@ class EtcdNodes(unittest.TestCase):
     def test_one_node_forms_a_cluster_of_one(self):
         self.launch(1)
         node, = self.nodes.values()
-        nodes.until("the membership is published", lambda: self.account.object("etcd/initial-cluster") == self.published())
+        until("the membership is published", lambda: self.account.object("etcd/initial-cluster") == self.published())
         nodes.Etcd(node).put("a", "1")
-        nodes.until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
+        until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
         self.assertIn("bytes, on schedule", node.said())
         # The published CA is deleted, and another one put in its place: whoever has a certificate keeps to the first.
         ssm, ca = self.account.client("ssm"), f"/{nodes.CLUSTER}/etcd/ca"
@@ -76,12 +88,12 @@ class EtcdNodes(unittest.TestCase):
         self.assertEqual(node.end(), 0)
         self.assertIsNone(node.etcd_pid())
         node.start("etcd")
-        nodes.until("the node misses the CA", lambda: "no new certificate: " in node.said())
+        until("the node misses the CA", lambda: "no new certificate: " in node.said())
         self.assertEqual(ssm.describe_parameters()["Parameters"], [])
         ssm.put_parameter(Name=ca, Type="SecureString", Value=another_ca())
         self.assertEqual(node.end(), 0)
         node.start("etcd")
-        nodes.until("the node refuses it", lambda: "holds a CA that this cluster does not trust" in node.said())
+        until("the node refuses it", lambda: "holds a CA that this cluster does not trust" in node.said())
         self.all_vote()
         self.assertEqual((node.root / "var/lib/terrace/tls/ca.pem").read_text(), trusted)
         self.assertEqual(nodes.Etcd(node).get("a"), "1")
@@ -108,12 +120,12 @@ class EtcdNodes(unittest.TestCase):
         self.assertIn(before.strip(), certificate.read_text())
         certificate.unlink()
         node.start("etcd", "systemd", systemd.path)
-        nodes.until("the node is well", node.healthy)
+        until("the node is well", node.healthy)
         self.assertNotEqual(shown(), before)
         self.assertIn(shown().strip(), certificate.read_text())
         self.assertEqual(systemd.pid(), pid)
         os.kill(pid, signal.SIGKILL)
-        nodes.until("etcd runs again", lambda: systemd.pid() not in (None, pid))
+        until("etcd runs again", lambda: systemd.pid() not in (None, pid))
         self.all_vote()
         self.assertEqual(nodes.Etcd(node).get("a"), "1")
         self.assertEqual({line.split()[-1] for line in systemd.asked()}, {"terrace-etcd.service"})
@@ -121,7 +133,7 @@ class EtcdNodes(unittest.TestCase):
         # A disk that was away is mounted again.
         os.kill(systemd.pid(), signal.SIGKILL)
         systemd.unmount()
-        nodes.until("the node misses its disk", lambda: "no disk is mounted at" in node.said())
+        until("the node misses its disk", lambda: "no disk is mounted at" in node.said())
         self.all_vote()
         self.assertEqual(nodes.Etcd(node).get("a"), "1")
         self.assertIn("start --no-block var-lib-etcd.mount", systemd.asked())
@@ -129,7 +141,7 @@ class EtcdNodes(unittest.TestCase):
     def test_three_nodes_form_one_cluster_and_each_may_be_lost(self):
         self.launch(3)
         one, two, three = self.nodes.values()
-        nodes.until("the membership is published", lambda: self.account.object("etcd/initial-cluster") == self.published())
+        until("the membership is published", lambda: self.account.object("etcd/initial-cluster") == self.published())
         self.assertIn('"cluster_id"', self.account.object("etcd/cluster.json"))
         self.assertTrue(self.account.keys("etcd/snapshots/"), "a snapshot before each join")
         nodes.Etcd(one).put("a", "1")
@@ -138,7 +150,7 @@ class EtcdNodes(unittest.TestCase):
         # etcd killed: it comes back with its data, as the same member.
         pid = two.etcd_pid()
         os.kill(pid, signal.SIGKILL)
-        nodes.until("etcd runs again", lambda: two.etcd_pid() not in (None, pid))
+        until("etcd runs again", lambda: two.etcd_pid() not in (None, pid))
         self.all_vote()
         self.assertEqual({name: member["ID"] for name, member in nodes.Etcd(two).members().items()}, before)
         self.assertEqual(nodes.Etcd(two).get("a"), "1")
@@ -181,7 +193,7 @@ class EtcdNodes(unittest.TestCase):
         place.unlink()
         place.mkdir()
         os.kill(two.etcd_pid(), signal.SIGKILL)
-        nodes.until("the node misses its disk", lambda: "no disk is mounted at" in two.said())
+        until("the node misses its disk", lambda: "no disk is mounted at" in two.said())
         self.assertFalse(two.healthy())
         nodes.Etcd(one).put("a", "3")
         place.rmdir()
@@ -191,14 +203,7 @@ class EtcdNodes(unittest.TestCase):
         self.assertEqual(nodes.Etcd(two).get("a"), "3")
 
     def test_etcd_takes_writes_again_after_it_ran_out_of_space(self):
-        tools = pathlib.Path(self.folder.name, "bin")
-        tools.mkdir()
-        (tools / "etcd").write_text(f"""#!/bin/sh
-file="${{1#--config-file=}}"
-sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec {shutil.which("etcd")} --config-file="$file.small"
-""")
-        (tools / "etcd").chmod(0o755)
-        self.path = f"{tools}:{os.environ['PATH']}"
+        self.change_etcd_configuration('s/^{/{"quota-backend-bytes": 16777216,/')
         self.launch(3)
         one, *_ = self.nodes.values()
         etcd = nodes.Etcd(one)
@@ -206,7 +211,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
             for _ in range(30):
                 etcd.put("a", os.urandom(500_000).hex())
         self.assertIn("database space exceeded", refused.exception.read().decode())
-        nodes.until("etcd takes writes", lambda: self.writes(etcd, "1"), 90)
+        until("etcd takes writes", lambda: self.writes(etcd, "1"), 90)
         self.assertEqual(len(etcd.get("a")), 1_000_000)
         self.assertEqual(etcd.call("maintenance/alarm", action="GET").get("alarms", []), [])
 
@@ -220,7 +225,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         self.path = f"{tools}:{os.environ['PATH']}"
         worker, = self.launch_workers(1)  # before there is a cluster
         self.launch(3, flannel="10.2.0.0/16")
-        nodes.until("the worker is well", worker.healthy)
+        until("the worker is well", worker.healthy)
         local = nodes.LocalEtcd(worker)
         local.put("a", "1")
         self.assertEqual(local.get("a"), "1")
@@ -240,11 +245,11 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         # Whichever member is away, the endpoint goes to another.
         for node in self.nodes.values():
             node.end()
-            nodes.until("a write through the worker", lambda: self.writes(local, node.instance), 30)
+            until("a write through the worker", lambda: self.writes(local, node.instance), 30)
             node.start("etcd")
             self.all_vote()
 
-        nodes.until("the updater may reboot this node", lambda: may_reboot()[0] == 200)
+        until("the updater may reboot this node", lambda: may_reboot()[0] == 200)
         holder, = json.loads(local.get("terrace/reboot/worker"))["holders"]
         self.assertEqual(holder["instance"], worker.instance)
         self.assertEqual(worker.page("/v1/steady-state", "POST", "{}", {"fleet-lock-protocol": "true"})[0], 200)
@@ -252,21 +257,21 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         # Flatcar's update engine does not ask: it stages an update and says so.
         self.assertFalse((tools / "asked").exists())
         (tools / "staged").touch()
-        nodes.until("the node reboots", (tools / "asked").exists)
+        until("the node reboots", (tools / "asked").exists)
         self.assertEqual((tools / "asked").read_text().splitlines()[0], "reboot")
         (tools / "staged").unlink()
         self.assertEqual(json.loads(local.get("/coreos.com/network/config")), {"Network": "10.2.0.0/16", "Backend": {"Type": "vxlan"}})
 
         # What the leader's node publishes.
         everyone = sorted([*self.nodes, worker.instance])
-        machines = nodes.until("everybody is registered", lambda: self.registry() if sorted(self.registry()) == everyone else None)
+        machines = until("everybody is registered", lambda: self.registry() if sorted(self.registry()) == everyone else None)
         self.assertEqual(machines[worker.instance]["address"], worker.address)
         self.assertEqual(machines[worker.instance]["metadata"], {
             "env": nodes.CLUSTER, "platform": "ec2", "provider": "aws", "region": world.REGION, "role": "worker",
             "zone": world.REGION + "a"})
-        status = nodes.until("the state is published", lambda: self.status() if len(self.status().get("members", [])) == 3 else None)
+        status = until("the state is published", lambda: self.status() if len(self.status().get("members", [])) == 3 else None)
         self.assertEqual({each["name"] for each in status["members"]}, set(self.nodes))
-        nodes.until("each node is well", lambda: all(node.healthy() for node in self.nodes.values()))
+        until("each node is well", lambda: all(node.healthy() for node in self.nodes.values()))
         told = subprocess.run([nodes.TERRACED, "status", f"-root={worker.root}"], capture_output=True, text=True, timeout=30)
         self.assertEqual((told.returncode, json.loads(told.stdout)["healthy"]), (0, True), told.stderr)
         metrics = worker.page("/metrics")[1]
@@ -279,7 +284,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         self.assertIn(worker.instance, certificate)
         self.assertNotIn("TLS Web Server Authentication", certificate)
         self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/requests/AROA:i-0stranger", Body=b"a request")
-        nodes.until("the request of a stranger is refused", lambda: not self.account.keys("etcd/requests/"))
+        until("the request of a stranger is refused", lambda: not self.account.keys("etcd/requests/"))
         self.assertIsNone(self.account.object("etcd/certificates/i-0stranger.pem"))
 
     def test_nothing_in_the_bucket_stops_a_cluster_that_serves(self):
@@ -287,7 +292,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         self.launch(3)
         one, two, three = self.nodes.values()
         worker, = self.launch_workers(1)
-        nodes.until("the worker is well", worker.healthy)
+        until("the worker is well", worker.healthy)
         nodes.Etcd(one).put("a", "1")
         before = {name: member["ID"] for name, member in nodes.Etcd(one).members().items()}
         marker = json.loads(self.account.object("etcd/cluster.json"))
@@ -304,28 +309,29 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         for wrong in (marker | {"token": "elsewhere", "cluster_id": "99", "generation": 9},
                       {"version": 1, "generation": 1, "state": "restore", "snapshot": "etcd/snapshots/old.db", "request": "over"}):
             put("etcd/cluster.json", wrong)
-            nodes.until("each member sees the wrong marker, and serves",
+            until("each member sees the wrong marker, and serves",
                         lambda: all("delete that object" in why(node) and node.healthy() for node in self.nodes.values()))
         # One that starts again meanwhile takes its place again.
         two.end()
         two.start("etcd")
         self.all_vote()
         put("etcd/cluster.json", {"version": "1", "generation": -1})
-        nodes.until("it cannot be read", lambda: all("etcd/cluster.json cannot be read" in node.said() for node in self.nodes.values()))
+        until("it cannot be read", lambda: all("etcd/cluster.json cannot be read" in node.said() for node in self.nodes.values()))
         self.account.s3.delete_object(Bucket=self.account.bucket, Key="etcd/cluster.json")
-        nodes.until("the members have written their own again", lambda: self.account.object("etcd/cluster.json"))
+        until("the members have written their own again", lambda: self.account.object("etcd/cluster.json"))
         self.assertEqual({**json.loads(self.account.object("etcd/cluster.json")), "seed": ""}, {**marker, "seed": ""})
         self.all_vote()
         self.assertEqual({name: member["ID"] for name, member in nodes.Etcd(one).members().items()}, before)
         self.assertEqual(nodes.Etcd(three).get("a"), "1")
         # The other requests were answered, and nobody's agent has ended.
-        nodes.until("the request in the archive is refused", lambda: not self.account.keys("etcd/requests/"), 90)
+        until("the request in the archive is refused", lambda: not self.account.keys("etcd/requests/"), 90)
         for node in (*self.nodes.values(), worker):
             self.assertIsNone(node.process.poll(), node.said()[-2000:])
         self.assertTrue(worker.healthy())
 
     def test_members_of_an_earlier_agent_become_strict_one_after_the_other(self):
         """Its etcd accepted everybody whom the CA had certified. Each starts again once, while the others are a quorum."""
+        self.change_etcd_configuration('/"log-level"/s/warn/info/')
         self.launch(3)
         one, *_ = self.nodes.values()
         nodes.Etcd(one).put("a", "1")
@@ -341,28 +347,32 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
             file.write_text(json.dumps(configuration | {"peer-transport-security": security, "client-transport-security": security}))
             (tls / "ca-bundle.pem").unlink()
             (tls / "etcd-ca.pem").unlink()
-            node.start("etcd")
+            node.start("etcd", path=self.path)
+        until("each accepts members alone", lambda: all("allowed-hostname" in accepted(node) for node in self.nodes.values()), 240)
         self.all_vote()
-        answering = []
-
-        def all_strict():
-            answering.append(sum(nodes.listens(node) for node in self.nodes.values()))
-            # Reads follow each other, and one can fail because the leader changes: who was silent is asked again.
-            silent = [node for node in self.nodes.values() if not nodes.voters(node)]
-            answering.append(len(self.nodes) - sum(not nodes.voters(node) for node in silent))
-            return all("allowed-hostname" in accepted(node) for node in self.nodes.values())
-        nodes.until("each accepts members alone", all_strict, 240)
-        self.all_vote()
-        self.assertGreaterEqual(min(answering), 2, "one at a time")
-        self.assertEqual([node.said().count("restarting etcd to load the trusted CAs") for node in self.nodes.values()], [1, 1, 1])
+        restarts = sorted(self.only_restart(node) for node in self.nodes.values())
+        for (_, serving), (stopping, _) in itertools.pairwise(restarts):
+            self.assertLess(serving, stopping, f"two restarts overlap: {restarts}")
         self.assertEqual({name: member["ID"] for name, member in nodes.Etcd(one).members().items()}, before)
         self.assertEqual(nodes.Etcd(one).get("a"), "1")
+
+    def only_restart(self, node):
+        """Returns when etcd began to stop for the node's only restart, and when it served clients again.
+
+        The times are those of etcd's own entries in the node's log: the agent's entries have whole seconds."""
+        _, *restarts = node.said().split("restarting etcd to load the trusted CAs")
+        self.assertEqual(len(restarts), 1)
+        entries = [json.loads(line) for line in restarts[0].splitlines() if line.startswith('{"level"')]
+        events = ["received signal; shutting down", "serving client traffic securely"]
+        entries = [entry for entry in entries if entry["msg"] in events]
+        self.assertEqual([entry["msg"] for entry in entries], events)
+        return tuple(datetime.datetime.fromisoformat(entry["ts"]) for entry in entries)
 
     def test_a_workers_endpoint_administers_nothing(self):
         """Any process on a worker may use it."""
         self.launch(1)
         worker, = self.launch_workers(1)
-        nodes.until("the worker is well", worker.healthy)
+        until("the worker is well", worker.healthy)
 
         def etcdctl(*words):
             return subprocess.run(["etcdctl", f"--endpoints={worker.address}:2399", "--command-timeout=10s", *words], text=True,
@@ -385,7 +395,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         """A worker's certificate is of the same CA, and opens the clients' port only."""
         self.launch(3)
         worker, = self.launch_workers(1)
-        nodes.until("the worker is well", worker.healthy)
+        until("the worker is well", worker.healthy)
         member, *_ = self.nodes.values()
         for node in self.nodes.values():
             configuration = json.loads((node.root / "var/lib/terrace/etcd.json").read_text())
@@ -398,7 +408,9 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
                 return {each["name"] for each in json.load(answer)}
         self.assertEqual(members_at_the_peers_port(member), set(self.nodes))
         # Of Debian's etcd 3.4 the configuration file knows no names.
-        if not nodes.Etcd(member).call("maintenance/status")["version"].startswith("3.4."):
+        if nodes.Etcd(member).call("maintenance/status")["version"].startswith("3.4."):
+            missing.report("the rejection of a worker as a peer", "etcd 3.5, which tools/test-programs builds, is missing")
+        else:
             with self.assertRaises(OSError):
                 members_at_the_peers_port(worker)
 
@@ -432,7 +444,7 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
             node.end()
             node.start("etcd")
             self.all_vote()
-            nodes.until("the node is well", node.healthy)
+            until("the node is well", node.healthy)
 
         self.assertTrue(thief_reads())
         operator.terrace("certs", "renew", "-new-key", "etcd-ca")
@@ -454,15 +466,18 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         terrace = operator.terrace
         self.assertIn("The stack etcd was never created", terrace("etcd", "status", expect=1))
         self.launch(1)
-        nodes.until("the state is published", lambda: self.status().get("members"))
+        until("the state is published", lambda: self.status().get("members"))
         node, = self.nodes.values()
         etcd = nodes.Etcd(node)
         etcd.put("a", "1")
         # A snapshot as large as the agent itself: in memory it would show, several times over.
         for number in range(12):
             etcd.put(f"large/{number}", "x" * 1_000_000)
-        snapshot = terrace("etcd", "backup").splitlines()[-1]  # after a line of progress, where it takes long
-        self.assertTrue(snapshot.startswith(f"s3://{self.account.bucket}/etcd/snapshots/"), snapshot)
+        backup = subprocess.run([terrace.program, "etcd", "backup"], cwd=terrace.directory, env=terrace.environment,
+                                stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
+        self.assertEqual(backup.returncode, 0, backup.stderr)
+        self.assertRegex(backup.stdout, rf"\As3://{self.account.bucket}/etcd/snapshots/\S+\n\Z")
+        snapshot = backup.stdout.strip()
         self.assertIsNone(self.account.object("etcd/backup.json"))
         name = snapshot.rsplit("/", 1)[1]
         self.assertIn(name, terrace("etcd", "snapshots"))
@@ -476,8 +491,8 @@ sed 's/^{{/{{"quota-backend-bytes": 16777216,/' "$file" > "$file.small" && exec 
         self.assertIn("Restore cancelled", terrace("etcd", "restore", name, expect=1))
         self.assertEqual(etcd.get("a"), "2")
         terrace("etcd", "restore", "-auto-approve", name)
-        nodes.until("the snapshot is what etcd holds", lambda: nodes.voters(node) == {node.instance} and self.reads(etcd, "a") == "1")
-        nodes.until("the new cluster is published", lambda: self.status()["cluster_id"] != before)
+        until("the snapshot is what etcd holds", lambda: nodes.voters(node) == {node.instance} and self.reads(etcd, "a") == "1")
+        until("the new cluster is published", lambda: self.status()["cluster_id"] != before)
         self.assertTrue((node.root / "var/lib/etcd/previous/data/member").is_dir())
         self.assertEqual(etcd.get("large/11"), "x" * 1_000_000)
         self.assertLess(node.peak_memory(), 30 * int(os.environ.get("MEMORY_TIMES", 1)))

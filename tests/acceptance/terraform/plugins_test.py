@@ -6,8 +6,9 @@ import pathlib
 import signal
 import subprocess
 import tempfile
-import time
 import unittest
+
+from polling import until
 
 TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "harness/plugins_provider.py"
@@ -47,10 +48,7 @@ class PluginCase(unittest.TestCase):
     def check_nothing_runs(self):
         """Neither a provider nor its socket is left, a moment after the end of whoever started it."""
         pid = self.folder / "things/pid"
-        deadline = time.monotonic() + 20
-        while pid.exists() and pathlib.Path("/proc", pid.read_text(), "cmdline").exists() and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertFalse(pid.exists() and pathlib.Path("/proc", pid.read_text(), "cmdline").exists(), "the provider still runs")
+        until("the provider has exited", lambda: not (pid.exists() and pathlib.Path("/proc", pid.read_text(), "cmdline").exists()), 20)
         self.assertEqual(list((self.folder / "tmp").iterdir()), [])
 
     def things(self):
@@ -61,9 +59,8 @@ class Plugins(PluginCase):
     def begin_slow_apply(self):
         self.write('resource "example_thing" "a" {\n  name = "a"\n  behavior = "slow"\n}\n')
         process = self.start("apply", "-auto-approve")
-        while not (self.folder / "things/waits").exists():
-            self.assertIsNone(process.poll(), process.stdout.read() if process.poll() is not None else "")
-            time.sleep(0.02)
+        until("the provider waits", lambda: (self.folder / "things/waits").exists() or process.poll() is not None)
+        self.assertIsNone(process.poll(), process.stdout.read() if process.poll() is not None else "")
         return process
 
     def test_a_life(self):
