@@ -40,7 +40,7 @@ class Call:
 
     def encode(self, asked):
         """The body of a request that asks this instead."""
-        model = botocore.session.get_session().get_service_model(self.service)
+        model = botocore_model(self.service)
         body = botocore.serialize.create_serializer(self.protocol, False).serialize_to_request(asked, model.operation_model(self.operation))["body"]
         return urllib.parse.urlencode(body).encode() if isinstance(body, dict) else body
 
@@ -52,6 +52,12 @@ class Call:
 
     def write(self, answer):
         return get_serializer_class(self.service, self.protocol)(self.model).serialize(answer)["body"].encode()
+
+
+@functools.cache
+def botocore_model(service):
+    """Returns a service's model without moto's changes."""
+    return botocore.session.get_session().get_service_model(service)
 
 
 @functools.cache

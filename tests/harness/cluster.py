@@ -1,7 +1,9 @@
 """A cluster directory for the acceptance tests: `terrace new` and the few values that a test wants different."""
+import copy
 import pathlib
 import shutil
 import tempfile
+import unittest
 
 import world
 
@@ -44,8 +46,39 @@ class Cluster:
                 file.write("\n" + values)
         self.terrace = world.Terrace(self.directory, world.environment(endpoint))
 
+    def copy(self, endpoint):
+        """Returns a copy of the directory, in which terrace runs against `endpoint`."""
+        other = copy.copy(self)
+        other.folder = tempfile.TemporaryDirectory(prefix="terrace-")
+        other.directory = shutil.copytree(self.directory, pathlib.Path(other.folder.name, "harbor"))
+        other.terrace = world.Terrace(other.directory, world.environment(endpoint))
+        return other
+
     def states(self):
         return world.in_states(self.directory)
 
     def close(self):
         self.folder.cleanup()
+
+
+class AppliedCase(unittest.TestCase):
+    """Runs `terrace up` of `stacks` once. Each case gets copies as `cluster` and `moto`, with `proxy` between them."""
+
+    stacks = ("worker",)
+
+    @classmethod
+    def setUpClass(cls):
+        cls.first_moto = world.Moto()
+        cls.addClassCleanup(cls.first_moto.close)
+        cls.first_cluster = Cluster(cls.first_moto.endpoint)
+        cls.addClassCleanup(cls.first_cluster.close)
+        cls.first_cluster.terrace("up", "-auto-approve", *cls.stacks)
+
+    def setUp(self):
+        self.moto = self.first_moto.copy()
+        self.addCleanup(self.moto.close)
+        self.proxy = world.Proxy(self.moto.endpoint)
+        self.addCleanup(self.proxy.close)
+        self.cluster = self.first_cluster.copy(self.proxy.endpoint)
+        self.addCleanup(self.cluster.close)
+        self.terrace = self.cluster.terrace

@@ -20,6 +20,7 @@ rules.json beside them may say:
 usage: types_test.py [--part N/OF] [--late] [TYPE...]
   --late  AWS says "not found" about new objects at first"""
 import argparse
+import functools
 import json
 import pathlib
 import re
@@ -37,6 +38,14 @@ TYPES = sorted(path.name for path in FIXTURES.iterdir() if path.is_dir())
 
 
 PROVIDER = 'provider "aws" {\n  default_tags {\n    tags = { Suite = "types" }\n  }\n}\n\n'
+
+
+@functools.cache
+def schemas():
+    with tempfile.TemporaryDirectory(prefix="terrace-") as folder:
+        pathlib.Path(folder, "main.tf").write_text(PROVIDER)
+        printed = world.Terrace(folder, world.environment(""))("providers", "schema", "-json")
+    return json.loads(printed)["provider_schemas"]["registry.terraform.io/hashicorp/aws"]["resource_schemas"]
 
 
 def as_stored(block, values):
@@ -167,11 +176,10 @@ class Life:
     def take_over(self, path):
         """A state that hashicorp/aws wrote has "", false and 0 for what nobody set: that is no change."""
         other = self.elsewhere("taken-over", path)
-        schemas = json.loads(other.terrace("providers", "schema", "-json"))["provider_schemas"]
         state = json.loads((other.directory / "terraform.tfstate").read_text())
         for resource in state["resources"]:
             if (resource["type"], resource["name"]) == (self.kind, "it"):
-                as_stored(schemas["registry.terraform.io/hashicorp/aws"]["resource_schemas"][self.kind]["block"], resource["instances"][0]["attributes"])
+                as_stored(schemas()[self.kind]["block"], resource["instances"][0]["attributes"])
         (other.directory / "terraform.tfstate").write_text(json.dumps(state))
         plan = other.terrace("plan", "-detailed-exitcode", expect=None)
         self.test.assertIn("No changes.", plan, f"a state of hashicorp/aws is to be changed:\n{plan}")
@@ -179,8 +187,7 @@ class Life:
     def take_over_older(self, path):
         """States of hashicorp/aws 4 and 5 have no region, nor the arguments that came later: that replaces nothing."""
         other = self.elsewhere("older", path)
-        schemas = json.loads(other.terrace("providers", "schema", "-json"))["provider_schemas"]
-        block = schemas["registry.terraform.io/hashicorp/aws"]["resource_schemas"][self.kind]["block"]
+        block = schemas()[self.kind]["block"]
         stored = other.directory / "terraform.tfstate"
         state = json.loads(stored.read_text())
         [own] = [each["instances"][0]["attributes"] for each in state["resources"]

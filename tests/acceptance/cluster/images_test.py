@@ -10,18 +10,12 @@ import world
 FIRST, NEXT = "ami-0f1a7ca4000000001", "ami-0f1a7ca400000000f"
 
 
-class Images(unittest.TestCase):
+class Images(cluster.AppliedCase):
     def setUp(self):
-        moto = world.Moto()
-        self.addCleanup(moto.close)
-        self.proxy = world.Proxy(moto.endpoint)
-        self.addCleanup(self.proxy.close)
+        super().setUp()
         self.proxy.rewrite = self.published
         self.proxy.before = self.same_as_first
         self.days, self.is_withdrawn, self.has_next = 0, False, False
-        self.cluster = cluster.Cluster(self.proxy.endpoint)
-        self.addCleanup(self.cluster.close)
-        self.cluster.terrace("up", "-auto-approve", "worker")
 
     def same_as_first(self, _, request):
         """The next image is asked for by its id, too, and differs from the first in that alone."""

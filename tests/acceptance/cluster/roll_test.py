@@ -10,18 +10,11 @@ from polling import until
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 
 
-class Roll(unittest.TestCase):
+class Roll(cluster.AppliedCase):
     def setUp(self):
-        moto = world.Moto()
-        self.addCleanup(moto.close)
-        self.proxy = world.Proxy(moto.endpoint)
-        self.addCleanup(self.proxy.close)
-        self.cluster = cluster.Cluster(self.proxy.endpoint)
-        self.addCleanup(self.cluster.close)
-        client = world.session(moto.endpoint)
+        super().setUp()
+        client = world.session(self.moto.endpoint)
         self.s3, self.ec2, self.autoscaling = client("s3"), client("ec2"), client("autoscaling")
-        self.terrace = self.cluster.terrace
-        self.terrace("up", "-auto-approve", "worker")
         self.first = self.nodes()
 
     def group(self):

@@ -9,16 +9,11 @@ import cluster
 import world
 
 
-class Selftest(unittest.TestCase):
+class Selftest(cluster.AppliedCase):
+    stacks = ("vpc", "iam")
+
     def setUp(self) -> None:
-        self.moto = world.Moto()
-        self.addCleanup(self.moto.close)
-        self.proxy = world.Proxy(self.moto.endpoint)
-        self.addCleanup(self.proxy.close)
-        self.cluster = cluster.Cluster(self.proxy.endpoint)
-        self.addCleanup(self.cluster.close)
-        self.terrace = self.cluster.terrace
-        self.terrace("up", "-auto-approve", "vpc", "iam")
+        super().setUp()
         # Options that are meant for the other cluster must not reach the self-test's commands.
         self.terrace.environment |= {"TF_CLI_ARGS_up": "-var=cluster_name=harbor", "TF_VAR_etcd_size": "2"}
         self.folder = self.cluster.directory / "terrace-selftest"
