@@ -13,7 +13,7 @@ from . import strict_policies
 from .calls import Call
 from .request import Request
 from .strict_conditions import aws, launched
-from .strict_models import Refused
+from .strict_models import Rejected
 
 # https://docs.aws.amazon.com/ec2/latest/instancetypes/ec2-instance-quotas.html
 VCPU_QUOTA = {"ServiceCode": "ec2", "QuotaCode": "L-1216C47A",
@@ -50,7 +50,7 @@ NO_RDS_ROLE = ("InvalidParameterValue",
 
 
 def standard_vcpus(instance_type: str) -> int:
-    """The vCPUs that one instance takes of the quota. Other families have quotas of their own."""
+    """Returns the vCPUs of the standard quota that one instance uses. Other families have their own quotas."""
     if instance_type not in INSTANCE_TYPES or instance_type[0] not in "acdhimrtz":
         return 0
     return int(INSTANCE_TYPES[instance_type]["VCpuInfo"]["DefaultVCpus"])
@@ -79,7 +79,7 @@ class Account:
     refuses_load_balancers: bool = False
     vcpu_quota: float | None = None
     first_launch_fails: bool = False
-    databases_refused: set[str] = dataclasses.field(default_factory=set)  # while RDS had no role
+    rejected_databases: set[str] = dataclasses.field(default_factory=set)  # while RDS had no role
 
     def make_new(self, free_plan: bool, pending_verification: bool) -> None:
         self.is_new = self.first_launch_fails = True
@@ -87,39 +87,39 @@ class Account:
         for each in (*InstanceTypeBackend.instance_types, *INSTANCE_TYPES.values()):
             each["FreeTierEligible"] = each["InstanceType"] in FREE_TYPES
 
-    def launch_refusal(self, ec2: Any, instance_type: str, count: int) -> tuple[str, str] | None:
-        """EC2's code and message if it refuses to launch `count` more instances."""
+    def launch_error(self, ec2: Any, instance_type: str, count: int) -> tuple[str, str] | None:
+        """Returns EC2's error code and message if it rejects a launch of `count` more instances."""
         if self.pending_verification:
             return PENDING
         if self.free_plan and instance_type not in FREE_TYPES:
             return NOT_FREE
-        wanted = count * standard_vcpus(instance_type)
-        if self.vcpu_quota is None or not wanted:
+        requested = count * standard_vcpus(instance_type)
+        if self.vcpu_quota is None or not requested:
             return None
         used = sum(standard_vcpus(each.instance_type) for reservation in ec2.reservations.values()
                    for each in reservation.instances if each.state in ("pending", "running"))
-        return ("VcpuLimitExceeded", OVER_QUOTA.format(self.vcpu_quota)) if used + wanted > self.vcpu_quota else None
+        return ("VcpuLimitExceeded", OVER_QUOTA.format(self.vcpu_quota)) if used + requested > self.vcpu_quota else None
 
     def check(self, call: Call, request: Request) -> None:
-        """Raises AWS's error if this account can't do what is asked."""
+        """Raises AWS's error if this account cannot run the request."""
         if call.operation == "RunInstances":
             count = 0 if call.asked.get("DryRun") else call.asked["MinCount"]  # a dry run does not check the quota
-            if refusal := self.launch_refusal(aws(call, "ec2"), launched(call).get("InstanceType", "m1.small"), count):
-                raise Refused(*refusal)
+            if rejection := self.launch_error(aws(call, "ec2"), launched(call).get("InstanceType", "m1.small"), count):
+                raise Rejected(*rejection)
         elif call.operation == "CreateAutoScalingGroup" and self.lacks_role(call, "autoscaling"):
             require_role_creation(call, request, "autoscaling")
             create_role(call, "autoscaling")
-            raise Refused("ValidationError", f"Access denied when attempting to assume role {role_arn('autoscaling')}.")
+            raise Rejected("ValidationError", f"Access denied when attempting to assume role {role_arn('autoscaling')}.")
         elif call.operation == "CreateLoadBalancer":
             if self.refuses_load_balancers:
-                raise Refused(*NO_BALANCERS)
+                raise Rejected(*NO_BALANCERS)
             if self.lacks_role(call, "elasticloadbalancing"):
                 strict_policies.require(call, request, "ec2:DescribeAccountAttributes", "*", {})
                 require_role_creation(call, request, "elasticloadbalancing")
                 create_role(call, "elasticloadbalancing")
         elif call.operation in ("CreateDBInstance", "ModifyDBInstance"):
             if self.free_plan and call.asked.get("BackupRetentionPeriod", 1) > 1:
-                raise Refused(*LONG_BACKUPS)
+                raise Rejected(*LONG_BACKUPS)
             if call.operation == "CreateDBInstance" and self.lacks_role(call, "rds"):
                 self.create_rds_role(call, request)
 
@@ -127,29 +127,30 @@ class Account:
         return self.is_new and all(role.name != ROLES[service] for role in aws(call, "iam").roles.values())
 
     def create_rds_role(self, call: Call, request: Request) -> None:
-        """Refuses each database until a refused one is requested again."""
+        """Rejects each database until a rejected one is requested again."""
         try:
             require_role_creation(call, request, "rds")
-        except Refused:
-            raise Refused(*NO_RDS_ROLE) from None
-        if call.asked["DBInstanceIdentifier"] not in self.databases_refused:
-            self.databases_refused.add(call.asked["DBInstanceIdentifier"])
-            raise Refused(*NO_RDS_ROLE)
+        except Rejected:
+            raise Rejected(*NO_RDS_ROLE) from None
+        if call.asked["DBInstanceIdentifier"] not in self.rejected_databases:
+            self.rejected_databases.add(call.asked["DBInstanceIdentifier"])
+            raise Rejected(*NO_RDS_ROLE)
         create_role(call, "rds")
 
     def answer(self, call: Call) -> dict[str, Any] | None:
-        """The response to a request about the plan or the vCPU quota, which moto does not know. Otherwise None."""
+        """Returns the response to a request about the plan or the vCPU quota, which moto lacks. Otherwise returns
+        None."""
         if call.operation == "GetAccountPlanState":
             return self.plan_state()
         if call.service != "service-quotas" or call.asked.get("QuotaCode") != VCPU_QUOTA["QuotaCode"]:
             return None
         if call.operation == "RequestServiceQuotaIncrease":
-            wanted = call.asked["DesiredValue"]
-            if wanted <= (self.vcpu_quota or 0):
-                raise Refused("IllegalArgumentException",
+            requested = call.asked["DesiredValue"]
+            if requested <= (self.vcpu_quota or 0):
+                raise Rejected("IllegalArgumentException",
                               "You must provide a quota value greater than the current quota value")
-            self.vcpu_quota = wanted
-            granted = {"Id": uuid.uuid4().hex, "DesiredValue": wanted, "Status": "APPROVED"}
+            self.vcpu_quota = requested
+            granted = {"Id": uuid.uuid4().hex, "DesiredValue": requested, "Status": "APPROVED"}
             return {"RequestedQuota": {**VCPU_QUOTA, **granted}}
         value = {"GetServiceQuota": self.vcpu_quota, "GetAWSDefaultServiceQuota": DEFAULT_VCPUS}.get(call.operation)
         if self.vcpu_quota is None or value is None:

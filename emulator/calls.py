@@ -11,13 +11,13 @@ from moto.core.serialize import get_serializer_class
 from moto.core.utils import get_service_model
 from werkzeug.datastructures import MultiDict
 
-# Services by the names that requests are signed for, and versions where two share a name.
+# Maps signing names to services. The API version decides where two services share a signing name.
 SERVICES = {"elasticfilesystem": "efs", "monitoring": "cloudwatch", "servicequotas": "service-quotas"}
 VERSIONS = {"2012-06-01": "elb", "2015-12-01": "elbv2"}
 
 
 class Call:
-    """A request in the API's words: service, operation, and `asked`, what it says."""
+    """A parsed request: its service, its operation, and its parameters in `asked`."""
 
     def __init__(self, request):
         version = request.parameters.get("Version", [""])[0]
@@ -39,7 +39,7 @@ class Call:
             "url_path": request.path, "url_params": place})
 
     def encode(self, asked):
-        """The body of a request that asks this instead."""
+        """Returns the body of the same request with other parameters."""
         model = botocore_model(self.service)
         body = botocore.serialize.create_serializer(self.protocol, False).serialize_to_request(asked, model.operation_model(self.operation))["body"]
         return urllib.parse.urlencode(body).encode() if isinstance(body, dict) else body
@@ -62,13 +62,13 @@ def botocore_model(service):
 
 @functools.cache
 def rest_operations(service):
-    """Method, pattern of the path, words of the query, name; the most particular first."""
+    """Returns (method, path pattern, query keys, name) of each operation, the most specific first."""
     model = get_service_model(service)
     found = []
     for name in model.operation_names:
         http = model.operation_model(name).http
         if name in ("CopyObject", "UploadPartCopy") or model.operation_model(name).deprecated:
-            continue  # the path is another operation's, too
+            continue  # another operation has the same path
         path, _, query = http["requestUri"].partition("?")
         pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>[^/]+)", re.sub(r"\\{(\w+)\\\+\\}", r"(?P<\1>.+)", re.escape(path.rstrip("/"))))
         found.append((http["method"], pattern, set(query.split("&")) - {""}, name))
@@ -86,7 +86,7 @@ def rest_operation(service, method, path):
 
 
 def objects(answer, path):
-    """The objects of an answer at "Reservations.Instances", through lists."""
+    """Returns the objects of a response at a path such as "Reservations.Instances". Lists are flattened."""
     found = [answer]
     for name in path.split(".") if path else []:
         found = [one for each in found if name in each for one in (each[name] if isinstance(each[name], list) else [each[name]])]

@@ -39,6 +39,6 @@ class Controls:
         self.consoles.written[instance] = base64.b64decode(output)
 
     def after_request(self) -> None:
-        """Auto Scaling reacts to what a request or a control has changed."""
+        """Lets Auto Scaling react to the changes of a request or a control."""
         self.launches.retry()
         self.refreshes.advance()

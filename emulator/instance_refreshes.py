@@ -44,7 +44,7 @@ class InstanceRefreshes:
         self.running: dict[Any, Refresh] = {}  # by group
 
     def advance(self) -> None:
-        """Runs after each request."""
+        """Advances all running refreshes. Runs after each request."""
         for group, refresh in list(self.running.items()):
             if not exists(group):
                 del self.running[group]

@@ -1,10 +1,11 @@
 """Eventual consistency: the first call of each operation that names a young object fails with "not found".
+
 https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html
 https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
 
-An object is young for YOUNG seconds at most. A client can only doubt "not found" about an object that it has created
-itself, so all objects are old when the next client starts, which terrace does with GetCallerIdentity. For the same
-reason deletions are never refused: to them "not found" means success."""
+An object is young for at most YOUNG seconds. A client can doubt "not found" only for an object that it created. So all
+objects become old when the next client starts, which terrace does with GetCallerIdentity. For the same reason deletions
+never fail: for them, "not found" means success."""
 import dataclasses
 import re
 import time
@@ -12,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .calls import Call, objects
-from .strict_models import Refused
+from .strict_models import Rejected
 from .strict_times import LATER
 
 YOUNG = 10
@@ -29,7 +30,8 @@ class Kind:
 
 
 def ec2(operation: str, path: str, code: str, what: str, listed: str = "", **others: tuple[str, str]) -> Kind:
-    """An object with an id, which names it in any member. EC2's endpoint service spells some codes its own way."""
+    """Describes an EC2 object whose id may appear in any member. The endpoint operations spell some codes
+    differently."""
     message = f"The {what} '{{}}' does not exist"
     errors = {"ec2": (code, message), **others}
     for endpoints in ("ec2:CreateVpcEndpoint", "ec2:ModifyVpcEndpoint"):
@@ -38,7 +40,7 @@ def ec2(operation: str, path: str, code: str, what: str, listed: str = "", **oth
 
 
 def own(operations: str, names: str, members: str, code: str, message: str, listed: str = "") -> Kind:
-    """An object that only its own service knows."""
+    """Describes an object that only its own service knows."""
     return Kind(operations, names, members, {operations.partition(":")[0]: (code, message)}, listed)
 
 
@@ -140,7 +142,7 @@ KINDS = (
 
 
 def texts(value: Any, member: str = "") -> Iterator[tuple[str, str]]:
-    """Every text of a request, with the member that it stands in."""
+    """Yields every string of a request with the name of its member."""
     if isinstance(value, dict):
         for name, each in value.items():
             if name not in ("Tags", "TagSpecifications"):
@@ -167,7 +169,7 @@ class LateAnswers:
         self.young: list[Young] = []
 
     def miss(self, call: Call, found: list[Young]) -> list[Young]:
-        """Those of `found` that this operation misses now. The next time it finds them."""
+        """Returns the objects in `found` that this operation misses now. Its next call finds them."""
         missed = [each for each in found if f"{call.service}:{call.operation}" not in each.missed_by]
         for each in missed:
             each.missed_by.add(f"{call.service}:{call.operation}")
@@ -181,22 +183,22 @@ class LateAnswers:
         if not self.young or REMOVAL.match(call.operation):
             return
         name = f"{call.service}:{call.operation}"
-        said = list(texts({**call.asked, "Filters": None}))
+        params = list(texts({**call.asked, "Filters": None}))
         for kind in dict.fromkeys(each.kind for each in self.young):
             error = kind.errors.get(name) or kind.errors.get(call.service)
             if not error or name in kind.created_by.split():
                 continue
-            named = {text for member, text in said if re.fullmatch(kind.members, member)}
+            named = {text for member, text in params if re.fullmatch(kind.members, member)}
             if missed := self.miss(call, [each for each in self.young if each.kind is kind and named & {*each.names}]):
-                raise Refused(error[0], error[1].format(missed[0].names[0]))
-        for operations, names_in, _, code, message, _ in LATER:  # other services, about objects of IAM
+                raise Rejected(error[0], error[1].format(missed[0].names[0]))
+        for operations, names_in, _, code, message, _ in LATER:  # other services that refer to IAM objects
             named = set(names_in(call)) if name in operations.split() else set()
             of_iam = [each for each in self.young if "iam" in each.kind.errors and named & {*each.names}]
             if missed := self.miss(call, of_iam):
-                raise Refused(code, message.format(missed[0].names[-1]))
+                raise Rejected(code, message.format(missed[0].names[-1]))
 
     def answer(self, call: Call, content: bytes) -> bytes:
-        """Notes the objects that a successful request created, and omits young objects from a list."""
+        """Records the objects that a successful request created, and omits young objects from a list."""
         name = f"{call.service}:{call.operation}"
         for kind in KINDS:
             if name in kind.created_by.split():

@@ -1,8 +1,8 @@
 """Launches of Auto Scaling groups: their activities, failures and retries, and the template version that they use.
 
-No clock drives a group. One that lacks instances launches them as soon as EC2 would accept them. While EC2 refuses,
-it records another failed activity after every few DescribeAutoScalingGroups requests. A new account's first launch
-fails whatever EC2 says; its retry comes after those requests, or when a client has read the failed activity."""
+No clock drives a group. A group that lacks instances launches them as soon as EC2 would accept them. While EC2 rejects
+them, the group records another failed activity after every few DescribeAutoScalingGroups requests. A new account's
+first launch always fails. It is retried after those requests, or once a client has read the failed activity."""
 import collections
 import dataclasses
 import datetime
@@ -35,7 +35,7 @@ def instance_type_of(group: Any) -> str:
 
 
 def template_of(group: Any) -> dict[str, str] | None:
-    """The launch template that the group launches from now, with the number of its version."""
+    """Returns the group's current launch template, with its version as a number."""
     template = group.ec2_launch_template
     if not template:
         return None
@@ -57,11 +57,11 @@ class Launches:
         self.activities: dict[Any, collections.deque[dict[str, Any]]] = collections.defaultdict(
             lambda: collections.deque(maxlen=ACTIVITIES_KEPT))  # by group, newest first
 
-    def refusal(self, group: Any, count: int) -> str | None:
-        """The StatusMessage of a launch of `count` instances that fails."""
+    def rejection(self, group: Any, count: int) -> str | None:
+        """Returns the StatusMessage if a launch of `count` instances would fail."""
         if self.failure:
             return self.failure
-        found = self.account.launch_refusal(group.ec2_backend, instance_type_of(group), count)
+        found = self.account.launch_error(group.ec2_backend, instance_type_of(group), count)
         return found and (f"Could not launch On-Demand Instances. {found[0]} - {found[1]} "
                           "Launching EC2 instance failed.")
 
@@ -82,7 +82,7 @@ class Launches:
             self.retries[group] = retry
             return
         allowed, failure = count, None
-        while allowed and (found := self.refusal(group, allowed)):
+        while allowed and (found := self.rejection(group, allowed)):
             allowed, failure = allowed - 1, found
         if allowed and self.account.first_launch_fails:
             allowed, failure, self.account.first_launch_fails = 0, NO_ROLE_YET, False
@@ -95,11 +95,11 @@ class Launches:
             self.retries[group] = Retry(waits_for_role=failure is NO_ROLE_YET)
 
     def retry(self) -> None:
-        """Runs after each request: groups that lack instances try again if it is their turn."""
+        """Retries the launches that are due. Runs after each request."""
         for group, retry in list(self.retries.items()):
             if not exists(group):
                 del self.retries[group]
-            elif retry.polls_left <= 0 or not (retry.waits_for_role or self.refusal(group, 1)):
+            elif retry.polls_left <= 0 or not (retry.waits_for_role or self.rejection(group, 1)):
                 del self.retries[group]
                 group.set_desired_capacity(group.desired_capacity)
 
@@ -130,18 +130,18 @@ class Launches:
 
 
 def keep_desired_capacity() -> None:
-    """New bounds move the desired capacity only if it is outside of them. moto compares them with the instances."""
+    """Makes new bounds move the desired capacity only if it is outside them. moto compares them with the instances."""
     @around(FakeAutoScalingGroup, "update")
-    def within_bounds(update: Any, group: Any, **said: Any) -> None:
-        if said["desired_capacity"] is None and (said["min_size"], said["max_size"]) != (None, None):
-            least = group.min_size if said["min_size"] is None else said["min_size"]
-            most = group.max_size if said["max_size"] is None else said["max_size"]
-            said["desired_capacity"] = min(max(group.desired_capacity, least), most)
-        update(group, **said)
+    def within_bounds(update: Any, group: Any, **params: Any) -> None:
+        if params["desired_capacity"] is None and (params["min_size"], params["max_size"]) != (None, None):
+            least = group.min_size if params["min_size"] is None else params["min_size"]
+            most = group.max_size if params["max_size"] is None else params["max_size"]
+            params["desired_capacity"] = min(max(group.desired_capacity, least), most)
+        update(group, **params)
 
 
 def launch_from_versions() -> None:
-    """A group launches from the version that it names, and each instance keeps that version. moto takes disks and
+    """Makes a group launch from the version that it names, and each instance keep that version. moto takes disks and
     tags from the default version, and fails on the user data of any version but the first."""
     @around(LaunchTemplate, "create_version")
     def with_user_data(create: Any, template: Any, data: dict[str, Any], description: str) -> Any:

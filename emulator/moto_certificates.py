@@ -25,7 +25,7 @@ def metadata(certificate: Any) -> dict[str, Any]:
 
 
 def keep_server_certificates() -> None:
-    """A server certificate has its own id, dates and tags. moto gives all of them the same, and no tags."""
+    """Gives each server certificate its own id, dates and tags. In moto all have the same id and dates, and no tags."""
     def named(response: Any) -> Any:
         return response.backend.get_server_certificate(response._get_param("ServerCertificateName"))
 
@@ -76,7 +76,7 @@ def keep_server_certificates() -> None:
 
 
 def validate_by_records() -> None:
-    """ACM issues a certificate when Route 53 has its validation records. moto issues it after some seconds."""
+    """Makes ACM issue a certificate once Route 53 has its validation records. moto issues it after some seconds."""
     settings.ACM_VALIDATION_WAIT = math.inf
 
     @around(AWSCertificateManagerBackend, "get_certificate")
@@ -94,10 +94,10 @@ def validate_by_records() -> None:
 
 
 def keep_instance_protocols() -> None:
-    """A listener keeps its InstanceProtocol. moto returns the listener's own protocol."""
-    def with_protocols(create: Any, backend: Any, **said: Any) -> Any:
-        balancer = create(backend, **said)
-        protocols = {port["LoadBalancerPort"]: port.get("InstanceProtocol") for port in said["ports"]}
+    """Makes a listener keep its InstanceProtocol. moto returns the listener's own protocol."""
+    def with_protocols(create: Any, backend: Any, **params: Any) -> Any:
+        balancer = create(backend, **params)
+        protocols = {port["LoadBalancerPort"]: port.get("InstanceProtocol") for port in params["ports"]}
         for listener in balancer.listeners if balancer else ():
             if listener.load_balancer_port in protocols:
                 default = "HTTP" if listener.protocol.startswith("HTTP") else "TCP"

@@ -1,4 +1,4 @@
-"""What moto lacks, where a whole resource type could not live without it. moto_worlds.py adds it to every world."""
+"""Adds operations that moto lacks and that whole resource types need. moto_worlds.py installs them."""
 import json
 
 from moto.autoscaling.models import AutoScalingBackend
@@ -19,12 +19,12 @@ from moto.moto_api._internal import mock_random
 from moto.rds import models as rds
 from moto.s3.models import FakeDeleteMarker
 
-# Where versioning is suspended, moto disposes of every version of a deleted key, and a delete marker has no such method.
+# With versioning suspended, moto calls dispose() on every version of a deleted key. A delete marker lacks that method.
 FakeDeleteMarker.dispose = lambda _: None
 
 
 class PlacementGroup(TaggedEC2Resource):
-    __module__ = "moto.ec2"  # where moto looks for its models
+    __module__ = "moto.ec2"  # objects() counts only moto's classes
     state = "available"
 
     def __init__(self, backend, name, strategy, partitions, level):
@@ -68,14 +68,14 @@ def add_placement_groups():
         setattr(EC2Response, operation.__name__, operation)
 
 
-def mend_dhcp_options():
-    """They are made with the tags that the request has for them, and free when their VPC has others."""
+def fix_dhcp_options():
+    """Creates DHCP options with the request's tags, and detaches them when their VPC gets other options."""
     create, associate = EC2Response.create_dhcp_options, EC2Backend.associate_dhcp_options
 
     def with_tags(response):
-        made = create(response)
-        made.result["DhcpOptions"].add_tags(response._parse_tag_specification().get("dhcp-options", {}))
-        return made
+        created = create(response)
+        created.result["DhcpOptions"].add_tags(response._parse_tag_specification().get("dhcp-options", {}))
+        return created
 
     def instead(backend, options, vpc):
         backend.disassociate_dhcp_options(vpc)
@@ -86,14 +86,14 @@ def mend_dhcp_options():
 def put_backup_policy(response):
     file_system = response.efs_backend.describe_file_systems(file_system_id=response._get_param("FileSystemId"))[1][0]
     file_system._backup = response._get_param("BackupPolicy")["Status"] == "ENABLED"
-    file_system._backup_said = response._get_param("BackupPolicy")
+    file_system._backup_policy = response._get_param("BackupPolicy")
     return json.dumps({"BackupPolicy": {"Status": "ENABLED" if file_system._backup else "DISABLED"}}), {"Content-Type": "application/json"}
 
 
 def add_backup_policies():
-    """A file system can be saved from now on, or no more; moto decides it once, when the file system is made."""
+    """Lets a file system's backups be turned on and off. moto sets them only at creation."""
     EFSResponse.put_backup_policy = put_backup_policy
-    FileSystem.backup_policy = property(lambda it: {"Status": "ENABLED"} if it._backup else getattr(it, "_backup_said", None))
+    FileSystem.backup_policy = property(lambda it: {"Status": "ENABLED"} if it._backup else getattr(it, "_backup_policy", None))
 
 
 def delete_file_system_policy(response):
@@ -102,7 +102,7 @@ def delete_file_system_policy(response):
 
 
 def notifications_of(response):
-    """{(group, topic): kinds}"""
+    """Returns {(group, topic): notification types}."""
     return vars(response.autoscaling_backend).setdefault("notifications", {})
 
 
@@ -129,16 +129,16 @@ def add_operations():
         setattr(AutoScalingResponse, operation.__name__, operation)
 
 
-# GiB of an image's root volume, by the beginning of its name.
+# The size of an image's root volume in GiB, by the prefix of the image's name.
 ROOT_SIZES = {"Flatcar-stable-4593": 13, "Flatcar-": 9, "fedora-coreos-": 10, "": 8}
 
 
 def size_images():
-    """Images have the sizes of the real ones, which a volume made of them can't be smaller than; moto gives all of them 15 GiB."""
-    told = Ami.block_device_mappings.fget
+    """Gives images their real sizes, which are the minimum for their volumes. In moto all have 15 GiB."""
+    original = Ami.block_device_mappings.fget
 
     def with_size(image):
-        mappings = told(image)
+        mappings = original(image)
         size = next(size for start, size in ROOT_SIZES.items() if (image.name or "").startswith(start))
         mappings[0]["Ebs"]["VolumeSize"] = size
         return mappings
@@ -146,7 +146,7 @@ def size_images():
 
 
 def date_images():
-    """The images that exist from the start have one date. moto dates each as it loads it, so the clock decides which is the newest."""
+    """Gives the built-in images one date. moto dates each as it loads it, so the clock would decide which is newest."""
     load, started = EC2Backend._load_amis, utcnow()
 
     def with_one_date(backend):
@@ -156,43 +156,44 @@ def date_images():
     EC2Backend._load_amis = with_one_date
 
 
-def mend_group_rules():
-    """A rule for another group tells its description, and is changed to yet another group or to all protocols."""
+def fix_group_rules():
+    """Makes a rule for another group return its description, and lets it change to a third group or to all
+    protocols."""
     modify = EC2Backend.modify_security_group_rules
 
     def with_groups(backend, group_id, rules):
-        modify(backend, group_id, {rule: {"FromPort": -1, "ToPort": -1, **said} for rule, said in rules.items()})
-        held = backend.get_security_group_from_id(group_id)
-        for rule, said in rules.items():
-            changed = held.get_rule(rule)
-            if "ReferencedGroupId" in said:
-                changed.source_group = {"GroupId": said["ReferencedGroupId"], "Description": said.get("Description"), "UserId": backend.account_id}
-            if said["IpProtocol"] == "-1":
+        modify(backend, group_id, {rule: {"FromPort": -1, "ToPort": -1, **params} for rule, params in rules.items()})
+        existing = backend.get_security_group_from_id(group_id)
+        for rule, params in rules.items():
+            changed = existing.get_rule(rule)
+            if "ReferencedGroupId" in params:
+                changed.source_group = {"GroupId": params["ReferencedGroupId"], "Description": params.get("Description"), "UserId": backend.account_id}
+            if params["IpProtocol"] == "-1":
                 changed.from_port = changed.to_port = None
     EC2Backend.modify_security_group_rules = with_groups
     SecurityGroupRule.description = property(lambda rule: rule.ip_range.get("Description") or rule.source_group.get("Description"))
 
 
-def mend_lifecycle_hooks():
-    """A hook tells whom it notifies, and nobody where it was told of nobody."""
+def fix_lifecycle_hooks():
+    """Makes a lifecycle hook return its notification target, and none if it has none."""
     put = AutoScalingResponse.put_lifecycle_hook
 
-    def as_said(response):
+    def as_requested(response):
         answer = put(response)
         group, name = map(response._get_param, ("AutoScalingGroupName", "LifecycleHookName"))
         hook, = response.autoscaling_backend.describe_lifecycle_hooks(group, [name])
         hook.role_arn, hook.notification_target_arn = map(response._get_param, ("RoleARN", "NotificationTargetARN"))
         return answer
-    AutoScalingResponse.put_lifecycle_hook = as_said
+    AutoScalingResponse.put_lifecycle_hook = as_requested
 
 
 def name_secrets_by_seed():
-    """The names of databases' secrets come from the same numbers as every other id, so that a seeded world is made again as it was."""
+    """Draws the names of databases' secrets from moto's random numbers, so that a seeded emulator repeats them."""
     rds.uuid = mock_random
 
 
 def name_root_disks():
-    """An instance's root disk is at the device that its image names."""
+    """Attaches an instance's root volume at the device that its image names."""
     def with_root_disk(instance):
         volume = instance.ec2_backend.create_volume(size=8, zone_name=instance._placement.zone)
         instance.ec2_backend.attach_volume(volume.id, instance.id, instance.root_device_name, True)
@@ -200,7 +201,7 @@ def name_root_disks():
 
 
 def end_with_groups():
-    """A group that is deleted takes all of its instances with it, those that it would not have ended by itself, too."""
+    """Makes the deletion of a group terminate all its instances, including those protected from scale-in."""
     delete = AutoScalingBackend.delete_auto_scaling_group
 
     def unprotected(backend, group_name):

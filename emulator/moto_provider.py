@@ -1,4 +1,4 @@
-"""What moto lacks for hashicorp/aws, which asks in other ways than terrace does. tools/agree has it added to its worlds."""
+"""Corrects moto for requests that only hashicorp/aws sends. tools/agree turns this on."""
 import gzip
 import io
 import json
@@ -32,7 +32,7 @@ def correct_services():
         around(CloudTrailBackend, operation)(lambda method, backend, name: method(backend, backend.get_trail(name).trail_name))
 
     @around(CloudTrailResponse, "describe_trails")
-    def only_those_asked_for(describe, response):
+    def only_requested(describe, response):
         names = set(response._get_param("trailNameList") or [])
         return json.dumps({"trailList": [each for each in json.loads(describe(response))["trailList"] if not names or names & {each["Name"], each["TrailARN"]}]})
 
@@ -44,7 +44,7 @@ def correct_services():
 
     @around(EC2Response, "_get_int_param")
     def all_launch_templates(get, response, name, *otherwise):
-        """moto gives 15, and no token for the rest."""
+        """Returns up to 200 templates. moto returns 15, and no token for the rest."""
         return get(response, name, 200) if (name, *otherwise) == ("MaxResults", 15) else get(response, name, *otherwise)
 
     EC2Response.monitor_instances = lambda _: EmptyResult()
@@ -74,7 +74,7 @@ def correct_services():
 
 
 def with_other_protocols(strict):
-    """`strict`, which also takes CloudWatch's CBOR, and leaves S3 Control to moto."""
+    """Wraps `strict`: accepts CloudWatch's CBOR, and passes S3 Control straight to moto."""
     def answer(environ, start_response, request):
         if environ["PATH_INFO"].startswith("/v20180820/"):
             return strict.moto(environ, start_response)
@@ -86,9 +86,9 @@ def with_other_protocols(strict):
         environ = {**environ, "wsgi.input": io.BytesIO(asked), "CONTENT_LENGTH": str(len(asked)), "CONTENT_TYPE": "application/x-amz-json-1.0",
                    "PATH_INFO": "/", "RAW_URI": "/", "REQUEST_URI": "/", "HTTP_X_AMZ_TARGET": f"GraniteServiceVersion20100801.{operation.name}"}
         statuses, content = [], bytearray()
-        told = b"".join(strict.moto(environ, lambda status, *_: statuses.append(status)))
+        body_of_moto = b"".join(strict.moto(environ, lambda status, *_: statuses.append(status)))
         if statuses[0].startswith("2") and operation.output_shape:
-            botocore.serialize.RpcV2CBORSerializer()._serialize_data_item(content, json.loads(told), operation.output_shape)
+            botocore.serialize.RpcV2CBORSerializer()._serialize_data_item(content, json.loads(body_of_moto), operation.output_shape)
         start_response(statuses[0], [("Content-Type", "application/cbor"), ("Smithy-Protocol", "rpc-v2-cbor")])
         return [bytes(content)]
     return answer

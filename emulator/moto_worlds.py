@@ -43,7 +43,7 @@ class World(ThreadedWSGIServer):
         self.moto, self.controls, self.owner, self.one = moto, controls, owner, threading.Lock()
         self.delay, self.calls = 0, collections.deque(maxlen=CALLS_KEPT)
         self.own = {"/worlds": self.copy, "/objects": lambda _: objects(moto.moto.app_instances), "/delay": self.slow_down, "/calls": self.told,
-                    "/hold": moto.hold, "/strict": moto.told, "/second": moto.set_second, "/provider": self.serve_provider,
+                    "/hold": moto.enable, "/strict": moto.statistics, "/second": moto.set_second, "/provider": self.serve_provider,
                     **controls.by_path()}
 
     def answer(self, environ, start_response):
@@ -165,13 +165,13 @@ def main():
     tuning.cache_lookups()
     keep_policies()
     moto_more.add_placement_groups()
-    moto_more.mend_dhcp_options()
+    moto_more.fix_dhcp_options()
     moto_more.add_backup_policies()
     moto_more.add_operations()
     moto_more.size_images()
     moto_more.date_images()
-    moto_more.mend_group_rules()
-    moto_more.mend_lifecycle_hooks()
+    moto_more.fix_group_rules()
+    moto_more.fix_lifecycle_hooks()
     moto_more.name_secrets_by_seed()
     moto_more.name_root_disks()
     moto_more.end_with_groups()

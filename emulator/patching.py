@@ -4,11 +4,11 @@ from typing import Any
 
 
 def around(owner: Any, name: str) -> Callable[[Callable[..., Any]], None]:
-    """The decorated function takes the method's place, and gets the method as its first argument."""
+    """Replaces a method with the decorated function, which gets the original as its first argument."""
     method = getattr(owner, name)
     return lambda function: setattr(owner, name, lambda *arguments, **named: function(method, *arguments, **named))
 
 
 def operation_of(responses: Any) -> Callable[[Callable[..., Any]], None]:
-    """The decorated function answers the operation of its name."""
+    """Makes the decorated function handle the operation of the same name."""
     return lambda function: setattr(responses, function.__name__, function)

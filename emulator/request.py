@@ -1,11 +1,11 @@
-"""An HTTP request to AWS. It needs no package beyond Python's own."""
+"""An HTTP request to AWS. This module needs only the standard library."""
 import re
 import urllib.parse
 from typing import Any
 
 
 class Request:
-    """One request: service and operation, as far as the wire shows them."""
+    """One request, with the service and operation that its headers and parameters name."""
 
     def __init__(self, method: str, path: str, headers: Any, body: bytes) -> None:
         self.method, self.path, self.headers = method, path, headers
@@ -14,8 +14,8 @@ class Request:
         target = headers.get("X-Amz-Target", "")
         self.body = body
         form = "x-www-form-urlencoded" in headers.get("Content-Type", "")
-        said = body.decode("latin-1") if form else path.partition("?")[2]
-        self.parameters = urllib.parse.parse_qs(said, keep_blank_values=True)
+        params = body.decode("latin-1") if form else path.partition("?")[2]
+        self.parameters = urllib.parse.parse_qs(params, keep_blank_values=True)
         action = self.parameters.get("Action")
         self.operation = target.split(".")[-1] if target else action[0] if action else f"{method} {self._shape()}"
 

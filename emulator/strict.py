@@ -1,6 +1,8 @@
-"""An AWS that refuses what AWS refuses: this stands before moto, which accepts most of it. Each request is held to AWS's models of its
-services (strict_models.py), to what AWS's documents say of them (strict_rules.py), to the policies of who asks (strict_policies.py), to
-what the account may do (account.py), and, where a test wants it, to the time that AWS takes (strict_times.py, late_answers.py)."""
+"""Rejects requests that AWS rejects and moto accepts.
+
+Each request is checked against AWS's service models (strict_models.py), AWS's documentation (strict_rules.py), the
+caller's policies (strict_policies.py) and the account's limits (account.py). A test can also turn on AWS's delays
+(strict_times.py, late_answers.py)."""
 import collections
 import io
 import ipaddress
@@ -12,40 +14,40 @@ from . import strict_models, strict_policies, strict_rules, strict_times
 from .calls import Call
 from .late_answers import LateAnswers
 
-# Operations that keep the network of an address: 10.20.0.1/16 is 10.20.0.0/16 from then on. "We modify the specified CIDR block to its
-# canonical form", https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateVpc.html
+# These operations store 10.20.0.1/16 as 10.20.0.0/16. "We modify the specified CIDR block to its canonical form",
+# https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateVpc.html
 CANONICAL = ("CreateVpc", "CreateSubnet", "CreateRoute", "ReplaceRoute", "AuthorizeSecurityGroupIngress", "AuthorizeSecurityGroupEgress")
 
-# Tests whose requests are not held to the rules here, and why.
-NOT_HELD = {
+# Tests whose requests are not checked here, with the reason.
+UNCHECKED = {
     "answers_test": "a proxy changes its requests into ones that moto takes; it holds them to AWS's models before that (answers.py)",
 }
 
-# Where AWS's models do not say it.
+# HTTP statuses of the errors for which AWS's models have none.
 STATUS = {"AccessDenied": 403, "UnauthorizedOperation": 403, "InvalidBucketState": 409, "RequestLimitExceeded": 503,
           "DryRunOperation": 412, "NoSuchBucket": 404, "NoSuchBucketPolicy": 404}
 
 
 class Strict:
-    """The layer of one world. `moto` is a WSGI application."""
+    """The checks of one emulator. `moto` is a WSGI application."""
 
     def __init__(self, moto, account):
         self.moto, self.account, self.times, self.late = moto, account, strict_times.Times(), LateAnswers()
-        self.holds, self.checked, self.refused, self.tokens = False, 0, collections.Counter(), {}
+        self.enforcing, self.checked, self.refused, self.tokens = False, 0, collections.Counter(), {}
 
     def __call__(self, environ, start_response, request):
-        """The answer to `request`, which is the one of `environ` in the words of request.py."""
-        if not self.holds or request.service == "?":  # that is moto's own pages
+        """Returns the response to `request`, which is `environ` in parsed form."""
+        if not self.enforcing or request.service == "?":  # an unsigned request is for moto's own API
             return self.moto(environ, start_response)
         call = Call(request)
         if not hasattr(call, "model"):
-            return self.moto(environ, start_response)  # no operation of AWS's
+            return self.moto(environ, start_response)  # not an AWS operation
         call.region = request.region
-        if call.operation == "AbortMultipartUpload" and "uploadId" not in request.parameters:  # the same path
+        if call.operation == "AbortMultipartUpload" and "uploadId" not in request.parameters:  # both have the same path
             call.operation, call.model = "DeleteObject", get_service_model("s3").operation_model("DeleteObject")
             if "versionId" in request.parameters:
                 call.asked["VersionId"] = request.parameters["versionId"][0]
-        if call.operation == "PutBucketPolicy":  # which alone of S3's operations has JSON in it
+        if call.operation == "PutBucketPolicy":  # the only S3 operation with a JSON body
             call.asked["Policy"] = request.body.decode()
         self.checked += 1
         try:
@@ -57,10 +59,10 @@ class Strict:
             if self.late.enabled:
                 self.late.check(call)
             self.account.check(call, request)
-            if call.service == "ec2" and call.asked.get("DryRun"):  # moto carries some of these out
-                raise strict_models.Refused("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
-            status, headers, content = self.carried_out(call, environ, request)
-        except strict_models.Refused as error:
+            if call.service == "ec2" and call.asked.get("DryRun"):  # moto would execute some dry runs
+                raise strict_models.Rejected("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
+            status, headers, content = self.execute(call, environ, request)
+        except strict_models.Rejected as error:
             self.refused[f"{call.service}:{call.operation} {error.code}"] += 1
             answer = get_serializer_class(call.service, call.protocol)(call.model).serialize(error)
             status = f"{STATUS.get(error.code, answer['status_code'])} Refused"
@@ -68,8 +70,8 @@ class Strict:
         start_response(status, headers)
         return [content]
 
-    def carried_out(self, call, environ, request):
-        """moto's answer; the one that there was to a request that is sent again with its token.
+    def execute(self, call, environ, request):
+        """Returns moto's response, or the stored one if the request repeats a client token.
         https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-idempotency.html"""
         if (own := self.account.answer(call)) is not None:
             return "200 OK", [("Content-Type", "application/x-amz-json-1.1")], call.write(own)
@@ -77,7 +79,7 @@ class Strict:
         if token and (call.operation, token) in self.tokens:
             asked, answer = self.tokens[call.operation, token]
             if asked != call.asked:
-                raise strict_models.Refused("IdempotentParameterMismatch", f"Client token {token} was used with other parameters.")
+                raise strict_models.Rejected("IdempotentParameterMismatch", f"Client token {token} was used with other parameters.")
             return answer
         if call.service == "ec2" and call.operation in CANONICAL and canonical(call.asked):
             request.body = call.encode(call.asked)
@@ -97,20 +99,20 @@ class Strict:
             self.tokens[call.operation, token] = call.asked, (status, headers, content)
         return status, headers, content
 
-    def told(self, _):
-        """What the layer has and did, for whoever wants to say so."""
+    def statistics(self, _):
+        """Returns the counts of rules, checked requests and rejections."""
         return {"rules": strict_rules.count(), "checked": self.checked, "refused": self.refused, "early": self.times.early, "unbroken": strict_rules.unbroken()}
 
-    def hold(self, test):
-        """From now on requests are held to the rules."""
-        self.holds = test not in NOT_HELD
+    def enable(self, test):
+        """Turns the checks on, unless `test` is exempt."""
+        self.enforcing = test not in UNCHECKED
 
     def set_second(self, seconds):
         self.times.second = float(seconds)
 
 
 def canonical(asked):
-    """Takes the host's part off all IPv4 blocks; says whether there was one."""
+    """Clears the host bits of all IPv4 blocks. Returns whether any were set."""
     changed = False
     for name, value in asked.items():
         if isinstance(value, (dict, list)):

@@ -1,5 +1,5 @@
-"""The conditions of strict_rules.py: each looks at a request, and at what moto holds, and says whether AWS refuses it. What it gives, if it
-is a text or a number, stands in the message."""
+"""The conditions of strict_rules.py. Each takes a request, reads moto's state, and returns a true value if AWS rejects
+the request. A string or number that it returns goes into the error message."""
 import base64
 import ipaddress
 import json
@@ -15,12 +15,12 @@ GLOBAL = ("iam", "route53", "s3")
 
 
 def aws(call, service):
-    """What moto holds of a service in the request's region."""
+    """Returns moto's backend of a service in the request's region."""
     return backends.get_backend(service)[DEFAULT_ACCOUNT_ID]["aws" if service in GLOBAL else call.region]
 
 
 def values(call, paths):
-    """All values at these paths of the request, through lists: "Tags.Key TagSpecifications.Tags.Key"."""
+    """Returns all values at these paths of the request, such as "Tags.Key TagSpecifications.Tags.Key"."""
     return [value for path in paths.split() for value in objects(call.asked, path)]
 
 
@@ -55,7 +55,7 @@ def many(path, limit):
 
 
 def twice(path):
-    """The same value two times."""
+    """Finds a value that occurs twice."""
     def condition(call):
         found = values(call, path)
         return next((value for value in found if found.count(value) > 1), None)
@@ -67,7 +67,7 @@ def together(*members):
 
 
 def without(member, *needed):
-    """`member` needs one of the others."""
+    """Rejects `member` unless one of `needed` is set."""
     return lambda call: call.asked.get(member) and not any(call.asked.get(other) for other in needed)
 
 
@@ -85,7 +85,7 @@ TARGETS = ("CarrierGatewayId", "CoreNetworkArn", "EgressOnlyInternetGatewayId", 
            "NatGatewayId", "NetworkInterfaceId", "OdbNetworkArn", "TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId")
 DESTINATIONS = ("DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId")
 MAPPED = "BlockDeviceMappings.Ebs LaunchTemplateData.BlockDeviceMappings.Ebs"
-# GiB, then IOPS that may be asked for.
+# The minimum and maximum size in GiB, then the minimum and maximum IOPS.
 VOLUMES = {"gp2": (1, 16384), "gp3": (1, 65536, 3000, 80000), "io1": (4, 16384, 100, 64000), "io2": (4, 65536, 100, 256000),
            "st1": (125, 16384), "sc1": (125, 16384), "standard": (1, 1024)}
 
@@ -111,14 +111,14 @@ def default_group(call):
 
 
 def interfaces(call):
-    """Those that are there; moto keeps the ones of instances and gateways that are gone."""
+    """Returns the existing network interfaces. moto also keeps those of terminated instances and deleted gateways."""
     ec2 = aws(call, "ec2")
     gone = {gateway._eni.id for gateway in ec2.nat_gateways.values() if gateway.state == "deleted"}
     return [one for one in ec2.enis.values() if one.id not in gone and (not one.instance or one.instance.state != "terminated")]
 
 
 def users_of_group(call, group):
-    """Everything that has an interface in the group."""
+    """Yields everything that has an interface in the security group."""
     ec2 = aws(call, "ec2")
     yield from (one.id for one in interfaces(call) if group in [each.id for each in one.group_set])
     yield from (one.id for one in ec2.all_instances() if one.state != "terminated" and group in [each.id for each in one.security_groups])
@@ -144,18 +144,18 @@ SOURCES = ("CidrIpv4", "CidrIpv6", "PrefixListId", "ReferencedGroupId")
 
 
 def other_source(call):
-    """A rule for addresses stays one for addresses, one for a group one for groups."""
+    """Rejects a change of a rule's kind of source, such as from a CIDR block to a group."""
     group = group_of(call)
     for each in call.asked.get("SecurityGroupRules", []):
         rule = group and group.get_rule(each["SecurityGroupRuleId"])
-        now = rule and next(kind for kind, held in zip(SOURCES, (rule.cidr_ipv4, rule.cidr_ipv6, rule.prefix_list_id, rule.source_group), strict=True) if held)
-        wanted = next((kind for kind in SOURCES if kind in each["SecurityGroupRule"]), now)
-        if wanted != now:
-            return f"'{rule.id}'. You may not specify a {wanted} for an existing {now} rule"
+        now = rule and next(kind for kind, existing in zip(SOURCES, (rule.cidr_ipv4, rule.cidr_ipv6, rule.prefix_list_id, rule.source_group), strict=True) if existing)
+        requested = next((kind for kind in SOURCES if kind in each["SecurityGroupRule"]), now)
+        if requested != now:
+            return f"'{rule.id}'. You may not specify a {requested} for an existing {now} rule"
     return None
 
 
-def ports_turned_round(call):
+def ports_reversed(call):
     return any(rule["FromPort"] > rule["ToPort"] for rule in [call.asked, *values(call, "IpPermissions")]
                if rule.get("IpProtocol") in ("tcp", "udp", "6", "17") and "FromPort" in rule and "ToPort" in rule)
 
@@ -171,12 +171,12 @@ def same_tags(call):
 
 
 def launched(call):
-    """What RunInstances would launch: its own arguments over those of its template."""
-    said = {}
+    """Returns the parameters of RunInstances merged over those of its launch template."""
+    params = {}
     template = call.asked.get("LaunchTemplate")
     if template:
-        said = template_data(call, template)
-    return {**said, **call.asked}
+        params = template_data(call, template)
+    return {**params, **call.asked}
 
 
 def template_data(call, template):
@@ -194,32 +194,32 @@ def no_credits(name):
 
 
 def credits_without_burst(call):
-    said = launched(call)
-    return bool(said.get("CreditSpecification")) and no_credits(said.get("InstanceType"))
+    params = launched(call)
+    return bool(params.get("CreditSpecification")) and no_credits(params.get("InstanceType"))
 
 
 def instances(call, path):
-    wanted = values(call, path)
-    return [one for one in aws(call, "ec2").all_instances() if one.id in wanted]
+    requested = values(call, path)
+    return [one for one in aws(call, "ec2").all_instances() if one.id in requested]
 
 
-def credits_asked_without_burst(call):
+def credits_requested_without_burst(call):
     return next((one.id for one in instances(call, "InstanceIds InstanceCreditSpecifications.InstanceId") if no_credits(one.instance_type)), None)
 
 
-def image(call, said):
-    return aws(call, "ec2").amis.get(said.get("ImageId"))
+def image(call, params):
+    return aws(call, "ec2").amis.get(params.get("ImageId"))
 
 
 def no_image(call):
-    said = launched(call)
-    wanted = said.get("ImageId") or ""
-    return wanted if wanted.startswith("ami-") and not image(call, said) else None
+    params = launched(call)
+    requested = params.get("ImageId") or ""
+    return requested if requested.startswith("ami-") and not image(call, params) else None
 
 
 def other_architecture(call):
-    said = launched(call)
-    known, found = INSTANCE_TYPES.get(said.get("InstanceType")), image(call, said)
+    params = launched(call)
+    known, found = INSTANCE_TYPES.get(params.get("InstanceType")), image(call, params)
     return found.architecture if known and found and found.architecture not in known["ProcessorInfo"]["SupportedArchitectures"] else None
 
 
@@ -229,9 +229,9 @@ def no_such_key(call):
 
 
 def group_of_other_network(call):
-    ec2, said = aws(call, "ec2"), launched(call)
-    places = [(said.get("SubnetId"), said.get("SecurityGroupIds", []))]
-    places += [(card.get("SubnetId"), card.get("Groups", [])) for card in said.get("NetworkInterfaces", [])]
+    ec2, params = aws(call, "ec2"), launched(call)
+    places = [(params.get("SubnetId"), params.get("SecurityGroupIds", []))]
+    places += [(card.get("SubnetId"), card.get("Groups", [])) for card in params.get("NetworkInterfaces", [])]
     for subnet, groups in places:
         network = next((zone[subnet].vpc_id for zone in ec2.subnets.values() if subnet in zone), None)
         for group in groups:
@@ -245,10 +245,10 @@ def user_data_too_long(call):
     return any(len(base64.b64decode(data)) > 16384 for data in values(call, "UserData LaunchTemplateData.UserData"))
 
 
-def too_small_for(call, said):
-    """The first volume that would be smaller than the image's snapshot."""
-    found = image(call, said)
-    for device in said.get("BlockDeviceMappings", []) if found else []:
+def too_small_for(call, params):
+    """Returns the first volume that would be smaller than the image's snapshot."""
+    found = image(call, params)
+    for device in params.get("BlockDeviceMappings", []) if found else []:
         size = device.get("Ebs", {}).get("VolumeSize")
         needed = found.block_device_mappings[0]["Ebs"]["VolumeSize"]
         if size and device.get("DeviceName") == found.root_device_name and int(size) < needed:
@@ -307,8 +307,8 @@ WORDS = {word[0].lower() + word[1:]: word for word in STOPPED}
 
 
 def must_be_stopped(call):
-    said = set(call.asked) | {WORDS.get(call.asked.get("Attribute"))}
-    return next((one.id for one in instances(call, "InstanceId") if one.state != "stopped"), None) if said & set(STOPPED) else None
+    params = set(call.asked) | {WORDS.get(call.asked.get("Attribute"))}
+    return next((one.id for one in instances(call, "InstanceId") if one.state != "stopped"), None) if params & set(STOPPED) else None
 
 
 def volume_of_wrong_size(call):
@@ -337,7 +337,7 @@ def volume_in_other_zone(call):
 
 
 def endpoint_kind(kind, *members):
-    """Members that only endpoints of other kinds have."""
+    """Rejects members that belong to other kinds of endpoints."""
     return lambda call: call.asked.get("VpcEndpointType", "Gateway") == kind and any(call.asked.get(member) for member in members)
 
 
@@ -352,9 +352,9 @@ def service_elsewhere(call):
 
 
 def table_has_endpoint(call):
-    said = call.asked
-    return next((table for one in aws(call, "ec2").vpc_end_points.values() if one.state != "deleted" and one.service_name == said.get("ServiceName")
-                 for table in said.get("RouteTableIds", []) if table in (one.route_table_ids or [])), None)
+    params = call.asked
+    return next((table for one in aws(call, "ec2").vpc_end_points.values() if one.state != "deleted" and one.service_name == params.get("ServiceName")
+                 for table in params.get("RouteTableIds", []) if table in (one.route_table_ids or [])), None)
 
 
 # --- EC2 Auto Scaling
@@ -364,26 +364,26 @@ def group_now(call):
 
 
 def sizes(call):
-    """Smallest, wanted and largest, as they will be."""
+    """Returns the minimum, desired and maximum size after the request."""
     now = group_now(call)
     kept = (now.min_size, now.desired_capacity, now.max_size) if now else (None, None, None)
-    smallest, wanted, largest = (call.asked.get(name, old) for name, old in zip(("MinSize", "DesiredCapacity", "MaxSize"), kept, strict=True))
-    return smallest, smallest if wanted is None else wanted, largest
+    smallest, requested, largest = (call.asked.get(name, old) for name, old in zip(("MinSize", "DesiredCapacity", "MaxSize"), kept, strict=True))
+    return smallest, smallest if requested is None else requested, largest
 
 
-def smallest_above_largest(call):
+def min_above_max(call):
     smallest, _, largest = sizes(call)
     return None not in (smallest, largest) and smallest > largest
 
 
-def wanted_outside(call):
-    smallest, wanted, largest = sizes(call)
-    if None in (smallest, wanted, largest) or "DesiredCapacity" not in call.asked:
+def desired_out_of_bounds(call):
+    smallest, requested, largest = sizes(call)
+    if None in (smallest, requested, largest) or "DesiredCapacity" not in call.asked:
         return None
-    return None if smallest <= wanted <= largest else f"Desired capacity:{wanted} must be between the specified min size:{smallest} and max size:{largest}"
+    return None if smallest <= requested <= largest else f"Desired capacity:{requested} must be between the specified min size:{smallest} and max size:{largest}"
 
 
-def short_life(call):
+def lifetime_too_short(call):
     return 0 < call.asked.get("MaxInstanceLifetime", 0) < 86400
 
 
@@ -393,14 +393,14 @@ def group_has_instances(call):
 
 
 def not_launchable(call):
-    """A group's template is tried out when the group gets it."""
+    """Validates a launch template when a group gets it."""
     template = call.asked.get("LaunchTemplate") or first(call, "MixedInstancesPolicy.LaunchTemplate.LaunchTemplateSpecification")
-    said = template_data(call, template) if template else {}
-    return too_small_for(call, said)
+    params = template_data(call, template) if template else {}
+    return too_small_for(call, params)
 
 
 def managed(call):
-    """The group of the instance that is named."""
+    """Returns the group of the instance that the request names."""
     return next((group for group in aws(call, "autoscaling").autoscaling_groups.values()
                  if call.asked["InstanceId"] in [each.instance.id for each in group.instance_states]), None)
 
@@ -409,7 +409,7 @@ def not_managed(call):
     return None if managed(call) else call.asked["InstanceId"]
 
 
-def below_smallest(call):
+def below_min(call):
     group = managed(call)
     return group and call.asked["ShouldDecrementDesiredCapacity"] and group.desired_capacity <= group.min_size and str(group.min_size)
 
@@ -421,7 +421,7 @@ def no_such_balancer(call):
 # --- IAM
 
 def same_name(member, attribute, kind):
-    """IAM does not tell names by case."""
+    """Finds an existing name. IAM ignores case."""
     return lambda call: next((one.name for one in getattr(aws(call, "iam"), attribute).values()
                               if one.name.lower() == call.asked[member].lower()), None) and f"{kind} with name {call.asked[member]}"
 
@@ -435,13 +435,13 @@ def document_too_long(limit):
 
 
 def inline_too_long(kind, limit):
-    """All inline policies of one identity together."""
+    """Checks the total size of an identity's inline policies."""
     def condition(call):
         iam, name = aws(call, "iam"), call.asked[f"{kind}Name"]
         found = next((one for one in getattr(iam, f"{kind.lower()}s").values() if one.name == name), None)
-        held = {} if found is None else found.policies
+        existing = {} if found is None else found.policies
         return found is not None and without_space(call.asked["PolicyDocument"]) + sum(
-            without_space(text if isinstance(text, str) else json.dumps(text)) for name, text in dict(held).items() if name != call.asked["PolicyName"]) > limit
+            without_space(text if isinstance(text, str) else json.dumps(text)) for name, text in dict(existing).items() if name != call.asked["PolicyName"]) > limit
     return condition
 
 
@@ -463,7 +463,7 @@ def policy_attached(call):
     return policy and policy.attachment_count > 0
 
 
-def user_has_things(call):
+def user_has_dependents(call):
     user = aws(call, "iam").users.get(call.asked["UserName"])
     return user and (user.access_keys or user.policies or user.managed_policies)
 
@@ -489,12 +489,12 @@ def key_too_long(call):
     return len(call.asked.get("Key", "").encode()) > 1024
 
 
-def lists_off(call):
-    """A bucket has no access control lists unless its ownership is another than the default."""
-    found, said = bucket(call), call.asked
-    wanted = said.get("ACL") not in (None, "private", "bucket-owner-full-control") or any(name.startswith("Grant") for name in said) or "AccessControlPolicy" in said
-    ownership = said.get("ObjectOwnership") if call.operation == "CreateBucket" else found and found.ownership_rule
-    return wanted and ownership in (None, "BucketOwnerEnforced")
+def acls_disabled(call):
+    """Rejects ACLs on a bucket with the default object ownership."""
+    found, params = bucket(call), call.asked
+    requested = params.get("ACL") not in (None, "private", "bucket-owner-full-control") or any(name.startswith("Grant") for name in params) or "AccessControlPolicy" in params
+    ownership = params.get("ObjectOwnership") if call.operation == "CreateBucket" else found and found.ownership_rule
+    return requested and ownership in (None, "BucketOwnerEnforced")
 
 
 def policy_no_json(call):
@@ -543,8 +543,8 @@ def locked_bucket_suspended(call):
 
 
 def locked_without_checksum(call):
-    said = call.asked
-    return any(name.startswith("ObjectLock") for name in said) and not any(name.startswith(("ContentMD5", "Checksum")) for name in said)
+    params = call.asked
+    return any(name.startswith("ObjectLock") for name in params) and not any(name.startswith(("ContentMD5", "Checksum")) for name in params)
 
 
 # --- Route 53
@@ -566,7 +566,7 @@ def same_reference(call):
 
 
 def neither_alias_nor_values(call):
-    """Exactly one of an alias, or values with a time to live."""
+    """Requires either an alias, or values with a TTL."""
     return next((f"[Name={one['Name']}, Type={one['Type']}]" for one in changed(call) if not one.get("TrafficPolicyInstanceId")
                  and (("AliasTarget" in one) == ("ResourceRecords" in one and "TTL" in one) or "AliasTarget" in one and "TTL" in one)), None)
 
@@ -584,17 +584,17 @@ def no_address(call):
     return None
 
 
-def alias_name_at_apex(call):
-    held = zone(call)
-    return next((one["Name"] for one in changed(call) if held and one["Type"] == "CNAME" and one["Name"].rstrip(".") == held.name.rstrip(".")), None)
+def cname_at_apex(call):
+    existing = zone(call)
+    return next((one["Name"] for one in changed(call) if existing and one["Type"] == "CNAME" and one["Name"].rstrip(".") == existing.name.rstrip(".")), None)
 
 
-def alias_name_beside_others(call):
-    """A CNAME stands alone."""
-    held = zone(call)
+def cname_with_other_records(call):
+    """Rejects a CNAME that shares its name with another record."""
+    existing = zone(call)
     batch = [(change["Action"], change["ResourceRecordSet"]) for change in values(call, "ChangeBatch.Changes")]
     gone = {(one["Name"].rstrip("."), one["Type"]) for action, one in batch if action == "DELETE"}
-    there = {(one.name.rstrip("."), one.type) for one in held.rrsets} - gone if held else set()
+    there = {(one.name.rstrip("."), one.type) for one in existing.rrsets} - gone if existing else set()
     return next((one["Name"] for one in changed(call) for name, kind in there
                  if name == one["Name"].rstrip(".") and kind != one["Type"] and "CNAME" in (kind, one["Type"])), None)
 
@@ -630,7 +630,7 @@ def network_knows_name(call):
 
 def zones_of(call, path="Subnets SubnetMappings.SubnetId"):
     found = aws(call, "ec2").subnets
-    return [zone for subnet in values(call, path) for zone, held in found.items() if subnet in held]
+    return [zone for subnet in values(call, path) for zone, existing in found.items() if subnet in existing]
 
 
 def same_zone(call):
@@ -641,10 +641,10 @@ def one_zone(call):
     return call.asked.get("Type", "application") == "application" and len(set(zones_of(call))) < 2
 
 
-def no_way_out(call):
-    """A balancer for the internet in a network without a gateway."""
-    ec2, wanted = aws(call, "ec2"), values(call, "Subnets SubnetMappings.SubnetId")
-    networks = {held[subnet].vpc_id for held in ec2.subnets.values() for subnet in wanted if subnet in held}
+def no_internet_gateway(call):
+    """Rejects an internet-facing load balancer in a VPC without an internet gateway."""
+    ec2, requested = aws(call, "ec2"), values(call, "Subnets SubnetMappings.SubnetId")
+    networks = {existing[subnet].vpc_id for existing in ec2.subnets.values() for subnet in requested if subnet in existing}
     reached = {one.vpc.id for one in ec2.internet_gateways.values() if one.vpc}
     return call.asked.get("Scheme") != "internal" and next(iter(networks - reached), None)
 
@@ -683,7 +683,7 @@ def passwords_too_short(call):
 
 
 def too_little_storage(call):
-    """For the types of today; magnetic storage may be smaller."""
+    """Checks the minimum size of the storage type. Magnetic storage may be smaller."""
     smallest = {"io1": 100, "io2": 100, "standard": 5}.get(call.asked.get("StorageType"), 20)
     storage = call.asked.get("AllocatedStorage")
     return storage is not None and not call.asked["Engine"].startswith("aurora") and storage < smallest and str(storage)
@@ -729,7 +729,7 @@ def shrinks(call):
     return now and call.asked.get("AllocatedStorage") is not None and call.asked["AllocatedStorage"] < now.allocated_storage
 
 
-def no_last_snapshot(call):
+def no_final_snapshot(call):
     now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
     return now and not now.is_replica and not call.asked.get("SkipFinalSnapshot") and not call.asked.get("FinalDBSnapshotIdentifier")
 
@@ -756,7 +756,7 @@ def archive_of_others(call):
 # --- CloudTrail
 
 def bucket_closed_to_trails(call):
-    """The bucket's policy has to let CloudTrail read the access list and write."""
+    """Requires a bucket policy that lets CloudTrail read the ACL and write objects."""
     found = bucket_named(call, call.asked.get("S3BucketName"))
     if not found:
         return None
@@ -779,12 +779,12 @@ def key(call):
     return aws(call, "kms").keys.get((call.asked.get("KeyId") or "").rpartition("/")[2])
 
 
-def key_going(call):
+def key_pending_deletion(call):
     found = key(call)
     return found.arn if found and found.key_state == "PendingDeletion" else None
 
 
-def key_does_not_turn(call):
+def key_cannot_rotate(call):
     found = key(call)
     return found and found.key_spec != "SYMMETRIC_DEFAULT"
 
@@ -802,13 +802,13 @@ def key_policy_locks_out(call):
 # --- Systems Manager
 
 def parameter(call):
-    held = aws(call, "ssm")._parameters.get(call.asked["Name"])
-    return held[-1] if held else None
+    existing = aws(call, "ssm")._parameters.get(call.asked["Name"])
+    return existing[-1] if existing else None
 
 
 def value_too_long(call):
-    held = parameter(call)
-    advanced = call.asked.get("Tier") in ("Advanced", "Intelligent-Tiering") or held and held.tier == "Advanced"
+    existing = parameter(call)
+    advanced = call.asked.get("Tier") in ("Advanced", "Intelligent-Tiering") or existing and existing.tier == "Advanced"
     return len(call.asked.get("Value", "").encode()) > (8192 if advanced else 4096)
 
 
@@ -826,12 +826,12 @@ def value_unlike_pattern(call):
 
 
 def back_to_standard(call):
-    held = parameter(call)
-    return held and held.tier == "Advanced" and call.asked.get("Tier") == "Standard"
+    existing = parameter(call)
+    return existing and existing.tier == "Advanced" and call.asked.get("Tier") == "Standard"
 
 
 # --- Secrets Manager
 
-def secret_going(call):
+def secret_pending_deletion(call):
     found = aws(call, "secretsmanager").secrets.get(call.asked.get("SecretId") or call.asked.get("Name"))
     return found and found.deleted_date is not None

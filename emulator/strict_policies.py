@@ -1,8 +1,8 @@
-"""What IAM allows: requests of a user or a role that moto knows are held to their policies, with resources and conditions, which moto's own
-checks leave out. Whoever moto does not know is the owner of the account, and may do everything.
+"""Checks the requests of users and roles against their IAM policies, including the resources and conditions that moto
+ignores. A caller that moto does not know is the account's owner, and may do everything.
 
-Names and resources of actions are those of https://docs.aws.amazon.com/service-authorization/latest/reference/, and so are the actions that
-are needed beside an operation's own."""
+Actions, their resources and their dependent actions follow
+https://docs.aws.amazon.com/service-authorization/latest/reference/."""
 import fnmatch
 import re
 
@@ -10,11 +10,11 @@ from moto.core import DEFAULT_ACCOUNT_ID
 from moto.iam import access_control
 
 from .strict_conditions import aws, listed
-from .strict_models import Refused
+from .strict_models import Rejected
 
 PREFIXES = {"efs": "elasticfilesystem", "elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}
 
-# What S3 calls otherwise than its API.
+# S3 operations whose IAM action has another name.
 OF_S3 = {
     "DeleteBucketEncryption": "PutEncryptionConfiguration", "DeleteBucketLifecycle": "PutLifecycleConfiguration",
     "DeleteBucketOwnershipControls": "PutBucketOwnershipControls", "DeleteBucketTagging": "PutBucketTagging",
@@ -25,7 +25,7 @@ OF_S3 = {
     "PutBucketLifecycleConfiguration": "PutLifecycleConfiguration", "PutPublicAccessBlock": "PutBucketPublicAccessBlock",
 }
 
-# Members that name an object, and how its ARN ends.
+# Members that name an object, with the resource type in its ARN.
 OF_IAM = (("InstanceProfileName", "instance-profile/"), ("RoleName", "role/"), ("UserName", "user/"), ("GroupName", "group/"),
           ("ServerCertificateName", "server-certificate/"), ("PolicyName", "policy/"))
 OF_RDS = (("DBInstanceIdentifier", "db:"), ("DBSubnetGroupName", "subgrp:"), ("DBParameterGroupName", "pg:"), ("FinalDBSnapshotIdentifier", "snapshot:"),
@@ -37,30 +37,30 @@ def arn(call, service, resource, region=None):
 
 
 def resources(call):
-    """The ARNs that an operation is about; "*" where its actions can't be narrowed, or AWS gives the name."""
-    said, reads = call.asked, call.operation.startswith(("Describe", "List"))
+    """Returns the ARNs that an operation affects, or "*" if its action takes no resource or AWS chooses the name."""
+    params, reads = call.asked, call.operation.startswith(("Describe", "List"))
     if call.service == "s3":
-        name = f"arn:aws:s3:::{said.get('Bucket', '')}"
+        name = f"arn:aws:s3:::{params.get('Bucket', '')}"
         if call.operation == "DeleteObjects":
-            return [f"{name}/{one['Key']}" for one in said["Delete"]["Objects"]]
-        return [f"{name}/{said['Key']}" if "Key" in said else name] if "Bucket" in said else ["*"]
+            return [f"{name}/{one['Key']}" for one in params["Delete"]["Objects"]]
+        return [f"{name}/{params['Key']}" if "Key" in params else name] if "Bucket" in params else ["*"]
     if call.service == "iam":
-        return next(([arn(call, "iam", kind + said[member], "")] for member, kind in OF_IAM if member in said), ["*"])
+        return next(([arn(call, "iam", kind + params[member], "")] for member, kind in OF_IAM if member in params), ["*"])
     if call.service == "rds" and not reads:
-        found = [arn(call, "rds", kind + said[member]) for member, kind in OF_RDS if said.get(member)]
-        return [said["ResourceName"]] if "ResourceName" in said else found or ["*"]
+        found = [arn(call, "rds", kind + params[member]) for member, kind in OF_RDS if params.get(member)]
+        return [params["ResourceName"]] if "ResourceName" in params else found or ["*"]
     if call.service == "autoscaling" and not reads:
-        name = said.get("AutoScalingGroupName") or next((tag["ResourceId"] for tag in said.get("Tags", [])), None) or group_of(call)
+        name = params.get("AutoScalingGroupName") or next((tag["ResourceId"] for tag in params.get("Tags", [])), None) or group_of(call)
         return [arn(call, "autoscaling", f"autoScalingGroup:8-4:autoScalingGroupName/{name}")]
     if call.service == "elb" and not reads:
-        return [arn(call, "elasticloadbalancing", f"loadbalancer/{name}") for name in said.get("LoadBalancerNames") or [said["LoadBalancerName"]]]
+        return [arn(call, "elasticloadbalancing", f"loadbalancer/{name}") for name in params.get("LoadBalancerNames") or [params["LoadBalancerName"]]]
     if call.service == "cloudtrail" and call.operation != "DescribeTrails":
-        names = said.get("ResourceIdList") or [said.get("Name") or said.get("TrailName") or said.get("ResourceId")]
+        names = params.get("ResourceIdList") or [params.get("Name") or params.get("TrailName") or params.get("ResourceId")]
         return [name if name.startswith("arn:") else arn(call, "cloudtrail", f"trail/{name}") for name in names]
     if call.service == "ssm" and call.operation != "DescribeParameters":
-        return [arn(call, "ssm", "parameter/" + name.lstrip("/")) for name in said.get("Names") or [said.get("Name") or said["ResourceId"]]]
-    if call.service == "secretsmanager" and "SecretId" in said:
-        return [said["SecretId"] if said["SecretId"].startswith("arn:") else arn(call, "secretsmanager", f"secret:{said['SecretId']}")]
+        return [arn(call, "ssm", "parameter/" + name.lstrip("/")) for name in params.get("Names") or [params.get("Name") or params["ResourceId"]]]
+    if call.service == "secretsmanager" and "SecretId" in params:
+        return [params["SecretId"] if params["SecretId"].startswith("arn:") else arn(call, "secretsmanager", f"secret:{params['SecretId']}")]
     return ["*"]
 
 
@@ -77,36 +77,36 @@ def passed(service):
     return {"iam:PassedToService": f"{service}.amazonaws.com"}
 
 
-def beside(call):
-    """Actions that the reference lists as dependent on the operation's own, for what this request asks: action, resource, context."""
-    said, name = call.asked, f"{call.service}:{call.operation}"
+def dependent_actions(call):
+    """Yields (action, resource, context) for the dependent actions that this request needs."""
+    params, name = call.asked, f"{call.service}:{call.operation}"
     own = resources(call)[0]
-    if call.service == "ec2" and said.get("TagSpecifications") and call.operation != "CreateLaunchTemplateVersion":
+    if call.service == "ec2" and params.get("TagSpecifications") and call.operation != "CreateLaunchTemplateVersion":
         yield "ec2:CreateTags", "*", {}
     tagging = {"iam:CreateRole": "iam:TagRole", "iam:CreateInstanceProfile": "iam:TagInstanceProfile", "iam:CreateUser": "iam:TagUser", "iam:UploadServerCertificate": "iam:TagServerCertificate",
                "rds:CreateDBInstance": "rds:AddTagsToResource", "rds:CreateDBSubnetGroup": "rds:AddTagsToResource", "efs:CreateFileSystem": "elasticfilesystem:TagResource",
                "elb:CreateLoadBalancer": "elasticloadbalancing:AddTags", "elbv2:CreateLoadBalancer": "elasticloadbalancing:AddTags", "ssm:PutParameter": "ssm:AddTagsToResource",
                "cloudtrail:CreateTrail": "cloudtrail:AddTags", "kms:CreateKey": "kms:TagResource", "secretsmanager:CreateSecret": "secretsmanager:TagResource"}
-    if name in tagging and (said.get("Tags") or said.get("TagsList")):
+    if name in tagging and (params.get("Tags") or params.get("TagsList")):
         yield tagging[name], own, {}
     if name == "iam:AddRoleToInstanceProfile":
-        yield "iam:PassRole", role(call, said["RoleName"]), passed("ec2")
-    if name in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup") and (said.get("LaunchTemplate") or said.get("MixedInstancesPolicy")):
+        yield "iam:PassRole", role(call, params["RoleName"]), passed("ec2")
+    if name in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup") and (params.get("LaunchTemplate") or params.get("MixedInstancesPolicy")):
         yield "ec2:RunInstances", "*", {}
-    if name == "rds:CreateDBInstance" and said.get("MonitoringRoleArn"):
-        yield "iam:PassRole", said["MonitoringRoleArn"], passed("monitoring.rds")
+    if name == "rds:CreateDBInstance" and params.get("MonitoringRoleArn"):
+        yield "iam:PassRole", params["MonitoringRoleArn"], passed("monitoring.rds")
     if name == "efs:CreateMountTarget":
         yield from ((f"ec2:{action}", "*", {}) for action in ("DescribeSubnets", "DescribeNetworkInterfaces", "CreateNetworkInterface"))
     if name == "efs:DescribeMountTargetSecurityGroups":
         yield "ec2:DescribeNetworkInterfaceAttribute", "*", {}
     if name == "efs:DeleteMountTarget":
         yield "ec2:DeleteNetworkInterface", "*", {}
-    if name == "route53:CreateHostedZone" and said.get("VPC"):
+    if name == "route53:CreateHostedZone" and params.get("VPC"):
         yield "ec2:DescribeVpcs", "*", {}
 
 
 def needed(call):
-    """All that IAM looks for: (action, ARN, context)."""
+    """Lists every (action, ARN, context) that IAM checks for the request."""
     action = call.operation
     if call.service == "s3":
         action = OF_S3.get(action, action)
@@ -116,13 +116,13 @@ def needed(call):
             action += "Version"
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
     own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", one, context) for one in resources(call)]
-    return own + list(beside(call))
+    return own + list(dependent_actions(call))
 
 
-# --- who asks, and what that one may
+# --- the caller and its permissions
 
 def identity(call, request):
-    """The user or the role that signed the request, as moto knows it; None for the owner of the account."""
+    """Returns the user or role that signed the request, or None for the account's owner."""
     key = re.search(r"Credential=([^/]+)/", request.headers.get("Authorization", ""))
     try:
         return key and access_control.create_access_key(DEFAULT_ACCOUNT_ID, "aws", key[1], request.headers)
@@ -139,15 +139,15 @@ def fits(text, patterns, variables):
     return False
 
 
-def holds(condition, context, variables):
-    """StringEquals and StringLike, which are all that the platform's policies have. Everything is in one account."""
+def condition_matches(condition, context, variables):
+    """Evaluates StringEquals and StringLike, the only operators in the platform's policies. There is one account."""
     context = {"s3:ResourceAccount": DEFAULT_ACCOUNT_ID, "aws:ResourceAccount": DEFAULT_ACCOUNT_ID, **context}
     for operator, keys in condition.items():
-        for key, wanted in keys.items():
+        for key, requested in keys.items():
             if key not in context:
                 if not operator.endswith("IfExists"):
                     return False
-            elif operator.startswith("StringLike") and not fits(context[key], wanted, variables) or operator.startswith("StringEquals") and context[key] not in listed(wanted):
+            elif operator.startswith("StringLike") and not fits(context[key], requested, variables) or operator.startswith("StringEquals") and context[key] not in listed(requested):
                 return False
     return True
 
@@ -157,7 +157,7 @@ def allowed(policies, action, resource, context, variables):
     for policy in policies:
         for one in listed(access_control.IAMPolicy(policy)._policy_json["Statement"]):
             if fits(action.lower(), [each.lower() for each in listed(one["Action"])], {}) and fits(resource, one["Resource"], variables) \
-                    and holds(one.get("Condition", {}), context, variables):
+                    and condition_matches(one.get("Condition", {}), context, variables):
                 if one["Effect"] == "Deny":
                     return False
                 answer = True
@@ -168,7 +168,7 @@ CODES = {"ec2": "UnauthorizedOperation", "query": "AccessDenied", "rest-xml": "A
 
 
 def check(call, request):
-    """Raises AWS's refusal where a policy does not allow what is asked."""
+    """Raises AWS's error unless the caller's policies allow the request."""
     who = identity(call, request)
     if not who or (call.service, call.operation) == ("sts", "GetCallerIdentity"):
         return
@@ -177,30 +177,30 @@ def check(call, request):
         if not allowed(policies, action, resource, context, variables):
             raise denied(call, who, action, resource)
     if call.service == "s3" and call.operation in ("GetObject", "HeadObject") and not may_know(call, policies, variables):
-        raise Refused("AccessDenied", "Access Denied")
+        raise Rejected("AccessDenied", "Access Denied")
 
 
 def require(call, request, action, resource, context):
-    """Raises AWS's refusal unless the caller may also do this."""
+    """Raises AWS's error unless the caller may also perform `action`."""
     who = identity(call, request)
     if who and not allowed(who.collect_policies(), action, resource, context, {"aws:userid": user_id(call, who)}):
         raise denied(call, who, action, resource)
 
 
 def denied(call, who, action, resource):
-    return Refused(CODES.get(call.protocol, "AccessDeniedException"),
+    return Rejected(CODES.get(call.protocol, "AccessDeniedException"),
                    f"{who.arn} is not authorized to perform: {action} on resource: {resource}")
 
 
 def user_id(call, who):
-    """A role's id and the name of its session; that of an instance is the instance's id."""
+    """Returns the value of aws:userid. The session name of an instance's role is the instance id."""
     if hasattr(who, "_owner_role_name"):
         return f"{aws(call, 'iam').get_role(who._owner_role_name).id}:{who._session_name}"
     return who._owner_user_name
 
 
 def may_know(call, policies, variables):
-    """That an object is missing is told to those alone who may list the bucket, asked without a prefix.
+    """Returns whether the caller may learn that an object is missing. That needs s3:ListBucket without a prefix.
     https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html"""
     bucket = aws(call, "s3").buckets.get(call.asked["Bucket"])
     return not bucket or call.asked["Key"] in bucket.keys or allowed(policies, "s3:ListBucket", f"arn:aws:s3:::{bucket.name}", {}, variables)

@@ -1,5 +1,5 @@
-"""What AWS refuses beyond its models, a rule a line: operations, condition, AWS's code and message, and where AWS says so. In the message {}
-is what the condition found. The conditions are functions of strict_conditions.py."""
+"""Rules that AWS enforces beyond its models. Each entry has operations, a condition from strict_conditions.py, AWS's
+error code and message, and the page that documents it. The condition's result replaces {} in the message."""
 import collections
 import dataclasses
 import re
@@ -17,7 +17,7 @@ from .strict_conditions import (
     twice,
     unlike,
 )
-from .strict_models import Refused
+from .strict_models import Rejected
 
 EC2 = "https://docs.aws.amazon.com/AWSEC2/latest/APIReference/"
 EC2_ERRORS = EC2 + "errors-overview.html"
@@ -66,7 +66,7 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("ec2:DeleteSecurityGroup", on.group_referenced, "DependencyViolation", "resource {} has a dependent object", EC2 + "API_DeleteSecurityGroup.html"),
     ("ec2:ModifySecurityGroupRules", on.other_source, "InvalidParameterValue", "Invalid rule type for security group rule {}.", EC2 + "API_ModifySecurityGroupRules.html"),
     (AUTHORIZING, on.no_ports, "InvalidParameterValue", "Invalid value 'Must specify both from and to ports with TCP/UDP.' for portRange.", EC2 + "API_IpPermission.html"),
-    (AUTHORIZING, on.ports_turned_round, "InvalidParameterValue", "Invalid TCP port range", EC2 + "API_IpPermission.html"),
+    (AUTHORIZING, on.ports_reversed, "InvalidParameterValue", "Invalid TCP port range", EC2 + "API_IpPermission.html"),
     (AUTHORIZING, outside("FromPort ToPort IpPermissions.FromPort IpPermissions.ToPort", -1, 65535), "InvalidParameterValue", "Invalid value '{}' for port", EC2 + "API_IpPermission.html"),
     (AUTHORIZING + " ec2:ModifySecurityGroupRules", longer(DESCRIBED, 255), "InvalidParameterValue", "Invalid rule description '{}': it is longer than 255 characters", EC2 + "API_IpRange.html"),
     (AUTHORIZING + " ec2:ModifySecurityGroupRules", unlike(DESCRIBED, OF_GROUPS), "InvalidParameterValue", "Invalid rule description. Valid descriptions are strings less than 256 characters from the following set:  a-zA-Z0-9. _-:/()#,@[]+=&;{{}}!$*", EC2 + "API_IpRange.html"),
@@ -82,7 +82,7 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("ec2:RunInstances", on.volume_too_small, "InvalidBlockDeviceMapping", "{}", EC2 + "API_EbsBlockDevice.html"),
     ("ec2:RunInstances", on.credits_without_burst, "InstanceCreditSpecification.NotSupported", "The specified instance type does not use CPU credits for CPU usage", EC2_ERRORS),
     ("ec2:RunInstances ec2:ModifyInstanceCreditSpecification", not_in("CreditSpecification.CpuCredits InstanceCreditSpecifications.CpuCredits", "standard", "unlimited"), "InvalidCpuCredits.Malformed", "The value '{}' for CpuCredits is not valid", EC2_ERRORS),
-    ("ec2:DescribeInstanceCreditSpecifications ec2:ModifyInstanceCreditSpecification", on.credits_asked_without_burst, "InstanceCreditSpecification.NotSupported", "The instance '{}' does not use CPU credits for CPU usage", EC2_ERRORS),
+    ("ec2:DescribeInstanceCreditSpecifications ec2:ModifyInstanceCreditSpecification", on.credits_requested_without_burst, "InstanceCreditSpecification.NotSupported", "The instance '{}' does not use CPU credits for CPU usage", EC2_ERRORS),
     ("ec2:RunInstances ec2:CreateLaunchTemplate ec2:CreateLaunchTemplateVersion", on.user_data_too_long, "InvalidParameterValue", "User data is limited to 16384 bytes", EC2 + "API_RequestLaunchTemplateData.html"),
     ("ec2:ModifyInstanceAttribute", on.must_be_stopped, "IncorrectInstanceState", "The instance '{}' is not in the 'stopped' state.", EC2_ERRORS),
     ("ec2:CreateVolume ec2:RunInstances ec2:CreateLaunchTemplate", on.volume_of_wrong_size, "InvalidParameterValue", "Volume of {}GiB is invalid for its type", EC2 + "API_EbsBlockDevice.html"),
@@ -104,10 +104,10 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("ec2:CreateVpcEndpoint", on.service_elsewhere, "InvalidServiceName", "The Vpc Endpoint Service '{}' does not exist", EC2_ERRORS),
     ("ec2:CreateVpcEndpoint", on.table_has_endpoint, "RouteAlreadyExists", "route table {} already has a route with this destination-prefix-list-id", EC2_ERRORS),
 
-    (LAUNCHING, on.smallest_above_largest, "ValidationError", "Max bound must be greater than or equal to min bound", GROUPS + "API_CreateAutoScalingGroup.html"),
-    (LAUNCHING + " autoscaling:SetDesiredCapacity", on.wanted_outside, "ValidationError", "{}", GROUPS + "API_SetDesiredCapacity.html"),
+    (LAUNCHING, on.min_above_max, "ValidationError", "Max bound must be greater than or equal to min bound", GROUPS + "API_CreateAutoScalingGroup.html"),
+    (LAUNCHING + " autoscaling:SetDesiredCapacity", on.desired_out_of_bounds, "ValidationError", "{}", GROUPS + "API_SetDesiredCapacity.html"),
     ("autoscaling:CreateAutoScalingGroup", on.like("AutoScalingGroupName", ".*:.*"), "ValidationError", "Invalid name '{}': a name may not have a colon", GROUPS + "API_CreateAutoScalingGroup.html"),
-    (LAUNCHING, on.short_life, "ValidationError", "MaxInstanceLifetime must be 0 or at least 86400", GROUPS + "API_CreateAutoScalingGroup.html"),
+    (LAUNCHING, on.lifetime_too_short, "ValidationError", "MaxInstanceLifetime must be 0 or at least 86400", GROUPS + "API_CreateAutoScalingGroup.html"),
     (LAUNCHING, unlike("TerminationPolicies", POLICIES), "ValidationError", "Unsupported termination policy {}", GROUPS + "API_CreateAutoScalingGroup.html"),
     (LAUNCHING, unlike("HealthCheckType", "((EC2|EBS|ELB|VPC_LATTICE)(,|$))+"), "ValidationError", "Invalid health check type {}", GROUPS + "API_CreateAutoScalingGroup.html"),
     (LAUNCHING, on.not_launchable, "ValidationError", "You must use a valid fully-formed launch template. {}", EC2 + "API_EbsBlockDevice.html"),
@@ -118,7 +118,7 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("autoscaling:PutLifecycleHook", not_in("LifecycleTransition", "autoscaling:EC2_INSTANCE_LAUNCHING", "autoscaling:EC2_INSTANCE_TERMINATING"), "ValidationError", "Invalid lifecycle transition {}", GROUPS + "API_PutLifecycleHook.html"),
     ("autoscaling:SuspendProcesses autoscaling:ResumeProcesses", not_in("ScalingProcesses", *PROCESSES), "ValidationError", "Invalid process {}", GROUPS + "API_SuspendProcesses.html"),
     ("autoscaling:TerminateInstanceInAutoScalingGroup", on.not_managed, "ValidationError", "Instance Id not found - No managed instance found for instance ID: {}", GROUPS + "API_TerminateInstanceInAutoScalingGroup.html"),
-    ("autoscaling:TerminateInstanceInAutoScalingGroup", on.below_smallest, "ValidationError", "Currently, desiredSize equals minSize ({}). Terminating instance without replacement will violate group's min size constraint.", GROUPS + "API_SetDesiredCapacity.html"),
+    ("autoscaling:TerminateInstanceInAutoScalingGroup", on.below_min, "ValidationError", "Currently, desiredSize equals minSize ({}). Terminating instance without replacement will violate group's min size constraint.", GROUPS + "API_SetDesiredCapacity.html"),
 
     ("iam:CreateRole", on.same_name("RoleName", "roles", "Role"), "EntityAlreadyExists", "{} already exists.", IAM + "API_CreateRole.html"),
     ("iam:CreateInstanceProfile", on.same_name("InstanceProfileName", "instance_profiles", "Instance Profile"), "EntityAlreadyExists", "{} already exists.", IAM_QUOTAS),
@@ -129,13 +129,13 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("iam:PutUserPolicy", on.inline_too_long("User", 2048), "LimitExceeded", "Maximum policy size of 2048 bytes exceeded", IAM_QUOTAS),
     ("iam:PutGroupPolicy", on.inline_too_long("Group", 5120), "LimitExceeded", "Maximum policy size of 5120 bytes exceeded", IAM_QUOTAS),
     ("iam:DeletePolicy", on.policy_attached, "DeleteConflict", "Cannot delete a policy attached to entities.", IAM + "API_DeletePolicy.html"),
-    ("iam:DeleteUser", on.user_has_things, "DeleteConflict", "Cannot delete entity, must delete access keys and policies first.", IAM + "API_DeleteUser.html"),
+    ("iam:DeleteUser", on.user_has_dependents, "DeleteConflict", "Cannot delete entity, must delete access keys and policies first.", IAM + "API_DeleteUser.html"),
     ("iam:DeleteGroup", on.group_has_users, "DeleteConflict", "Cannot delete entity, must remove users and policies from group first.", IAM + "API_DeleteGroup.html"),
     ("iam:DeleteServerCertificate", on.certificate_in_use, "DeleteConflict", "Certificate: {}", IAM + "API_DeleteServerCertificate.html"),
 
     ("s3:CreateBucket", unlike("Bucket", OF_BUCKETS), "InvalidBucketName", "The specified bucket is not valid.", S3_GUIDE + "bucketnamingrules.html"),
     ("s3:PutObject", on.key_too_long, "KeyTooLongError", "Your key is too long", S3_GUIDE + "object-keys.html"),
-    ("s3:CreateBucket s3:PutBucketAcl s3:PutObject s3:PutObjectAcl", on.lists_off, "AccessControlListNotSupported", "The bucket does not allow ACLs", S3_GUIDE + "about-object-ownership.html"),
+    ("s3:CreateBucket s3:PutBucketAcl s3:PutObject s3:PutObjectAcl", on.acls_disabled, "AccessControlListNotSupported", "The bucket does not allow ACLs", S3_GUIDE + "about-object-ownership.html"),
     ("s3:PutBucketPolicy", on.policy_no_json, "MalformedPolicy", "Policies must be valid JSON and the first byte must be '{{'", S3 + "ErrorResponses.html"),
     ("s3:PutBucketPolicy", on.policy_of_other_bucket, "MalformedPolicy", "Policy has invalid resource", S3 + "ErrorResponses.html"),
     ("s3:PutBucketPolicy", on.policy_public, "AccessDenied", "User is not authorized to perform: s3:PutBucketPolicy because public policies are blocked by the BlockPublicPolicy block public access setting.", S3_GUIDE + "access-control-block-public-access.html"),
@@ -154,8 +154,8 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("route53:ChangeResourceRecordSets", on.neither_alias_nor_values, "InvalidInput", "Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId] in Change with {}", ROUTE53 + "API_ResourceRecordSet.html"),
     ("route53:ChangeResourceRecordSets", on.routed_without_identifier, "InvalidInput", "Invalid request: Missing field 'SetIdentifier' or a routing policy in Change with [Name={}]", ROUTE53 + "API_ResourceRecordSet.html"),
     ("route53:ChangeResourceRecordSets", on.no_address, "InvalidChangeBatch", "[Invalid Resource Record: '{}' is not a valid address]", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
-    ("route53:ChangeResourceRecordSets", on.alias_name_at_apex, "InvalidChangeBatch", "[RRSet of type CNAME with DNS name {} is not permitted at apex in zone]", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
-    ("route53:ChangeResourceRecordSets", on.alias_name_beside_others, "InvalidChangeBatch", "[RRSet with DNS name {} conflicts with another one: a CNAME stands alone]", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
+    ("route53:ChangeResourceRecordSets", on.cname_at_apex, "InvalidChangeBatch", "[RRSet of type CNAME with DNS name {} is not permitted at apex in zone]", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
+    ("route53:ChangeResourceRecordSets", on.cname_with_other_records, "InvalidChangeBatch", "[RRSet with DNS name {} conflicts with another one: a CNAME stands alone]", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
     ("route53:ChangeResourceRecordSets", on.several_names, "InvalidChangeBatch", "[Invalid Resource Record: {} has more than one value for a CNAME]", ROUTE53 + "API_ResourceRecord.html"),
     ("route53:ChangeResourceRecordSets", on.text_without_quotes, "InvalidChangeBatch", "[Invalid Resource Record: FATAL problem: InvalidCharacterString (Value should be enclosed in quotation marks) encountered with '{}']", ROUTE53_GUIDE + "ResourceRecordTypes.html"),
     ("route53:ChangeResourceRecordSets", on.same_values, "InvalidChangeBatch", "[Duplicate Resource Record: '{}']", ROUTE53 + "API_ResourceRecord.html"),
@@ -164,7 +164,7 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("elb:CreateLoadBalancer", unlike("LoadBalancerName", OF_BALANCERS), "ValidationError", "LoadBalancer name {} is not valid", ELB + "API_CreateLoadBalancer.html"),
     ("elb:CreateLoadBalancer", on.none_of("AvailabilityZones", "Subnets"), "ValidationError", "Either AvailabilityZones or SubnetIds must be specified", ELB + "API_CreateLoadBalancer.html"),
     ("elb:CreateLoadBalancer", on.same_zone, "InvalidConfigurationRequest", "ELB cannot be attached to multiple subnets in the same AZ.", ELB + "API_AttachLoadBalancerToSubnets.html"),
-    ("elb:CreateLoadBalancer elbv2:CreateLoadBalancer", on.no_way_out, "InvalidSubnet", "VPC {} has no internet gateway", ELB + "API_CreateLoadBalancer.html"),
+    ("elb:CreateLoadBalancer elbv2:CreateLoadBalancer", on.no_internet_gateway, "InvalidSubnet", "VPC {} has no internet gateway", ELB + "API_CreateLoadBalancer.html"),
     ("elb:CreateLoadBalancer", not_in("Scheme", "internal", "internet-facing"), "InvalidScheme", "The scheme {} is not valid", ELB + "API_CreateLoadBalancer.html"),
     ("elb:CreateLoadBalancer elb:CreateLoadBalancerListeners", on.no_certificate, "CertificateNotFound", "Server Certificate not found for the key: null", ELB + "API_Listener.html"),
     ("elb:CreateLoadBalancer elb:CreateLoadBalancerListeners", on.other_layer, "InvalidConfigurationRequest", "Listener's protocol and instance protocol must be on the same layer", ELB + "API_Listener.html"),
@@ -195,7 +195,7 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("rds:CreateDBSubnetGroup", on.like("DBSubnetGroupName", "(?i:default)"), "InvalidParameterValue", "The DB subnet group name {} is reserved", RDS + "API_CreateDBSubnetGroup.html"),
     ("rds:DeleteDBSubnetGroup", on.subnet_group_in_use, "InvalidDBSubnetGroupStateFault", "Cannot delete the subnet group because at least one database instance is still using it.", RDS + "API_DeleteDBSubnetGroup.html"),
     ("rds:ModifyDBInstance", on.shrinks, "InvalidParameterCombination", "Invalid storage size for modifying the DB instance: it can't be reduced.", RDS + "API_ModifyDBInstance.html"),
-    ("rds:DeleteDBInstance", on.no_last_snapshot, "InvalidParameterCombination", "FinalDBSnapshotIdentifier is required unless SkipFinalSnapshot is specified.", RDS + "API_DeleteDBInstance.html"),
+    ("rds:DeleteDBInstance", on.no_final_snapshot, "InvalidParameterCombination", "FinalDBSnapshotIdentifier is required unless SkipFinalSnapshot is specified.", RDS + "API_DeleteDBInstance.html"),
     ("rds:DeleteDBInstance", together("SkipFinalSnapshot", "FinalDBSnapshotIdentifier"), "InvalidParameterCombination", "FinalDBSnapshotIdentifier can not be specified when deleting an instance with SkipFinalSnapshot.", RDS + "API_DeleteDBInstance.html"),
 
     ("efs:CreateFileSystem efs:UpdateFileSystem", on.provisioned_without_amount, "BadRequest", "ProvisionedThroughputInMibps is required for the throughput mode provisioned", EFS + "API_CreateFileSystem.html"),
@@ -212,8 +212,8 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
 
     ("kms:CreateKey kms:PutKeyPolicy", on.key_policy_no_json, "MalformedPolicyDocumentException", "The policy is no valid JSON", KMS + "API_PutKeyPolicy.html"),
     ("kms:CreateKey kms:PutKeyPolicy", on.key_policy_locks_out, "MalformedPolicyDocumentException", "The new key policy will not allow you to update the key policy in the future.", KMS + "API_PutKeyPolicy.html"),
-    ("kms:EnableKey kms:EnableKeyRotation kms:DisableKeyRotation kms:Encrypt kms:Decrypt kms:TagResource kms:UntagResource kms:ScheduleKeyDeletion kms:UpdateKeyDescription kms:CreateAlias", on.key_going, "KMSInvalidStateException", "{} is pending deletion.", "https://docs.aws.amazon.com/kms/latest/developerguide/key-state.html"),
-    ("kms:EnableKeyRotation", on.key_does_not_turn, "UnsupportedOperationException", "Automatic key rotation is supported on symmetric encryption keys only", KMS + "API_EnableKeyRotation.html"),
+    ("kms:EnableKey kms:EnableKeyRotation kms:DisableKeyRotation kms:Encrypt kms:Decrypt kms:TagResource kms:UntagResource kms:ScheduleKeyDeletion kms:UpdateKeyDescription kms:CreateAlias", on.key_pending_deletion, "KMSInvalidStateException", "{} is pending deletion.", "https://docs.aws.amazon.com/kms/latest/developerguide/key-state.html"),
+    ("kms:EnableKeyRotation", on.key_cannot_rotate, "UnsupportedOperationException", "Automatic key rotation is supported on symmetric encryption keys only", KMS + "API_EnableKeyRotation.html"),
     ("kms:CreateAlias kms:UpdateAlias", on.like("AliasName", "alias/aws/.*"), "InvalidAliasNameException", "Alias {} is reserved", KMS + "API_CreateAlias.html"),
 
     ("ssm:PutParameter", on.value_too_long, "ValidationException", "Standard tier parameters support a maximum parameter value of 4096 characters.", SSM + "API_PutParameter.html"),
@@ -225,8 +225,8 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
 
     ("secretsmanager:CreateSecret secretsmanager:PutSecretValue secretsmanager:UpdateSecret", together("SecretString", "SecretBinary"), "InvalidParameterException", "You can't specify both SecretString and SecretBinary.", SECRETS + "API_CreateSecret.html"),
     ("secretsmanager:CreateSecret", unlike("Name", r"[A-Za-z0-9/_+=.@\-]+"), "ValidationException", "Invalid name. Must be a valid name containing alphanumeric characters, or any of the following: -/_+=.@!", SECRETS + "API_CreateSecret.html"),
-    ("secretsmanager:CreateSecret", on.secret_going, "InvalidRequestException", "You can't create this secret because a secret with this name is already scheduled for deletion.", SECRETS + "API_CreateSecret.html"),
-    ("secretsmanager:PutSecretValue secretsmanager:UpdateSecret secretsmanager:GetSecretValue", on.secret_going, "InvalidRequestException", "You can't perform this operation on the secret because it was marked for deletion.", SECRETS + "API_GetSecretValue.html"),
+    ("secretsmanager:CreateSecret", on.secret_pending_deletion, "InvalidRequestException", "You can't create this secret because a secret with this name is already scheduled for deletion.", SECRETS + "API_CreateSecret.html"),
+    ("secretsmanager:PutSecretValue secretsmanager:UpdateSecret secretsmanager:GetSecretValue", on.secret_pending_deletion, "InvalidRequestException", "You can't perform this operation on the secret because it was marked for deletion.", SECRETS + "API_GetSecretValue.html"),
 )
 
 
@@ -236,17 +236,17 @@ class Rule:
     condition: typing.Callable
     code: str
     message: str
-    said_at: str
+    documented_at: str
 
     def check(self, call):
         found = self.condition(call)
         if found:
             BROKEN.add(self)
-            raise Refused(self.code, self.message.format(found))
+            raise Rejected(self.code, self.message.format(found))
 
 
 RULES = tuple(Rule(*line) for line in TABLE)
-BROKEN: set[Rule] = set()  # what was refused in this process
+BROKEN: set[Rule] = set()  # the rules that have rejected a request in this process
 BY_OPERATION: dict[str, list[Rule]] = collections.defaultdict(list)
 for rule in RULES:
     for operation in rule.operations.split():
@@ -254,16 +254,16 @@ for rule in RULES:
 
 
 def check(call):
-    """Raises what the first rule that the request breaks answers."""
+    """Raises the error of the first rule that the request breaks."""
     for one in (*BY_OPERATION.get(f"{call.service}:*", ()), *BY_OPERATION.get(f"{call.service}:{call.operation}", ())):
         one.check(call)
 
 
 def unbroken():
-    """Rules that no request has broken yet."""
+    """Returns the rules that no request has broken yet."""
     return [f"{one.operations}: {one.message}" for one in RULES if one not in BROKEN]
 
 
 def count():
-    """How many there are, by service."""
+    """Returns the number of rules by service."""
     return collections.Counter(re.match("[a-z0-9]+", one)[0] for one in [*(one.operations for one in RULES), *strict_times.RULES])

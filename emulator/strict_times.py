@@ -1,6 +1,6 @@
-"""What takes AWS a while: states, lists that are still old, services that do not know yet what was made in another, and how often it may be
-asked. Times are AWS's seconds, as long as a rule says; how long such a second is in this world, POST /second says. At 0, where every world
-begins, everything is done at once."""
+"""AWS's delays: transitional states, stale lists, propagation between services, and rate limits.
+
+Durations are in emulated seconds. POST /second sets the length of one. The default is 0: everything happens at once."""
 import collections
 import json
 import re
@@ -8,13 +8,13 @@ import time
 
 from .calls import objects
 from .strict_conditions import launched, template_data, values
-from .strict_models import Refused
+from .strict_models import Rejected
 
 EC2 = "https://docs.aws.amazon.com/AWSEC2/latest/APIReference/"
 EC2_LATER = "https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html"
 IAM_LATER = "https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency"
 
-# Bucket and refill a second of each operation, or of all of a service.
+# Token buckets by operation or service: size, and refill per second.
 RATES = (
     ("ec2:(Describe|Get|Search|List).*", 100, 20, "RequestLimitExceeded", "Request limit exceeded.", "https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-throttling.html"),
     ("ec2:(?!Describe|Get|Search|List).*", 50, 5, "RequestLimitExceeded", "Request limit exceeded.", "https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-throttling.html"),
@@ -22,8 +22,8 @@ RATES = (
     ("route53:CreateHostedZone", 40, 2, "Throttling", "Rate exceeded", "https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/throttling-api-requests.html"),
 )
 
-# What a creation gives: where its answer says what it made.
-MADE = {
+# The path of the new object's id in the response to each creation.
+CREATED = {
     "ec2:RunInstances": "Instances.InstanceId", "ec2:CreateNatGateway": "NatGateway.NatGatewayId", "ec2:CreateVpc": "Vpc.VpcId",
     "ec2:CreateSubnet": "Subnet.SubnetId", "ec2:CreateSecurityGroup": "GroupId", "ec2:CreateRouteTable": "RouteTable.RouteTableId",
     "ec2:CreateInternetGateway": "InternetGateway.InternetGatewayId", "ec2:CreateVolume": "VolumeId", "rds:CreateDBInstance": "DBInstance.DBInstanceIdentifier",
@@ -31,7 +31,8 @@ MADE = {
     "iam:CreateRole": "Role.RoleName", "iam:CreateInstanceProfile": "InstanceProfile.InstanceProfileName", "iam:UploadServerCertificate": "ServerCertificateMetadata.Arn",
 }
 
-# Operations whose answers tell of an object, where it stands in them, its id and its state, the first one and how long it has that.
+# Transitional states: operations, the object's paths in their responses, its id and state members, the first state, and
+# its duration.
 STATES = (
     ("ec2:RunInstances ec2:DescribeInstances", "Instances Reservations.Instances", "InstanceId", "State", {"Code": 0, "Name": "pending"}, 20, EC2 + "API_InstanceState.html"),
     ("ec2:CreateNatGateway ec2:DescribeNatGateways", "NatGateway NatGateways", "NatGatewayId", "State", "pending", 60, EC2 + "API_NatGateway.html"),
@@ -42,7 +43,7 @@ STATES = (
     ("elbv2:CreateLoadBalancer elbv2:DescribeLoadBalancers", "LoadBalancers", "LoadBalancerArn", "State", {"Code": "provisioning"}, 120, "https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_LoadBalancerState.html"),
 )
 
-# Lists that do not have for so long what was just made, and what they say when they are asked for it alone.
+# Lists that omit a new object for some seconds, with their error when a request names that object.
 LISTS = (
     ("ec2:DescribeVpcs", "Vpcs", "VpcId", 1, "InvalidVpcID.NotFound", EC2_LATER),
     ("ec2:DescribeSubnets", "Subnets", "SubnetId", 1, "InvalidSubnetID.NotFound", EC2_LATER),
@@ -54,15 +55,15 @@ LISTS = (
 
 
 def profiles(call):
-    """The instance profile of what is launched, by name."""
+    """Returns the name of the instance profile that a launch uses."""
     template = call.asked.get("LaunchTemplate") or next(iter(values(call, "MixedInstancesPolicy.LaunchTemplate.LaunchTemplateSpecification")), None)
-    said = launched(call) if call.operation == "RunInstances" else template_data(call, template) if template else {}
-    profile = said.get("IamInstanceProfile") or {}
+    params = launched(call) if call.operation == "RunInstances" else template_data(call, template) if template else {}
+    profile = params.get("IamInstanceProfile") or {}
     return [profile.get("Name") or (profile.get("Arn") or "").rpartition("/")[2]]
 
 
 def roles(call):
-    """Roles that the request names as principals, or hands over."""
+    """Returns the roles that the request names as principals, or passes."""
     return re.findall(r":role/(?:[^\"\s]*/)?([\w+=,.@-]+)", json.dumps([call.asked.get("Policy"), call.asked.get("MonitoringRoleArn")]))
 
 
@@ -70,7 +71,7 @@ def certificates(call):
     return [each.get("SSLCertificateId") for each in values(call, "Listeners")]
 
 
-# What a service knows of others' objects only after some seconds: operations, the objects' names, seconds, code and message.
+# Objects that other services see only after some seconds: operations, the objects' names, seconds, code and message.
 LATER = (
     ("ec2:RunInstances", profiles, 10, "InvalidParameterValue", "Value ({}) for parameter iamInstanceProfile.name is invalid. Invalid IAM Instance Profile name", IAM_LATER),
     ("autoscaling:CreateAutoScalingGroup autoscaling:UpdateAutoScalingGroup", profiles, 10, "ValidationError",
@@ -92,30 +93,31 @@ def at(answer, places):
 
 
 class Times:
-    """What one world remembers of when things were made and asked."""
+    """The creation times and token buckets of one emulator."""
 
     def __init__(self):
         self.second, self.born = 0.0, {}
-        self.early = 0  # answers about what was not ready yet
-        self.buckets = collections.defaultdict(lambda: [None, 0.0])  # tokens that are left, and since when
+        self.early = 0  # responses about objects that were not ready
+        # the remaining tokens, and the time of the last refill
+        self.buckets = collections.defaultdict(lambda: [None, 0.0])
 
     def young(self, name, seconds):
         return time.time() - self.born.get(name, 0) < seconds * self.second
 
     def check(self, call):
-        """Raises what AWS says to a request that comes too soon."""
+        """Raises AWS's error for a request that comes too soon."""
         name = f"{call.service}:{call.operation}"
         for pattern, size, refill, code, message, _ in RATES:
             if re.fullmatch(pattern + ".*" if pattern.endswith(":") else pattern, name) and not self.token((pattern, "" if pattern.endswith(":") else name), size, refill):
-                raise Refused(code, message)
+                raise Rejected(code, message)
         for operations, names, seconds, code, message, _ in LATER:
             for one in names(call) if name in operations.split() else ():
                 if one and self.young(one, seconds):
-                    raise Refused(code, message.format(one))
+                    raise Rejected(code, message.format(one))
         for operation, _, member, seconds, code, _ in LISTS:
             for one in values(call, f"{member}s") if name == operation else ():
                 if self.young(one, seconds):
-                    raise Refused(code, f"The ID '{one}' does not exist")
+                    raise Rejected(code, f"The ID '{one}' does not exist")
 
     def token(self, key, size, refill):
         left, since = self.buckets[key]
@@ -125,14 +127,14 @@ class Times:
         return left >= 1
 
     def answer(self, call, content):
-        """The answer as AWS gives it while what was made is young. It notes what was made."""
+        """Records new objects, and returns the response as AWS would while they are young."""
         name = f"{call.service}:{call.operation}"
         states = [line for line in STATES if name in line[0].split()]
         lists = [line for line in LISTS if name == line[0]]
-        if name not in MADE and not states and not lists:
+        if name not in CREATED and not states and not lists:
             return content
         answer = call.read(content)
-        for one in objects(answer, MADE[name]) if name in MADE else ():
+        for one in objects(answer, CREATED[name]) if name in CREATED else ():
             self.born[one] = time.time()
         changed = False
         for _, places, member, state, first, seconds, _ in states:

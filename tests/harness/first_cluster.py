@@ -1,4 +1,4 @@
-"""The README's "A first cluster", typed as it stands, in a new account with real nodes."""
+"""Runs the README's "A first cluster" word for word, in a new account with real nodes."""
 import re
 
 import lab
@@ -14,7 +14,7 @@ def readme_commands() -> list[str]:
 
 class FirstClusterCase(lab.LabCase):
     def follow_the_readme(self, *options: str, with_policy: bool = False, waits: bool = True) -> None:
-        """Without `waits`, `up` behaves as it does on any emulator; with it, as it does on AWS."""
+        """With `waits`, `up` waits for the nodes as it does on AWS. Otherwise it behaves as on any emulator."""
         account = new_account.NewAccount(*options)
         self.addCleanup(account.close)
         account.variables |= {"EDITOR": "true"} | ({"TF_CLI_ARGS_up": "-wait"} if waits else {})

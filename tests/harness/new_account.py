@@ -7,7 +7,7 @@ import tempfile
 import lab
 import swarm
 
-# What the example application and the self-test run.
+# The image of the example application and the self-test.
 IMAGE = "busybox:1.37"
 PROGRAMS = ["sh", "grep", "head", "httpd", "mkdir", "sleep", "timeout", "wc", "wget"]
 
@@ -22,7 +22,7 @@ class NewAccount(lab.Lab):
             super().__init__("-empty", "-containers", "-new-account", f"-preload={image}", *options)
 
     def shell(self, line: str, typed: str = "", expect: int = 0) -> str:
-        """Runs a command line as a user who answers with `typed`."""
+        """Runs a command line with `typed` as its input."""
         variables = [f"{name}={value}" for name, value in self.variables.items()]
         return self.run("exec", "env", *variables, "sh", "-c", f"printf %s {shlex.quote(typed)} | {line}", expect=expect)
 
@@ -31,7 +31,7 @@ class NewAccount(lab.Lab):
         return json.loads(self.run("exec", "aws", *shlex.split(line)).strip() or "{}")
 
     def become_operator(self) -> None:
-        """From now on, shell() has only the policy that `terrace permissions` prints in the current directory."""
+        """Restricts shell() to the policy that `terrace permissions` prints in the current directory."""
         self.control("/late-answers?off")
         self.aws("iam create-user --user-name operator")
         for path in map(pathlib.Path, self.shell(f"terrace permissions -out={self.folder.name}/policy").split()):
@@ -43,5 +43,5 @@ class NewAccount(lab.Lab):
         self.variables |= {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
 
     def denied(self) -> list[str]:
-        """The calls that IAM has denied, to users and to nodes."""
+        """Returns the calls that IAM has denied, to users and to nodes."""
         return [call for call in self.control("/strict")["refused"] if "AccessDenied" in call or "Unauthorized" in call]

@@ -1,4 +1,4 @@
-"""A lab whose nodes run Docker Engines, with a service on them and a client that asks it all the while."""
+"""A lab whose nodes run Docker Engines, with a service and a client that polls it."""
 import hashlib
 import io
 import json
@@ -21,7 +21,7 @@ COMPOSE = {
         "ports": [{"target": 8080, "published": 8080, "mode": "host"}],
         "deploy": {"endpoint_mode": "dnsrr", "mode": "global", "placement": {"constraints": ["node.labels.role == worker"]}}}},
 }
-# Asks five times a second until it is ended, and writes what came: "ok", or what went wrong.
+# Sends five requests a second until it is stopped, and prints "ok" or the error for each.
 CLIENT = """
 import sys, time, urllib.request
 while True:
@@ -32,7 +32,7 @@ while True:
         print(error, flush=True)
     time.sleep(0.2)
 """
-# The same as a load balancer does it: a request that one worker does not take goes to the next.
+# The same, but like a load balancer: a request that fails on one worker goes to the next.
 BALANCER = """
 import time, urllib.request, boto3
 ec2 = boto3.client("ec2", region_name="us-west-2")
@@ -84,12 +84,12 @@ class Swarm(lab.Lab):
         return self.run("exec", f"-node={node}", "docker", *words)
 
     def containers(self):
-        """What each node that answers says of its containers, by name."""
+        """Returns the container status of each reachable node, by name."""
         return {name: each["health"]["containers"] for name, each in self.all_nodes().items()
                 if each["health"] and "containers" in each["health"]}
 
     def until_joined(self, managers, seconds=180):
-        """Until every node is well and in its part: seconds that it took."""
+        """Waits until every node is healthy and has its role in the swarm. Returns the seconds that it took."""
         def joined(status):
             states = [(each["state"], each["role"], each["health"]["containers"]["manager"]) for each in status["nodes"] if each["health"]]
             return (len(states) == len(status["nodes"]) and all(state == "well" and (role == "etcd") == manager for state, role, manager in states)
@@ -102,25 +102,25 @@ class Swarm(lab.Lab):
         return next(name for name, each in self.containers().items() if each["leader"])
 
     def identity(self):
-        """The swarm's id and its generation."""
+        """Returns the swarm's id and generation."""
         state = json.loads(self.etcdctl("get", "--print-value-only", "terrace/swarm", node=min(self.nodes("worker"))))
         return state["id"], state["generation"]
 
     def deploy(self, name, version):
-        """A web server on every worker, with `terrace apps deploy`."""
+        """Deploys a web server on every worker with `terrace apps deploy`."""
         self.load_image(version)
         self.run("exec", "terrace", "apps", "deploy", self.application(name, version))
         self.until_answers(version)
 
     def application(self, name, version):
-        """The folder of an application that runs this version of the web server."""
+        """Writes an application that runs this version of the web server, and returns its folder."""
         folder = pathlib.Path(self.folder.name, name)
         folder.mkdir(exist_ok=True)
         (folder / "compose.yaml").write_text(json.dumps(COMPOSE).replace("web:1", f"web:{version}"))
         return str(folder)
 
     def load_image(self, version, onto=None):
-        """Onto the workers that lack it: there is no registry."""
+        """Loads the image onto the workers that lack it. The lab has no registry."""
         image = pathlib.Path(self.folder.name, "image")
         self.make_image(image, version)
         for worker in onto or self.nodes("worker"):
@@ -145,7 +145,7 @@ class Swarm(lab.Lab):
         return done.stdout
 
     def ask(self):
-        """Begins to ask the service on each worker."""
+        """Starts polling the service on each worker."""
         for worker in self.nodes("worker"):
             self.start_asking(worker, f"-node={worker}", sys.executable, "-c", CLIENT)
 
@@ -157,7 +157,7 @@ class Swarm(lab.Lab):
                                               stdout=subprocess.PIPE, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
 
     def answers(self, hurt=()):
-        """Ends the clients: how many requests were answered, and what went wrong with the others, on workers that were not `hurt`."""
+        """Stops the clients. Returns the number of responses, and the errors on workers that are not in `hurt`."""
         lines = []
         for worker, client in self.clients.items():
             os.killpg(client.pid, signal.SIGTERM)

@@ -43,7 +43,7 @@ class Mended:
         try:
             if hasattr(call, "model"):
                 strict_models.check(call)
-        except strict_models.Refused as refusal:
+        except strict_models.Rejected as refusal:
             return 400, Refused(refusal.code, refusal.message).content(call.protocol)
         if call.operation in self.spares:
             asked = copy.deepcopy(call.asked)

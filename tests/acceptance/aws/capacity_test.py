@@ -1,5 +1,5 @@
-"""A group whose launches fail: the wait goes on and says why, the group is kept, and the next run waits again. And
-etcd's group is not replaced unasked."""
+"""When a group's launches fail, the wait continues and prints the reason, the group is kept, and the next run waits
+again. Also, etcd's group is not replaced without approval."""
 import json
 import pathlib
 import signal
@@ -54,7 +54,7 @@ class FailedLaunches(unittest.TestCase):
         self.moto.fail_launches(QUOTA)
 
     def waiting(self):
-        """An apply that has reported a failed launch, and goes on."""
+        """Starts an apply, and returns it once it has reported a failed launch."""
         process = self.enterContext(self.terrace.start(*APPLY, "-var=patience=10m"))
         self.addCleanup(process.kill)
         self.assertTrue(any(QUOTA in line for line in process.stdout))

@@ -1,4 +1,5 @@
-"""AWS says "not found" about objects that were just created. `types_test.py --late` tries every resource type so."""
+"""AWS returns "not found" for objects that were just created. `types_test.py --late` tests every resource type this
+way."""
 import re
 import unittest
 
@@ -26,13 +27,13 @@ class Platform(unittest.TestCase):
         self.moto.new_account()
         made = cluster.Cluster(self.moto.endpoint)
         self.addCleanup(made.close)
-        said = made.terrace("up", "-auto-approve", "worker")
-        self.assertEqual(said.count("A launch failed, and the group keeps trying: Authentication Failure"), 1)
+        output = made.terrace("up", "-auto-approve", "worker")
+        self.assertEqual(output.count("A launch failed, and the group keeps trying: Authentication Failure"), 1)
         made.terrace("plan", "-detailed-exitcode", "worker")
 
 
 def retry_lists(source):
-    """(service, text) for what a source file gives to call_while: literals, and the constants of the file."""
+    """Yields (service, text) for the literals and constants that a source file passes to call_while."""
     constants = dict(re.findall(r'constexpr const char\* (k\w+) =\s*((?:"[^"]*"\s*)+);', source))
     for service, codes in re.findall(r'call_while\(\s*\w+, "(\w+)",\s*[^,]+,\s*[^,]+,([^;]*);', source):
         named = [constants.get(name, "") for name in re.findall(r"\bk[A-Z]\w+", codes)]

@@ -1,4 +1,4 @@
-"""Configurations as other people have them: written for older versions of hashicorp/aws, or naming objects that are not there."""
+"""Existing configurations: written for older versions of hashicorp/aws, or naming objects that do not exist."""
 import json
 import pathlib
 import signal
@@ -81,10 +81,10 @@ class Older(unittest.TestCase):
         self.run_with(block("vpc", 'cidr_block = "10.0.0.0/16"'), "apply", "-auto-approve")
         vpc = json.loads(self.terrace("state", "show", "-json", "aws_vpc.it"))["resource"]["values"]["id"]
         world.session(self.moto.endpoint)("ec2").create_subnet(VpcId=vpc, CidrBlock="10.0.0.0/24")
-        refused = threading.Event()
-        self.proxy.after = lambda _, request: request.operation == "DeleteVpc" and refused.set()
+        rejected = threading.Event()
+        self.proxy.after = lambda _, request: request.operation == "DeleteVpc" and rejected.set()
         with self.terrace.start("destroy", "-auto-approve") as process:
-            self.assertTrue(refused.wait(60))
+            self.assertTrue(rejected.wait(60))
             process.send_signal(signal.SIGINT)
             self.assertIn("DependencyViolation", process.communicate(timeout=60)[0])
         self.assertEqual(self.terrace("state", "list"), "aws_vpc.it\n")

@@ -35,7 +35,7 @@ class Case(unittest.TestCase):
                             aws_secret_access_key="test", config=ONCE)
 
     def user(self, name: str, *actions: str) -> str:
-        """The key of a user who may do only this."""
+        """Creates a user who may perform only `actions`, and returns its access key."""
         self.iam.create_user(UserName=name)
         self.iam.put_user_policy(UserName=name, PolicyName="p", PolicyDocument=json.dumps(
             {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}))
@@ -50,7 +50,7 @@ class Case(unittest.TestCase):
         return operation(**arguments)
 
     def group(self, size: int, instance_type: str = "t3.micro") -> dict[str, Any]:
-        """The arguments of a group "g"."""
+        """Returns the arguments that create a group "g"."""
         self.ec2.create_launch_template(LaunchTemplateName="tpl", LaunchTemplateData={
             "ImageId": IMAGE, "InstanceType": instance_type, "UserData": base64.b64encode(b"one").decode()})
         return {"AutoScalingGroupName": "g", "MinSize": 0, "MaxSize": 9, "DesiredCapacity": size,
@@ -227,9 +227,9 @@ class GroupsTest(Case):
         self.second_version()
         self.groups.set_desired_capacity(AutoScalingGroupName="g", DesiredCapacity=2)
         self.assertEqual(self.versions(), ["1", "2"])
-        told = [self.ec2.describe_instance_attribute(InstanceId=each["InstanceId"], Attribute="userData")["UserData"]
+        reported = [self.ec2.describe_instance_attribute(InstanceId=each["InstanceId"], Attribute="userData")["UserData"]
                 for each in self.instances()]
-        self.assertEqual([base64.b64decode(each["Value"]) for each in told], [b"one", b"two"])
+        self.assertEqual([base64.b64decode(each["Value"]) for each in reported], [b"one", b"two"])
 
     def test_an_instance_refresh(self) -> None:
         def latest() -> tuple[str, int]:

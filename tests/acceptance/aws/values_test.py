@@ -1,4 +1,4 @@
-"""What AWS would refuse, or make something else of, is refused in the plan; what it takes is made as it is written.
+"""The plan rejects values that AWS would reject or alter. Valid values are applied as written.
 
 usage: values_test.py [ValuesTest.test_NAME...]"""
 import json
@@ -32,12 +32,12 @@ class ValuesTest(unittest.TestCase):
         (self.directory / "main.tf").write_text(f'provider "aws" {{\n  region = "{region}"\n}}\n{text}')
         self.terrace("init")
 
-    def refused(self, text, *told):
-        """The plan says all of this, in any order, and nothing is made."""
+    def rejected(self, text, *reported):
+        """Checks that the plan prints all these texts, in any order, and that nothing is created."""
         self.write(text)
         before = self.moto.objects()
         output = " ".join(self.terrace("plan", expect=1).replace("\u2502", " ").split())
-        for words in told:
+        for words in reported:
             self.assertIn(words, output)
         self.assertEqual(self.moto.objects(), before)
         return output
@@ -48,7 +48,7 @@ class ValuesTest(unittest.TestCase):
         self.assertIn("No changes.", self.terrace("plan", "-detailed-exitcode"))
 
     def test_host_bits_in_a_block_of_addresses(self):
-        output = self.refused("""
+        output = self.rejected("""
             resource "aws_vpc" "main" { cidr_block = "10.20.1.0/16" }
             resource "aws_route" "out" {
               route_table_id         = "rtb-0123"
@@ -93,7 +93,7 @@ class ValuesTest(unittest.TestCase):
         self.assertIn("Invalid parallelism value", self.terrace("plan", "-parallelism=-1", expect=1))
 
     def test_one_wrong_value_of_each_kind(self):
-        self.refused("""
+        self.rejected("""
             resource "aws_sqs_queue" "range" { delay_seconds = 901 }
             resource "aws_iam_role" "length" {
               name               = "${join("", [for i in range(65) : "a"])}"
@@ -117,7 +117,7 @@ class ValuesTest(unittest.TestCase):
             "key_name_prefix can't be set together with key_name", "One of size and snapshot_id must be set.")
 
     def test_a_check_waits_only_for_what_it_needs(self):
-        self.refused("""
+        self.rejected("""
             resource "aws_sqs_queue" "dead" { name = "dead.fifo" }
             resource "aws_sqs_queue" "jobs" {
               name           = "jobs"
@@ -155,7 +155,7 @@ class ValuesTest(unittest.TestCase):
         self.assertNotIn("Team", [tag["Key"] for tag in vpc["Tags"]])
 
     def test_a_bucket_of_another_configuration(self):
-        """In us-east-1 alone a create says that all is well where this account has the bucket."""
+        """Only in us-east-1 does CreateBucket succeed for a bucket that the account already owns."""
         self.client("s3").create_bucket(Bucket="theirs", CreateBucketConfiguration={"LocationConstraint": world.REGION})
         self.write('resource "aws_s3_bucket" "ours" { bucket = "theirs" }', "us-east-1")
         output = self.terrace("apply", "-auto-approve", expect=1)
@@ -164,7 +164,7 @@ class ValuesTest(unittest.TestCase):
         self.assertEqual([bucket["Name"] for bucket in self.client("s3").list_buckets()["Buckets"]], ["theirs"])
 
     def test_an_import_of_what_has_a_prefix(self):
-        """The name that a create made up gives the prefix, so that the next plan does not replace the object."""
+        """The import derives the prefix from the generated name, so that the next plan does not replace the object."""
         text = """
             resource "aws_security_group" "it" { name_prefix = "web-" }
             resource "aws_s3_bucket" "it" { bucket_prefix = "web-" }

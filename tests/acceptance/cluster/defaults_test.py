@@ -1,4 +1,4 @@
-"""A cluster as `terrace new` writes it, with no value changed: all of it made, planned again, and taken down."""
+"""A cluster with the default values of `terrace new` is created, planned again and destroyed."""
 import pathlib
 import subprocess
 import tempfile
@@ -20,7 +20,7 @@ class Defaults(unittest.TestCase):
         self.terrace = world.Terrace(self.directory, environment)
 
     def answer(self, *answers, expect):
-        """`terrace down all` with what an operator types; gives what it printed."""
+        """Runs `terrace down all` with the operator's answers, and returns its output."""
         done = subprocess.run([self.terrace.program, "down", "all"], cwd=self.directory, env=self.terrace.environment, timeout=300,
                               input="".join(f"{answer}\n" for answer in answers), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.assertEqual(done.returncode, expect, done.stdout)
@@ -33,16 +33,16 @@ class Defaults(unittest.TestCase):
         bucket = f"{world.ACCOUNT}-harbor-config"
         s3.put_object(Bucket=bucket, Key="apps/a.sh", Body=b"echo\n")
 
-        # What AWS would not delete is said before anything goes, and without a word more nothing does.
+        # Protected objects are listed before anything is deleted, and nothing is deleted without a further approval.
         held = ("harbor-mysql is protected from deletion", "harbor-postgres is protected from deletion",
                 f"{bucket} contains 1 object that no stack created, such as apps/a.sh")
-        for said in (self.terrace("down", "-auto-approve", "all", expect=1), self.answer("harbor", "no", expect=1)):
+        for output in (self.terrace("down", "-auto-approve", "all", expect=1), self.answer("harbor", "no", expect=1)):
             for words in (*held, "Nothing was changed", "terrace down -force all", "terrace down "):
-                self.assertIn(words, " ".join(said.split()))
+                self.assertIn(words, " ".join(output.split()))
         self.terrace("plan", "-detailed-exitcode", "all")
 
-        said = " ".join(self.answer("harbor", "yes", expect=0).split())
-        self.assertRegex(said, r"complete!.*The last snapshot of each database stays.* --db-snapshot-identifier harbor-mysql-final-[0-9a-f]{8}")
+        output = " ".join(self.answer("harbor", "yes", expect=0).split())
+        self.assertRegex(output, r"complete!.*The last snapshot of each database stays.* --db-snapshot-identifier harbor-mysql-final-[0-9a-f]{8}")
         self.assertEqual(world.added(world.inventory(self.moto.endpoint), self.before), {})
         self.assertEqual(world.session(self.moto.endpoint)("rds").describe_db_instances()["DBInstances"], [])
         self.assertEqual({kind: found for kind, found in world.in_states(self.directory).items() if found}, {})

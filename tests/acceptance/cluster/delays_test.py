@@ -1,5 +1,5 @@
-"""A whole cluster on an AWS that takes its time (strict_times.py): roles that EC2 does not know yet, lists that are old, instances, databases,
-balancers and gateways that become ready late. Its seconds are short, so that the test is."""
+"""A whole cluster with AWS's delays (strict_times.py): roles that EC2 does not know yet, stale lists, and instances,
+databases, load balancers and gateways that become ready late. The emulated seconds are short."""
 import unittest
 
 import cluster

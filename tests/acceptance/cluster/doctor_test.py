@@ -1,4 +1,4 @@
-"""`terrace doctor`: what would stop the first apply is said in a line each, and nothing is changed to find it out."""
+"""`terrace doctor` prints a line for each problem that would stop the first apply, and changes nothing."""
 import json
 import re
 import unittest
@@ -21,11 +21,11 @@ class Doctor(unittest.TestCase):
         self.addCleanup(self.cluster.close)
 
     def answer(self, _, request):
-        """The quotas that the emulated AWS does not know, and what this operator may not do."""
+        """Returns the quotas that the emulator lacks, and denies the operations that this operator may not perform."""
         if request.operation == "GetServiceQuota":
             return 200, json.dumps({"Quota": {"Value": self.quotas[json.loads(request.body)["QuotaCode"]]}}).encode()
         error = "UnauthorizedOperation" if request.operation in self.denied else "DryRunOperation" if "DryRun" in request.parameters else None
-        if error:  # the emulated AWS does some things although it is a dry run
+        if error:  # the emulator would execute some dry runs
             return 403 if request.operation in self.denied else 412, (f"<Response><Errors><Error><Code>{error}</Code><Message>{error}</Message></Error></Errors>"
                                                           "<RequestID>1</RequestID></Response>").encode()
         return None
@@ -54,7 +54,7 @@ class Doctor(unittest.TestCase):
         self.assertIn(f"bucket {world.ACCOUNT}-harbor-logs, role harbor-etcd", found["names"]["text"])
         self.assertEqual(found["quota"]["text"], "6 vCPUs are needed, 0 are in use, and the quota is 5")
         self.assertIn("ec2:CreateVpc", found["permissions"]["text"])
-        # What a smaller cluster does not need does not stop it.
+        # Problems in stacks that a smaller cluster does not need are not reported.
         found = self.doctor("worker", expect=1)
         self.assertEqual({name: each["level"] for name, each in found.items()}, {"names": "error", "permissions": "error", "quota": "warning"})
 
@@ -94,17 +94,17 @@ class NewAccount(unittest.TestCase):
         (self.cluster.directory / "cluster.tfvars").write_text(f"{self.defaults}{values}\n")
 
     def doctor(self, *stacks, expect=0):
-        """A line for each finding that is not ok."""
+        """Returns a line for each finding that is not ok."""
         lines = self.cluster.terrace("doctor", *stacks, expect=expect).splitlines()
         return "\n".join(" ".join(line.split()) for line in lines if not line.startswith("ok"))
 
     def test_the_first_cluster_fits_the_free_plan_and_five_vcpus(self):
         self.begin(free_plan=True)
-        said = self.doctor()
-        self.assertRegex(said, r"warning plan .*Free plan.*\$100 of credits are left. The plan ends on \d{4}-\d\d-\d\d ")
-        self.assertRegex(said, "warning plan .*Set rds_backup_days = 1")
-        self.assertIn('warning quota "terrace up all" would use 6 vCPUs, and the quota is 5', said)
-        self.assertRegex(said, "warning quota replacing a node .* would use 6 vCPUs.*-max-surge=0")
+        output = self.doctor()
+        self.assertRegex(output, r"warning plan .*Free plan.*\$100 of credits are left. The plan ends on \d{4}-\d\d-\d\d ")
+        self.assertRegex(output, "warning plan .*Set rds_backup_days = 1")
+        self.assertIn('warning quota "terrace up all" would use 6 vCPUs, and the quota is 5', output)
+        self.assertRegex(output, "warning quota replacing a node .* would use 6 vCPUs.*-max-surge=0")
         self.assertEqual(re.findall(r"(?m)^error (\w+)", self.doctor("all", expect=1)), ["plan", "quota"])
         self.assertNotRegex(self.doctor("worker"), "up all|rds")
         self.set("rds_backup_days = 1")
@@ -128,9 +128,9 @@ class NewAccount(unittest.TestCase):
         self.begin('worker_size = { desired = 5, max = 5 }\n'
                    'worker_spot = { instance_types = ["t3.small", "t3.medium"], on_demand_base = 1 }')
         self.proxy.before = lambda _, request: (200, b'{"Quota": {"Value": 5.0}}') if b"L-34B43A08" in request.body else None
-        said = self.cluster.terrace("doctor", "worker", expect=1)
-        self.assertIn("4 vCPUs needed, 0 of 5 in use", said)
-        self.assertRegex(said, "error +quota +8 spot vCPUs are needed")
+        output = self.cluster.terrace("doctor", "worker", expect=1)
+        self.assertIn("4 vCPUs needed, 0 of 5 in use", output)
+        self.assertRegex(output, "error +quota +8 spot vCPUs are needed")
         tried = [each.parameters["InstanceType"][0] for each in self.proxy.requests if each.operation == "RunInstances"]
         self.assertEqual(tried, ["t3.medium", "t3.micro", "t3.small"])
 

@@ -136,18 +136,18 @@ class Health(unittest.TestCase):
         self.report(silent=tuple(self.workers))
         self.moto.set_console(self.workers[0], b"".join(b"line %d\r\n" % number for number in range(100)))
         command = ("up", "-auto-approve", "-wait", "-timeout=0s", "worker")
-        said = self.terrace(*command, expect=1)
-        self.assertRegex(said, rf"(?s)Degraded: 1 problem.*console of {self.workers[0]}:.*line 99\n.*not healthy after")
-        self.assertNotIn("line 50", said)
+        output = self.terrace(*command, expect=1)
+        self.assertRegex(output, rf"(?s)Degraded: 1 problem.*console of {self.workers[0]}:.*line 99\n.*not healthy after")
+        self.assertNotIn("line 50", output)
         last = [json.loads(line) for line in self.terrace(*command, "-json", expect=1).splitlines()][-1]
         self.assertEqual((last["health"]["status"], list(last["consoles"])), ("degraded", self.workers))
-        self.terrace(*command[:-1], "etcd")  # the workers are not its concern
+        self.terrace(*command[:-1], "etcd")  # it does not wait for the workers
 
     def test_up_does_not_wait_for_members_that_are_gone(self) -> None:
         self.etcd = ["i-gone1", "i-gone2", "i-gone3"]
         self.report(age=600)
-        said = self.terrace("up", "-auto-approve", "-wait", "worker", expect=1, timeout=60)
-        self.assertRegex(said, "(?s)Run: terrace etcd restore.*etcd cannot form by itself")
+        output = self.terrace("up", "-auto-approve", "-wait", "worker", expect=1, timeout=60)
+        self.assertRegex(output, "(?s)Run: terrace etcd restore.*etcd cannot form by itself")
 
     def test_ctrl_c_ends_the_wait_and_changes_nothing(self) -> None:
         with self.terrace.start("up", "-auto-approve", "-wait", "worker") as up:
@@ -163,8 +163,8 @@ class Health(unittest.TestCase):
         self.report()
         self.moto.fail_launches("You have requested more vCPU capacity than your current vCPU limit of 5 allows.")
         self.addCleanup(self.moto.fail_launches, None)
-        said = words(self.terrace("roll", "-auto-approve", "-all", "-timeout=1s", "worker", expect=1))
-        self.assertRegex(said, "a launch failed: You have requested.*terrace roll -max-surge=0 -all worker")
+        output = words(self.terrace("roll", "-auto-approve", "-all", "-timeout=1s", "worker", expect=1))
+        self.assertRegex(output, "a launch failed: You have requested.*terrace roll -max-surge=0 -all worker")
         self.assertEqual((self.nodes("worker"), self.problems("status", expect=0)), (self.workers, []))
         self.client("autoscaling").terminate_instance_in_auto_scaling_group(
             InstanceId=self.workers[0], ShouldDecrementDesiredCapacity=False)
@@ -178,8 +178,8 @@ class Health(unittest.TestCase):
         moto.new_account(pending_verification=True)
         new = cluster.Cluster(moto.endpoint)
         self.addCleanup(new.close)
-        said = words(new.terrace("up", "-auto-approve", "-wait", "-timeout=2s", "worker", expect=1, timeout=120))
-        self.assertRegex(said, "Critical.*The etcd group has 0 of 1 node in service. A launch failed .*being validated")
+        output = words(new.terrace("up", "-auto-approve", "-wait", "-timeout=2s", "worker", expect=1, timeout=120))
+        self.assertRegex(output, "Critical.*The etcd group has 0 of 1 node in service. A launch failed .*being validated")
 
     def test_more_nodes_than_one_request_can_name(self) -> None:
         moto = self.moto.copy()

@@ -1,4 +1,4 @@
-"""Which image a group's new nodes get when the channel has a newer one: the one that it launches now, until that is old or withdrawn."""
+"""When the channel has a newer image, a group keeps its current one until that is old or withdrawn."""
 import copy
 import datetime
 import unittest
@@ -18,12 +18,12 @@ class Images(cluster.AppliedCase):
         self.days, self.is_withdrawn, self.has_next = 0, False, False
 
     def same_as_first(self, _, request):
-        """The next image is asked for by its id, too, and differs from the first in that alone."""
+        """Turns a request for the next image into one for the first. They differ only in their ids."""
         request.is_next = NEXT.encode() in request.body
         request.body = request.body.replace(NEXT.encode(), FIRST.encode())
 
     def published(self, request, content):
-        """AWS's answer with the first image as old as the test says, and the next one beside it."""
+        """Rewrites the response: sets the first image's age, and adds the next image."""
         if request.operation != "DescribeImages" or FIRST.encode() not in content:
             return content
         answer = ElementTree.fromstring(content)
@@ -62,14 +62,14 @@ class Images(cluster.AppliedCase):
         self.plan("-var=os_version=4593.2.4", code=0)
         self.plan(f"-var=image_id={FIRST}", code=0)
         self.is_withdrawn, self.has_next = True, False
-        said = " ".join(self.plan("-var=os_version=4593.2.4", code=1).split())
-        self.assertIn("There is no image Flatcar-stable-4593.2.4-hvm in this region", said)
+        output = " ".join(self.plan("-var=os_version=4593.2.4", code=1).split())
+        self.assertIn("There is no image Flatcar-stable-4593.2.4-hvm in this region", output)
 
     def test_a_disk_that_the_image_does_not_fit_on_is_refused_before_anything_changes(self):
         self.plan("-var=worker_disk_gib={root=13}", code=2)
         self.proxy.rewrite = lambda request, content: content.replace(b"<volumeSize>13<", b"<volumeSize>20<")
-        said = " ".join(self.plan(code=1).split())
-        self.assertIn("root = 16 GiB, and the image Flatcar-stable-4593.2.4-hvm needs 20", said)
+        output = " ".join(self.plan(code=1).split())
+        self.assertIn("root = 16 GiB, and the image Flatcar-stable-4593.2.4-hvm needs 20", output)
 
     def test_an_instance_type_that_is_not_there_is_refused_in_the_plan(self):
         self.assertIn("t3.mikro", self.plan("-var=worker_instance_type=t3.mikro", code=1))

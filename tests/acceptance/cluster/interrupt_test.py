@@ -1,4 +1,5 @@
-"""Signals and sudden ends: what has nothing to save ends at the first signal and keeps no lock; nothing that was read shows in a crash."""
+"""Signals and crashes. A run with nothing to save exits at the first signal and releases its lock. A crash prints no
+data that the run has read."""
 import json
 import pathlib
 import resource
@@ -41,7 +42,7 @@ class InterruptTest(unittest.TestCase):
         self.proxy.before = before
 
     def ended(self, process, signal_number):
-        """What it says when the first signal has ended it, although AWS does not answer."""
+        """Sends one signal while AWS does not respond, and returns the output of the ended process."""
         self.assertTrue(self.held.wait(60))
         process.send_signal(signal_number)
         output, _ = process.communicate(timeout=20)
@@ -115,9 +116,9 @@ class InterruptTest(unittest.TestCase):
         lock = {"id": "1", "who": "ada@\x1b]0;owned\x07tower", "created": "2026-01-01T00:00:00Z", "why": "\x1b[2J"}
         world.session(self.moto.endpoint)("s3").put_object(Bucket=f"{world.ACCOUNT}-harbor-config", Key="session-lock.json", Body=json.dumps(lock))
         for words, code in ((["status"], 0), (["session", "show"], 0), (["up", "-auto-approve", "-only", "vpc"], 1)):
-            said = made.terrace(*words, expect=code)
-            self.assertNotIn("\x1b", said)
-            self.assertIn("\\u001b[2J", "".join(said.split()))
+            printed = made.terrace(*words, expect=code)
+            self.assertNotIn("\x1b", printed)
+            self.assertIn("\\u001b[2J", "".join(printed.split()))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""What acceptance/permissions runs: every command, in the order of a cluster's life, with the printed policies."""
+"""The cases of acceptance/permissions: every command, in the order of a cluster's lifecycle, with the printed
+policies."""
 import collections
 import contextlib
 import dataclasses
@@ -31,7 +32,7 @@ PROBE = 'resource "terraform_data" "%s" {}\n'
 
 
 class Scene:
-    """The users, and what commands need around them."""
+    """The users, and the files and nodes that the commands need."""
 
     def __init__(self, moto: world.Moto, made: cluster.Cluster) -> None:
         self.moto, self.directory, self.owner = moto, made.directory, made.terrace
@@ -57,7 +58,7 @@ class Scene:
         return file
 
     def add_user(self, name: str, *options: str) -> None:
-        """One who may do what `terrace permissions` prints, and nothing else."""
+        """Creates a user with only the policy that `terrace permissions` prints."""
         iam = self.client("iam")
         iam.create_user(UserName=name)
         for path in map(pathlib.Path, self.owner("permissions", f"-out={self.folder}", *options, "all").split()):
@@ -72,13 +73,13 @@ class Scene:
         return self.users[user]
 
     def denied(self) -> collections.Counter[str]:
-        """The calls that IAM has denied so far, also those that a command did not mention."""
-        refused = self.moto.rules()["refused"]
-        return collections.Counter({call: count for call, count in refused.items()
+        """Counts the calls that IAM has denied so far, including those that no command reported."""
+        rejected = self.moto.rules()["refused"]
+        return collections.Counter({call: count for call, count in rejected.items()
                                     if "AccessDenied" in call or "Unauthorized" in call})
 
     def instance(self, role: str) -> tuple[str, str]:
-        """Id and address of a node."""
+        """Returns the id and address of a node."""
         node = json.loads(self.owner("nodes", "-json", role))[0]
         return node["id"], node["private_address"]
 
@@ -101,7 +102,7 @@ class Scene:
         self.write("apps/shop/password.txt", f"the password of {image}")
 
     def delete_deployment_key(self) -> None:
-        """AWS deletes no user that has one."""
+        """Deletes the access key, because AWS does not delete a user that has one."""
         key = self.terrace(DEPLOYMENT).environment["AWS_ACCESS_KEY_ID"]
         self.client("iam").delete_access_key(UserName=DEPLOYMENT, AccessKeyId=key)
 
@@ -110,7 +111,8 @@ class Scene:
 
 
 def plainly(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
-    """Exit code and output. WORKER stands for a worker's id, and what follows " < " is the standard input."""
+    """Returns the exit code and output. WORKER stands for a worker's id, and the text after " < " is the standard
+    input."""
     line, _, typed = line.partition(" < ")
     words = [scene.instance("worker")[0] if word == "WORKER" else word for word in shlex.split(line)]
     done = subprocess.run([terrace.program, *words], cwd=terrace.directory, env=terrace.environment, input=typed,
@@ -122,7 +124,7 @@ def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, st
     worker, _ = scene.instance("worker")
     with terrace.start(*line.split()) as process:
         try:
-            address = next(said.strip() for said in process.stdout if "http://" in said)
+            address = next(output.strip() for output in process.stdout if "http://" in output)
 
             def complete_page() -> str:
                 with urllib.request.urlopen(address, timeout=60) as answer:
@@ -150,13 +152,13 @@ OPERATOR, READER, DEPLOYMENT = "operator", "reader", "harbor-deployment"
 class Case:
     line: str
     codes: tuple[int, ...] = (0,)
-    says: str = ""
+    prints: str = ""
     users: tuple[str, ...] = (OPERATOR,)
     run: Callable[[Scene, world.Terrace, str], tuple[int, str]] = plainly
 
 
 def reads(line: str, **more: object) -> Case:
-    """A command that the read-only policy covers. The operator's policy includes that one."""
+    """Returns the case of a command that the read-only policy covers. The operator's policy includes that one."""
     return Case(line, users=(READER,), **more)
 
 
@@ -176,7 +178,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("fmt -check stacks/vpc"),
     reads("graph vpc"),
     reads("metadata functions -json"),
-    Case("doctor all", says="permissions checked"),
+    Case("doctor all", prints="permissions checked"),
     reads("plan all"),
     Case("up -auto-approve all"),
     reads("plan -detailed-exitcode all"),
@@ -198,7 +200,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("certs show"),
     Case("certs renew site"),
     reads("nodes"),
-    reads("ssh WORKER true", says="core@"),
+    reads("ssh WORKER true", prints="core@"),
     reads("image"),
     reads("vpc-id"),
     reads("elb-name elb-ci"),
@@ -212,12 +214,12 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("etcd status"),
     reads("etcd members"),
     Case("etcd backup"),
-    reads("etcd snapshots", says="etcd/snapshots/"),
+    reads("etcd snapshots", prints="etcd/snapshots/"),
     Case("apps secret set shop token < a-token"),
-    reads("apps secret list shop", says="token"),
+    reads("apps secret list shop", prints="token"),
     Case("apps login registry.example.com ada < a-password"),
     lambda scene: scene.write_application("web:1"),
-    deploys("apps deploy apps/shop", says="web is running"),
+    deploys("apps deploy apps/shop", prints="web is running"),
     lambda scene: scene.write_application("web:2"),
     Case("apps deploy apps/shop"),
     Case("session lock -why=test"),
@@ -225,14 +227,14 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("session unlock"),
     Case("apps rollback -detach shop"),
     Case("apps scale -detach shop web=1"),
-    reads("apps list", says="shop"),
+    reads("apps list", prints="shop"),
     reads("apps status shop"),
-    Case("apps logs shop", says="says hello"),
+    Case("apps logs shop", prints="says hello"),
     reads("status -html=status.html"),
-    reads("status -check worker", codes=(2,), says="not registered"),
-    reads("etcd status -check", codes=(0, 2), says="etcd has 1 of 1 member healthy"),
+    reads("status -check worker", codes=(2,), prints="not registered"),
+    reads("etcd status -check", codes=(0, 2), prints="etcd has 1 of 1 member healthy"),
     reads("nodes -console WORKER"),
-    Case("up -auto-approve -wait -timeout=0s worker", codes=(1,), says="The end of the console"),
+    Case("up -auto-approve -wait -timeout=0s worker", codes=(1,), prints="The end of the console"),
     reads("dashboard worker", run=in_browser),
     reads("menu", run=on_terminal),
     Case("apps remove -auto-approve -detach shop"),
@@ -247,9 +249,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads(f"{IN_PROBE} modules"),
     reads(f"{IN_PROBE} providers"),
     reads(f"{IN_PROBE} test"),
-    reads(f"{IN_PROBE} output answer", says="42"),
+    reads(f"{IN_PROBE} output answer", prints="42"),
     reads(f"{IN_PROBE} show"),
-    Case(f"{IN_PROBE} console < 6 * 7", says="42"),
+    Case(f"{IN_PROBE} console < 6 * 7", prints="42"),
     reads(f"{IN_PROBE} state list"),
     reads(f"{IN_PROBE} state show terraform_data.a"),
     reads(f"{IN_PROBE} state pull"),
@@ -268,7 +270,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
                                                 Key="probe/terraform.tfstate.tflock"),
     Case(f"{IN_PROBE} force-unlock -force stuck"),
     Case(f"{IN_PROBE} workspace new second"),
-    reads(f"{IN_PROBE} workspace list", says="second"),
+    reads(f"{IN_PROBE} workspace list", prints="second"),
     reads(f"{IN_PROBE} workspace show"),
     Case(f"{IN_PROBE} workspace select default"),
     Case(f"{IN_PROBE} workspace delete second"),
@@ -277,8 +279,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     *(reads(f"lab {name} -help") for name in ("boot", "clock", "cut", "down", "exec", "heal", "hub", "kill", "reboot",
                                               "replace", "roll", "scale", "status", "up", "wipe", "with-clock")),
 
-    # No node boots here, so it stops at its check of health, and removes its cluster. selftest_labs.py goes further.
-    Case("selftest -auto-approve -timeout=1s", codes=(1,), says="The self-test failed: health Checks"),
+    # No node boots here, so the self-test fails at its health check and removes its cluster. tests/lab/selftest_labs.py
+    # goes further.
+    Case("selftest -auto-approve -timeout=1s", codes=(1,), prints="The self-test failed: health Checks"),
     Case("selftest -clean"),
 
     Case("up -auto-approve worker"),

@@ -1,5 +1,5 @@
-"""The printed policy allows what terrace sends: a user who has it alone makes all twelve stacks, uses every command on them and takes them
-down, on an emulated AWS that holds each request to it (strict_policies.py)."""
+"""The printed policy allows every request of terrace. A user with only that policy creates all twelve stacks, runs
+every command and destroys the stacks, on an emulator that enforces policies (strict_policies.py)."""
 import json
 import os
 import pathlib
@@ -31,7 +31,7 @@ def actions_of(policy):
 
 
 def documents_in(text):
-    """The JSON documents that stand one after the other."""
+    """Parses concatenated JSON documents."""
     found, at = [], 0
     while at < len(text.rstrip()):
         document, at = json.JSONDecoder().raw_decode(text, at)
@@ -45,7 +45,7 @@ def size(document):
 
 
 def commands_of(terrace, words=()):
-    """Every command that the program's help lists below `words`, as words. One that has subcommands stands for them."""
+    """Lists every command that the help shows below `words`. A command with subcommands is replaced by them."""
     lists = re.findall(r"(?m)^(?:Main commands|All other commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help"))
     names = [line.split()[0] for part in lists for line in part.splitlines()]
     return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]
@@ -63,7 +63,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
         cls.moto.calls()
         cls.policy = json.loads(cls.cluster.terrace("permissions", "all").partition("\nThis policy")[0])
         cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all"))
-        cls.asked_before = cls.moto.calls()
+        cls.requests_before = cls.moto.calls()
 
     def test_every_command_has_a_case(self):
         commands = commands_of(self.cluster.terrace)
@@ -76,7 +76,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
     def test_no_call_of_any_command_is_denied(self):
         scene = permissions_cases.Scene(self.moto, self.cluster)
         self.addCleanup(scene.close)
-        self.moto.late_answers()  # each command must also cope with "not found" about what it has just created
+        self.moto.late_answers()  # each command must also handle "not found" for objects that it has just created
         for case in permissions_cases.CASES:
             if not isinstance(case, permissions_cases.Case):
                 case(scene)
@@ -88,20 +88,20 @@ class WithThePolicyAloneTest(unittest.TestCase):
                 with self.subTest(user=user, line=case.line):
                     self.assertEqual(scene.denied() - before, {}, output)
                     self.assertIn(code, case.codes, output)
-                    self.assertIn(case.says, " ".join(output.replace("│", " ").split()))
+                    self.assertIn(case.prints, " ".join(output.replace("│", " ").split()))
         asked = {operation for _, _, operation in self.moto.calls()}
         self.assertGreater(len(asked), 100)
         for one in ("ec2:CreateVpc", "autoscaling:DeleteAutoScalingGroup", "rds:CreateDBInstance", "iam:PutRolePolicy", "elasticloadbalancing:CreateLoadBalancer",
                     "cloudtrail:CreateTrail", "ec2:ImportKeyPair", "ec2:DeleteKeyPair", "ssm:PutParameter", "ssm:DeleteParameter",
                     "autoscaling:TerminateInstanceInAutoScalingGroup", "s3:PUT object", "s3:GET object", "ssm:GetParameters"):
             self.assertIn(one, asked)
-        # A denial is seen, so the comparison above can fail.
+        # This proves that a denial is detected, so the comparison above can fail.
         before = scene.denied()
         self.assertIn("lack the permission", scene.terrace("reader")("keys", "create", expect=1))
         self.assertNotEqual(scene.denied(), before)
 
     def test_printing_the_policy_asks_nothing_of_aws(self):
-        self.assertEqual(self.asked_before, [])
+        self.assertEqual(self.requests_before, [])
 
     def test_a_plans_policy_only_reads(self):
         changing = [action for action in actions_of(self.plan_policy) if not READING.match(action)]
@@ -142,7 +142,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
 
 
 class CommandTest(unittest.TestCase):
-    """Without credentials, and with nothing that exists."""
+    """`terrace permissions` without credentials, before anything exists."""
 
     def setUp(self):
         self.cluster = cluster.Cluster("http://127.0.0.1:9", ACCOUNT, cluster.TWELVE)

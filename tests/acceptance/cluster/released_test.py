@@ -1,10 +1,10 @@
-"""What an earlier release made goes on: its cluster directory, its states, in files and in a bucket, and its other objects there are planned by today's
-program without a change.
+"""The current program plans no change for a cluster of an earlier release: its directory, its states in files and in a
+bucket, and its other objects.
 
-fixtures/released/RELEASE.json.gz holds every request that the release's program sent while it made a cluster, and the files that it wrote. The requests
-go to an emulated AWS whose random numbers begin as they did then, so that everything has its id again. To record them:
+fixtures/released/RELEASE.json.gz holds every request that the release sent while it created a cluster, and the files
+that it wrote. The requests are replayed on an emulator with the same random seed, so every object gets its old id.
 
-    released_test.py --record PROGRAM RELEASE"""
+To record them: released_test.py --record PROGRAM RELEASE"""
 import base64
 import gzip
 import http.client
@@ -36,7 +36,7 @@ def seed(moto):
 
 
 def changed_files(directory, before):
-    """What the program wrote, by path: what is no file of the platform, or differs from it."""
+    """Returns the files that are not part of the platform or differ from it, by path."""
     paths = (path for path in sorted(directory.rglob("*")) if path.is_file() and ".terraform" not in path.parts)
     texts = {str(path.relative_to(directory)): path.read_text() for path in paths}
     return {path: text for path, text in texts.items() if before.get(path) != text}
@@ -77,8 +77,8 @@ def record(program, release):
 
 
 class Released(unittest.TestCase):
-    def go_on(self, release, state):
-        """terrace in the directory as the release left it, with AWS as it was then."""
+    def restore(self, release, state):
+        """Restores the directory and AWS as the release left them, to run terrace there."""
         recorded = json.loads(gzip.decompress(release.read_bytes()))
         then = recorded[state] if state else recorded
         moto = world.Moto()
@@ -104,12 +104,12 @@ class Released(unittest.TestCase):
         for release in releases:
             for state in (None, "with a bucket"):
                 with self.subTest(release=release.name, state=state):
-                    terrace = self.go_on(release, state)
+                    terrace = self.restore(release, state)
                     terrace("plan", "-detailed-exitcode", "all")
                     self.assertTrue(json.loads(terrace("nodes", "-json", "worker")))
 
     def test_an_upgraded_directory_of_the_first_release_comes_up(self) -> None:
-        terrace = self.go_on(FIXTURES / "83f99f6.json.gz", None)
+        terrace = self.restore(FIXTURES / "83f99f6.json.gz", None)
         groups = world.session(terrace.environment["AWS_ENDPOINT_URL"])("autoscaling")
 
         def worker_versions() -> tuple[str, list[str]]:

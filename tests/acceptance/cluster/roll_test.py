@@ -1,4 +1,5 @@
-"""`terrace roll` of workers: a new node comes before an old one goes, and where the first new one does not work the role goes back."""
+"""`terrace roll` of workers launches a new node before it terminates an old one, and rolls back if the first new node
+fails."""
 import json
 import time
 import unittest
@@ -31,7 +32,7 @@ class Roll(cluster.AppliedCase):
         return self.s3.get_object(Bucket=BUCKET, Key="worker/ignition.json")["Body"].read()
 
     def configure(self, word):
-        """Another configuration, in a later second than the nodes were launched in."""
+        """Pushes another configuration, at least a second after the last launch."""
         launched = max(instance["LaunchTime"] for reservation in self.ec2.describe_instances(InstanceIds=list(self.nodes()))["Reservations"]
                        for instance in reservation["Instances"])
         until("a second has passed since the last launch", lambda: time.time() > launched.timestamp() + 1)
@@ -62,8 +63,8 @@ class Roll(cluster.AppliedCase):
         self.register(*self.first)
         before = self.configuration()
         self.configure("broken")
-        said = " ".join(self.terrace("roll", "-auto-approve", "-timeout=2s", "worker", expect=1).split())
-        self.assertIn("The first new node did not become ready", said)
+        output = " ".join(self.terrace("roll", "-auto-approve", "-timeout=2s", "worker", expect=1).split())
+        self.assertIn("The first new node did not become ready", output)
         self.assertEqual((self.nodes(), self.size(), self.configuration()), (self.first, (1, 2), before))
         self.assertIn("are up to date and ready", self.terrace("roll", "worker"))
 
@@ -73,16 +74,17 @@ class Roll(cluster.AppliedCase):
             self.s3.put_object(Bucket=BUCKET, Key="etcd/apps/status.json", Body=json.dumps({"time": "2026-01-01T00:00:00Z", "applications": apps}))
         report(shop=2, broken=1)
         self.proxy.before = lambda _, request: report(shop=1, broken=1) if request.operation == "TerminateInstanceInAutoScalingGroup" else None
-        said = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=1).split())
-        self.assertIn("tasks of shop have not started again", said)
+        output = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=1).split())
+        self.assertIn("tasks of shop have not started again", output)
 
     def test_it_waits_while_a_node_that_goes_still_has_its_tasks(self):
-        """The keeper drains it some seconds later. An old report has no keeper behind it, and is not waited for."""
+        """The swarm leader drains the node some seconds later. A stale report means that no leader runs, so the roll
+        does not wait."""
         for age, expect in (0, 1), (600, 0):
             report = {"time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age)), "applications": [], "instances": list(self.nodes())}
             self.s3.put_object(Bucket=BUCKET, Key="etcd/apps/status.json", Body=json.dumps(report))
-            said = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=expect).split())
-            self.assertEqual("still runs tasks" in said, expect == 1, said)
+            output = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=expect).split())
+            self.assertEqual("still runs tasks" in output, expect == 1, output)
 
     def test_a_group_without_room_gets_some_for_the_time(self):
         self.autoscaling.update_auto_scaling_group(AutoScalingGroupName="harbor-worker", MaxSize=1)

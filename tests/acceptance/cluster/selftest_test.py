@@ -1,5 +1,5 @@
-"""`terrace selftest` where it does not pass: on an emulated AWS whose instances don't boot, next to a cluster that it
-must not touch. selftest_labs.py runs it with real nodes."""
+"""Failures of `terrace selftest`, on an emulator whose instances do not boot, next to a cluster that it must not touch.
+tests/lab/selftest_labs.py runs it with real nodes."""
 import json
 import signal
 import subprocess
@@ -25,9 +25,9 @@ class Selftest(cluster.AppliedCase):
         self.assertFalse(self.folder.exists())
 
     def test_a_failed_check_is_named_and_everything_is_removed(self) -> None:
-        said = self.terrace("selftest", "-auto-approve", "-timeout=1s", expect=1)
-        self.assertRegex(said, r"(?s)passed +create.*failed +health.*left out +restore.*passed +remove")
-        self.assertIn("The self-test failed: health", said)
+        output = self.terrace("selftest", "-auto-approve", "-timeout=1s", expect=1)
+        self.assertRegex(output, r"(?s)passed +create.*failed +health.*left out +restore.*passed +remove")
+        self.assertIn("The self-test failed: health", output)
         self.assert_nothing_is_left()
         report = (self.cluster.directory / "terrace-selftest.txt").read_text()
         self.assertIn("etcd has not reported yet", report)
@@ -43,17 +43,17 @@ class Selftest(cluster.AppliedCase):
                         self.proxy.after = None
                         process.send_signal(how)
                 self.proxy.after = stop
-                said = selftest.stdout.read()
-                self.assertEqual(selftest.wait(), 1 if how == signal.SIGINT else -how, said)
-                self.assertEqual("selftest -clean" in said, how == signal.SIGINT)
+                output = selftest.stdout.read()
+                self.assertEqual(selftest.wait(), 1 if how == signal.SIGINT else -how, output)
+                self.assertEqual("selftest -clean" in output, how == signal.SIGINT)
                 self.assertNotEqual(world.inventory(self.moto.endpoint), self.before)
                 self.assertIn("was not cleaned up", self.terrace("selftest", "-auto-approve", expect=1))
                 self.assertIn("AWS has nothing left", self.terrace("selftest", "-clean"))
                 self.assert_nothing_is_left()
 
     def test_nothing_is_created_without_approval_or_in_an_account_that_cannot_launch(self) -> None:
-        said = self.terrace("selftest", expect=1)
-        self.assertRegex(said, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created")
+        output = self.terrace("selftest", expect=1)
+        self.assertRegex(output, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created")
         self.assert_nothing_is_left()
         self.moto.new_account(pending_verification=True)
         lines = self.terrace("selftest", "-auto-approve", "-json", expect=1).splitlines()

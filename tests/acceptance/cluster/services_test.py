@@ -51,7 +51,7 @@ class Services(unittest.TestCase):
         values.write_text(f"{text}admiral_load_balancers = {json.dumps(names)}\n")
 
     def balancers(self) -> dict[str, str]:
-        """Their health checks, by name."""
+        """Returns the health check of each load balancer, by name."""
         found = self.client("elb").describe_load_balancers()["LoadBalancerDescriptions"]
         return {each["LoadBalancerName"]: each["HealthCheck"]["Target"] for each in found}
 
@@ -82,11 +82,12 @@ class Services(unittest.TestCase):
         self.assertNotIn("no nodes behind it", self.terrace("up", "-auto-approve", "admiral"))
         self.assertEqual(self.groups()["harbor-admiral"], ["harbor-dockerhub"])
 
-        # The balancer asks for the path that the registry's own health check does.
+        # The load balancer checks the same path as the registry's own health check.
         registry = (self.cluster.directory / "apps/registry/compose.yaml").read_text()
         target = re.search(r'http://127.0.0.1:(\S+)"', registry)[1]
         self.assertEqual(self.balancers(), {"harbor-dockerhub": f"HTTP:{target}"})
-        # Nodes trust what the agent gets from this parameter for the registry's names, and it verifies the balancer.
+        # Nodes trust the CAs in this parameter for the registry's names, so they must verify the load balancer's
+        # certificate.
         bundle = self.cluster.directory / "bundle.pem"
         published = self.client("ssm").get_parameter(Name="/harbor/etcd/ca", WithDecryption=True)["Parameter"]["Value"]
         certificates = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n", published)
@@ -99,7 +100,7 @@ class Services(unittest.TestCase):
             subprocess.run(["openssl", "verify", "-CAfile", bundle, "-verify_hostname", host, "certs/site.pem"],
                            cwd=self.cluster.directory, check=True, capture_output=True)
 
-        # A named balancer that was never created does not stand in the way.
+        # A named load balancer that was never created blocks nothing.
         self.name_balancers("dockerhub", "ci")
         self.terrace("down", "-auto-approve", "elb-dockerhub")
         self.assertEqual((self.balancers(), self.groups()), ({}, {"harbor-etcd": []}))

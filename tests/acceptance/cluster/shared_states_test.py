@@ -1,5 +1,5 @@
-"""`terrace backend` where there is more than one operator, more than one copy, and days on which something fails: no newer state is
-ever replaced by an older one, and what fails changes nothing."""
+"""`terrace backend` with several operators, several copies and failures. An older state never replaces a newer one, and
+a failed command changes nothing."""
 import json
 import pathlib
 import shutil
@@ -23,7 +23,7 @@ class SharedStatesTest(unittest.TestCase):
         self.s3 = world.session(self.moto.endpoint)("s3")
 
     def copy(self, *without):
-        """Another operator's directory, as it is now."""
+        """Copies the directory for another operator."""
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
         self.addCleanup(folder.cleanup)
         other = shutil.copytree(self.cluster.directory, pathlib.Path(folder.name, "harbor"), ignore=shutil.ignore_patterns(*without))
@@ -36,24 +36,24 @@ class SharedStatesTest(unittest.TestCase):
         return {path: path.read_text() for path in pathlib.Path(directory, "stacks").rglob("*") if path.is_file()}
 
     def change(self, terrace):
-        """One more run on the stack vpc, which gives its state a higher serial."""
+        """Applies a change to the stack vpc, which raises the serial of its state."""
         pathlib.Path(terrace.directory, "stacks/vpc/more.tf").write_text('output "more" {\n  value = 1\n}\n')
         terrace("up", "-auto-approve", "-only", "vpc")
         terrace("apply", "-auto-approve", "-only", "vpc")
 
     def test_an_older_copy_never_replaces_a_newer_state(self):
         second = self.copy()
-        said = self.first("backend", "s3", "-auto-approve")
-        self.assertRegex(said, r"vpc +\d+ objects, will be copied")
+        output = self.first("backend", "s3", "-auto-approve")
+        self.assertRegex(output, r"vpc +\d+ objects, will be copied")
         self.change(self.first)
         newest = self.stored()
-        said = second("backend", "s3", "-auto-approve")
-        self.assertRegex(said, rf"vpc +\d+ objects, not copied: the state there is newer \(serial {newest['serial']}, this one has \d+\)")
+        output = second("backend", "s3", "-auto-approve")
+        self.assertRegex(output, rf"vpc +\d+ objects, not copied: the state there is newer \(serial {newest['serial']}, this one has \d+\)")
         self.assertEqual(self.stored(), newest)
         self.assertFalse(pathlib.Path(second.directory, "stacks/vpc/terraform.tfstate").exists())
         self.assertTrue(pathlib.Path(second.directory, "stacks/vpc/terraform.tfstate.backup").exists())
         self.first("plan", "-detailed-exitcode", "-only", "vpc")
-        # One who has the new files, but still the old states next to them.
+        # This operator has the new files, but still has the old states next to them.
         third = self.copy(".terraform")
         (third_state := pathlib.Path(third.directory, "stacks/vpc/terraform.tfstate")).write_text(json.dumps({**newest, "serial": 1, "resources": []}))
         self.assertIn("terrace init", third("plan", "-only", "vpc", expect=1))
@@ -80,7 +80,7 @@ class SharedStatesTest(unittest.TestCase):
         clone("backend", "local", "-auto-approve")
         self.assertEqual(json.loads(pathlib.Path(clone.directory, "stacks/vpc/terraform.tfstate").read_text()), self.stored())
         clone("plan", "-detailed-exitcode", "-only", "vpc")
-        # What was done there since is newer than the bucket's.
+        # The clone's state is now newer than the bucket's.
         self.change(clone)
         self.assertIn("replaces an older state", clone("backend", "s3", "-auto-approve"))
         clone("plan", "-detailed-exitcode", "-only", "vpc")
@@ -91,8 +91,8 @@ class SharedStatesTest(unittest.TestCase):
         self.addCleanup(proxy.close)
         terrace = world.Terrace(self.first.directory, {**self.first.environment, "AWS_ENDPOINT_URL": proxy.endpoint, "AWS_MAX_ATTEMPTS": "1"})
         texts = self.texts(terrace.directory)
-        refused = (403, b"<Error><Code>AccessDenied</Code><Message>no</Message></Error>")
-        proxy.before = lambda _, request: refused if request.method == "GET" and "vpc/terraform.tfstate" in request.path else None
+        rejected = (403, b"<Error><Code>AccessDenied</Code><Message>no</Message></Error>")
+        proxy.before = lambda _, request: rejected if request.method == "GET" and "vpc/terraform.tfstate" in request.path else None
         terrace("backend", "local", "-auto-approve", expect=1)
         self.assertEqual(self.texts(terrace.directory), texts)
         proxy.before = None
@@ -110,11 +110,11 @@ class SharedStatesTest(unittest.TestCase):
         terrace = world.Terrace(self.first.directory, {**kept, "AWS_SHARED_CREDENTIALS_FILE": str(config)})
         with open(self.cluster.directory / "cluster.tfvars", "a") as values:
             values.write('profile = "work"\n')
-        said = terrace("status", expect=1)
-        self.assertIn("use another AWS profile", said)
-        self.assertRegex(said, r"(?m)^vpc +- +cannot be read$")
-        self.assertNotIn("never created", said)
-        self.assertEqual(said.count("Error:"), 2, said)  # the cause and the profile, once each
+        output = terrace("status", expect=1)
+        self.assertIn("use another AWS profile", output)
+        self.assertRegex(output, r"(?m)^vpc +- +cannot be read$")
+        self.assertNotIn("never created", output)
+        self.assertEqual(output.count("Error:"), 2, output)  # the cause and the profile, once each
         terrace("backend", "s3", "-auto-approve")
         self.assertRegex(terrace("status"), r"(?m)^vpc +\d+ +up to date$")
 

@@ -1,5 +1,5 @@
-"""Terraform's commands in a cluster directory and around it: they work across the stacks or name the command that does, and the last lines say
-what failed and why."""
+"""Terraform's commands in and around a cluster directory. Each works across the stacks, or names the command that does.
+The last lines report the failure and its cause."""
 import json
 import subprocess
 import unittest
@@ -33,8 +33,8 @@ class StacksTest(unittest.TestCase):
 
     def test_new_warns_of_a_name_that_another_clusters_policy_covers(self):
         for name, warns in (("harbor-east", True), ("harborage", False)):
-            said = self.within("..")("new", name, "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
-            self.assertEqual(f"operators of harbor also covers {name}" in said, warns, said)
+            output = self.within("..")("new", name, "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
+            self.assertEqual(f"operators of harbor also covers {name}" in output, warns, output)
 
     def test_git_leaves_out_what_holds_secrets(self):
         names = ["stacks/vpc/tfplan", "a.tfplan", "a.plan", "core", "a.pem.tmp123", "stacks/vpc/terraform.tfstate"]
@@ -42,16 +42,16 @@ class StacksTest(unittest.TestCase):
         self.assertEqual(subprocess.check_output(["git", "check-ignore", *names, "cluster.tfvars"], cwd=self.directory, text=True).split(), names)
 
     def test_small_slips_say_what_to_type(self):
-        for words, code, told in (("etcd stauts", 127, 'Did you mean "status"?'), ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
+        for words, code, reported in (("etcd stauts", 127, 'Did you mean "status"?'), ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
                                   ("plan -var worker", 1, "Invalid -var option"), ("-help", 0, "-no-color")):
-            self.assertIn(told, self.terrace(*words.split(), expect=code))
+            self.assertIn(reported, self.terrace(*words.split(), expect=code))
 
     def test_validate_looks_at_every_stack(self):
         self.assertIn("The configurations of all 5 stacks are valid", self.terrace("validate"))
         self.add('resource "x" {\n', "stacks/vpc/main.tf")
-        said = self.terrace("validate", expect=1)
-        self.assertIn("stacks/vpc/main.tf line", said)
-        self.assertTrue(said.rstrip().endswith("1 of 5 stacks failed: vpc"), said[-200:])
+        output = self.terrace("validate", expect=1)
+        self.assertIn("stacks/vpc/main.tf line", output)
+        self.assertTrue(output.rstrip().endswith("1 of 5 stacks failed: vpc"), output[-200:])
         found = json.loads(self.terrace("validate", "-json", expect=1))
         self.assertFalse(found["valid"])
         self.assertEqual({each["range"]["filename"] for each in found["diagnostics"]}, {"stacks/vpc/main.tf"})
@@ -59,11 +59,11 @@ class StacksTest(unittest.TestCase):
         self.assertIn('no stack "vcp"', " ".join(self.terrace("validate", "vcp", expect=1).split()))
 
     def test_a_fault_in_a_shared_module_is_shown_once(self):
-        module = self.directory / "modules/node-group/main.tf"  # of etcd and the workers
+        module = self.directory / "modules/node-group/main.tf"  # etcd and the workers share it
         module.write_text(module.read_text() + 'locals {\n  broken = nowhere.at.all[\n}\n')
-        said = self.terrace("validate", expect=1)
-        self.assertEqual(said.count("Error: "), len(json.loads(self.terrace("validate", "-json", expect=1))["diagnostics"]))
-        self.assertEqual(said.count("modules/node-group/main.tf line"), 1, said)
+        output = self.terrace("validate", expect=1)
+        self.assertEqual(output.count("Error: "), len(json.loads(self.terrace("validate", "-json", expect=1))["diagnostics"]))
+        self.assertEqual(output.count("modules/node-group/main.tf line"), 1, output)
 
     def test_commands_across_stacks_and_those_that_name_one(self):
         self.terrace("init")
@@ -78,8 +78,8 @@ class StacksTest(unittest.TestCase):
         for words in (["console"], ["providers"], ["modules"], ["import", "aws_vpc.this", "vpc-1"], ["taint", "aws_vpc.this"], ["state", "show", "aws_vpc.this"],
                       ["state", "pull"], ["force-unlock", "1"]):
             with self.subTest(words=words):
-                said = " ".join(self.terrace(*words, expect=1).split())
-                self.assertRegex(said, rf"terrace -chdir=stacks/\w+ {words[0]}( -var-file=\S+)?{''.join(' ' + word for word in words[1:])}")
+                output = " ".join(self.terrace(*words, expect=1).split())
+                self.assertRegex(output, rf"terrace -chdir=stacks/\w+ {words[0]}( -var-file=\S+)?{''.join(' ' + word for word in words[1:])}")
                 self.terrace(*words, "-help")
         self.assertIn("aws_vpc.this", self.terrace("-chdir=stacks/vpc", "state", "show", "aws_vpc.this"))
 
@@ -106,45 +106,45 @@ class StacksTest(unittest.TestCase):
     def test_what_needs_a_failed_stack_is_skipped(self):
         proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(proxy.close)
-        refused = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
-        proxy.before = lambda _, request: refused if request.operation == "DescribeAvailabilityZones" else None
+        rejected = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
+        proxy.before = lambda _, request: rejected if request.operation == "DescribeAvailabilityZones" else None
         terrace = world.Terrace(self.directory, {**self.terrace.environment, "AWS_ENDPOINT_URL": proxy.endpoint})
-        said = terrace("plan", "all", expect=1)
-        last = said[said.rindex("could not be planned:"):]
+        output = terrace("plan", "all", expect=1)
+        last = output[output.rindex("could not be planned:"):]
         self.assertRegex(last, r"(?m)^  vpc +.*UnauthorizedOperation")
         self.assertEqual([line.split()[1:] for line in last.splitlines()[2:]], [["depends", "on", "vpc"]] * 2, last)
-        self.assertNotIn("launch_template", said)  # nothing is planned from what nobody knows
-        self.assertNotIn("Invalid for_each argument", said)
+        self.assertNotIn("launch_template", output)  # nothing is planned from unknown outputs
+        self.assertNotIn("Invalid for_each argument", output)
 
     def test_an_object_that_cannot_be_read_has_nothing_replaced(self):
         self.terrace("up", "-auto-approve", "-only", "vpc")
         self.addCleanup(self.terrace, "down", "-auto-approve", "-only", "vpc")
         proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(proxy.close)
-        refused = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
-        proxy.before = lambda _, request: refused if request.operation == "DescribeVpcs" else None
+        rejected = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
+        proxy.before = lambda _, request: rejected if request.operation == "DescribeVpcs" else None
         terrace = world.Terrace(self.directory, {**self.terrace.environment, "AWS_ENDPOINT_URL": proxy.endpoint})
-        said = terrace("plan", "vpc", expect=1)
-        self.assertIn("UnauthorizedOperation", said)
-        self.assertNotIn("must be replaced", said)
+        output = terrace("plan", "vpc", expect=1)
+        self.assertIn("UnauthorizedOperation", output)
+        self.assertNotIn("must be replaced", output)
 
     def test_one_cause_is_told_once(self):
         path = self.directory / "cluster.tfvars"
         path.write_text(path.read_text().replace('"harbor"', '"Harbor!"'))
-        said = self.terrace("plan", "all", expect=1)
-        self.assertEqual(said.count("Error: "), 1, said)
+        output = self.terrace("plan", "all", expect=1)
+        self.assertEqual(output.count("Error: "), 1, output)
 
     def test_a_state_that_cannot_be_read_is_not_taken_for_none(self):
         (self.directory / "stacks/vpc/terraform.tfstate").write_text("{")
-        said = self.terrace("status", expect=1)
-        self.assertRegex(said, r"(?m)^vpc +- +cannot be read$")
-        self.assertRegex(said, r"(?m)^s3 +- +never created$")
+        output = self.terrace("status", expect=1)
+        self.assertRegex(output, r"(?m)^vpc +- +cannot be read$")
+        self.assertRegex(output, r"(?m)^s3 +- +never created$")
         self.assertEqual({each["name"]: each["status"] for each in json.loads(self.quiet("status", "-json"))["stacks"]}["vpc"], "cannot be read")
         self.assertNotIn("never created", self.terrace("vpc-id", expect=1))
         self.assertIn("vpc", self.terrace("state", "list", expect=1).splitlines()[-1])
 
     def quiet(self, *arguments):
-        """Standard output alone."""
+        """Returns only the standard output."""
         return subprocess.run([self.terrace.program, *arguments], cwd=self.directory, env=self.terrace.environment, text=True,
                               capture_output=True, timeout=60).stdout
 

@@ -1,4 +1,4 @@
-"""`terrace upgrade` of directories that the first release wrote: its files come from git, as that release had them."""
+"""`terrace upgrade` of directories that the first release wrote. That release's files come from git."""
 import io
 import pathlib
 import subprocess
@@ -13,7 +13,7 @@ FIRST = "83f99f6"
 
 
 def write_as_first_release(directory):
-    """What `terrace new harbor` of that release wrote."""
+    """Writes the directory as `terrace new harbor` of that release did."""
     archive = subprocess.run(["git", "archive", FIRST, "platform"], cwd=world.ROOT, capture_output=True, check=True).stdout
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         for member in files:
@@ -51,7 +51,7 @@ class Upgrade(unittest.TestCase):
     def test_an_untouched_directory_becomes_as_a_new_one(self):
         before = contents(self.directory)
         self.assertIn("+variable \"image_days\" {", self.terrace("upgrade", "-dry-run"))
-        self.assertIn("Nothing was changed", self.terrace("upgrade", expect=1))  # nobody answers
+        self.assertIn("Nothing was changed", self.terrace("upgrade", expect=1))  # there is no input
         self.assertEqual(contents(self.directory), before)
 
         self.terrace("upgrade", "-auto-approve")
@@ -59,7 +59,7 @@ class Upgrade(unittest.TestCase):
                                                                             "-allow-ssh-cidr", "198.51.100.7/32")
         upgraded, new = contents(self.directory), contents(self.folder / "other" / "harbor")
         values = pathlib.Path("cluster.tfvars")
-        # What a cluster that is there has stays: its names, the TLS versions it takes, and that it runs no containers.
+        # An existing cluster keeps its names and TLS versions, and still runs no containers.
         wanted = new.pop(values).decode().replace('"harbor.internal"', '"cluster.local"')
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
             wanted = wanted.replace(f'"{value}"', "null")
@@ -89,9 +89,9 @@ class Upgrade(unittest.TestCase):
             path.unlink()
         (self.directory / "stacks" / "rds").rmdir()
 
-        said = self.terrace("upgrade", "-auto-approve", expect=1)
-        self.assertIn("Some files have conflicts", said)
-        self.assertIn("  stacks/worker/variables.tf\n", said[said.index("Some files have conflicts"):].replace("│ ", ""))
+        output = self.terrace("upgrade", "-auto-approve", expect=1)
+        self.assertIn("Some files have conflicts", output)
+        self.assertIn("  stacks/worker/variables.tf\n", output[output.index("Some files have conflicts"):].replace("│ ", ""))
         self.assertIn("enable_dns_support   = true # ours\n", (self.directory / "stacks/vpc/main.tf").read_text())
         self.assertIn("etcd_disk_gib      = { root = 30,", (self.directory / "cluster.tfvars").read_text())
         self.assertEqual((self.directory / "stacks/vpc/own.tf").read_text(), "# own\n")
@@ -120,7 +120,7 @@ class Upgrade(unittest.TestCase):
         self.assertIn('outward" # ours\n', access)
         self.assertNotIn('"ssh"', access)
         self.terrace("validate")
-        for old_file_written in (False, True):  # when the run was interrupted
+        for old_file_written in (False, True):  # the point at which the run was interrupted
             (self.directory / ".terrace" / "platform.gz").unlink()
             if not old_file_written:
                 (self.directory / main).write_text(edited)
@@ -145,7 +145,8 @@ class Upgrade(unittest.TestCase):
         self.terrace("upgrade", "-auto-approve")
         lines = self.terrace("up", "-auto-approve", *five, "route53", endpoint=moto.endpoint).splitlines()
         destroyed = {line.split(": ")[1] for line in lines if "Destroying..." in line}
-        # The image is no object of its own any more, and etcd's peers are let in as a group, before the old rule goes.
+        # The image is no longer a resource. The rule for etcd's peers names a group, and is created before the old rule
+        # is deleted.
         rule, = {address for address in destroyed if "terraform_data.image" not in address}
         self.assertRegex(rule, r'^module.nodes.aws_vpc_security_group_ingress_rule.vpc\["etcd peers"\] \(deposed object [0-9a-f]+\)$')
         self.terrace("plan", "-detailed-exitcode", *five, "route53", endpoint=moto.endpoint)

@@ -1,4 +1,4 @@
-"""terrace apps and the keeper of applications: a node with real etcd and a scripted Docker Engine, on an emulated AWS."""
+"""`terrace apps` and the applications controller, on a node with real etcd and a mock Docker Engine."""
 import json
 import os
 import re
@@ -52,11 +52,11 @@ class Applications(unittest.TestCase):
         cls.node.start(path=f"{cls.engine.path}:{os.environ['PATH']}")
 
     def until_published(self):
-        """What is refused shows without the keeper; the others need it."""
+        """Waits for the controller's first status. Only rejected commands work without it."""
         nodes.until("the keeper publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
 
     def app(self, name, compose, **files):
-        """A folder with a Compose file and others; gives its path."""
+        """Writes a folder with a Compose file and other files, and returns its path."""
         folder = self.cluster.directory / "mine" / name
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "compose.yaml").write_text(compose)
@@ -65,18 +65,18 @@ class Applications(unittest.TestCase):
         return folder.relative_to(self.cluster.directory)
 
     def apps(self, *words, code=0, **more):
-        """Runs `terrace apps WORDS...`, which has to end with `code`; gives all that it wrote."""
+        """Runs `terrace apps WORDS...`, checks its exit code, and returns its output."""
         terrace = self.cluster.terrace
         run = subprocess.run([terrace.program, "apps", *map(str, words)], cwd=terrace.directory, env=terrace.environment, text=True,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False, **{"input": "", **more})
-        self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.said()[-3000:]}")
+        self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.output()[-3000:]}")
         return run.stdout
 
     def fails(self, code, *words, **more):
         return self.apps(*words, code=code, **more)
 
     def interrupt(self, command):
-        """Presses Ctrl-C: exit code, and what it wrote after that."""
+        """Presses Ctrl-C. Returns the exit code and the remaining output."""
         command.send_signal(signal.SIGINT)
         out, _ = command.communicate(timeout=60)
         return command.returncode, out
@@ -101,28 +101,28 @@ class Applications(unittest.TestCase):
         secrets = {each["Spec"]["Name"].split("_")[1]: each["Spec"]["Data"] for each in self.engine.objects["secrets"].values()}
         self.assertEqual(secrets, {"password": "dGhlLXZlcnktc2VjcmV0LXBhc3N3b3Jk", "token": "Zmlyc3Q="})
 
-        # Secrets are in SSM alone: neither in the bucket, nor on the node's disk, nor in its log.
+        # Secrets are only in SSM: not in the bucket, on the node's disk or in its log.
         for key in self.account.keys(""):
             content = self.account.s3.get_object(Bucket=self.account.bucket, Key=key)["Body"].read()
             self.assertNotIn(PASSWORD.encode(), content, key)
             self.assertNotIn(b"dGhlLXZlcnktc2VjcmV0", content, key)
-        self.assertNotIn(PASSWORD, self.node.said())
+        self.assertNotIn(PASSWORD, self.node.output())
         self.assertEqual(list((self.node.root / "run/terrace/apps").iterdir()), [])
         self.assertNotIn("first", self.apps("secret", "list", "shop"))
 
-        # A changed secret is deployed at once; a bad version goes back as a whole.
+        # A changed secret is deployed at once. A bad version is rolled back as a whole.
         first = self.state("shop")["version"]
         self.apps("secret", "set", "shop", "token", input="second\n")
         nodes.until("the new secret is in use", lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())})
         nodes.until("it runs again", lambda: self.state("shop")["state"] == "running")
         self.app("shop", SHOP, page__html="<h1>2</h1>", __env="IMAGE=bad:2\n")
-        said = self.fails(1, "deploy", folder)
-        self.assertIn("No such image: bad:2", said)
-        self.assertIn(f"shop is back at version {first}", said)
+        output = self.fails(1, "deploy", folder)
+        self.assertIn("No such image: bad:2", output)
+        self.assertIn(f"shop is back at version {first}", output)
         self.assertEqual(self.engine.stacks["shop"]["configs"]["page"]["text"], "<h1>1</h1>")
         self.assertEqual((self.state("shop")["state"], self.state("shop")["version"]), ("rolled back", first))
 
-        # Scales are kept over deploys, and a rollback takes the version before.
+        # Scales survive deploys, and a rollback restores the previous version.
         self.apps("scale", "-detach", "shop", "web=3")
         self.app("shop", SHOP, page__html="<h1>3</h1>", __env="IMAGE=nginx:3\n")
         self.apps("deploy", folder)
@@ -149,13 +149,13 @@ class Applications(unittest.TestCase):
         with command:
             nodes.until("it was asked for", lambda: self.account.object("etcd/apps/wanted/alone.json"))
             command.kill()
-        # Killed before it rang the bell, its request is found by the keeper's look once a minute.
+        # The command was killed before it notified the controller, which finds the request by its poll once a minute.
         nodes.until("it runs", lambda: (self.state("alone") or {}).get("state") == "running", 180)
 
-        # A new swarm, formed where all managers were lost, gets everything again.
+        # After all managers are lost, everything is deployed to the new swarm.
         self.engine.lose_swarm()
         nodes.until("it is deployed again", lambda: "alone" in self.engine.stacks)
-        with self.engine.lock:  # Docker does not answer
+        with self.engine.lock:  # Docker does not respond
             out = self.fails(2, "deploy", "-timeout=1s", self.app("alone", "services: {web: {image: b}}\n"))
             self.assertIn("The change continues in the cluster", out)
             command = self.cluster.terrace.start("apps", "deploy", str(folder))

@@ -1,5 +1,5 @@
-"""The swarm of a lab with real Docker Engines: formed by the nodes themselves, with an application that goes on answering while the
-swarm's leader loses its power. The rest of the cases is in swarms.py, which ./terrace-dev lab-test runs."""
+"""A lab's nodes form a swarm of real Docker Engines. An application keeps responding while the swarm's leader loses
+power. The other cases are in tests/lab/swarms.py, which ./terrace-dev lab-test runs."""
 import pathlib
 import tempfile
 
@@ -13,7 +13,7 @@ class Containers(lab.LabCase):
             image = swarm.save_image(pathlib.Path(folder, "web.tar"), "web:1", ["httpd"], {"etc/answer": b"version 1\n"})
             one = swarm.Swarm("-size=3", "-workers=1", f"-preload={image}")
         self.addCleanup(one.close)
-        # `lab up` has waited for all of it.
+        # `lab up` has already waited for this.
         states = one.containers()
         self.assertEqual(sorted((each["manager"], each["node"] != "") for each in states.values()), [(False, True)] + [(True, True)] * 3)
         for node in states:
@@ -28,16 +28,16 @@ class Containers(lab.LabCase):
         self.assertEqual(failed, [])
         self.assertEqual(one.identity(), before, "the same swarm, and nobody went on alone")
         self.no_token_shows(one)
-        self.a_bad_version_goes_back(one)
+        self.a_bad_version_rolls_back(one)
 
-    def a_bad_version_goes_back(self, one):
-        said = one.run("exec", "terrace", "apps", "deploy", one.application("web", "missing"), expect=1)
-        self.assertIn("No such image: web:missing", said)
-        self.assertIn("web is back at version", said)
+    def a_bad_version_rolls_back(self, one):
+        output = one.run("exec", "terrace", "apps", "deploy", one.application("web", "missing"), expect=1)
+        self.assertIn("No such image: web:missing", output)
+        self.assertIn("web is back at version", output)
         one.until_answers(1)
 
     def no_token_shows(self, one):
-        """Who has the worker's token can join: it is in etcd and on the nodes' own disks alone."""
+        """Checks that the workers' join token is only in etcd and on the nodes' own disks."""
         token = one.docker(one.leader(), "swarm", "join-token", "-q", "worker").strip()
         for path in one.directory.glob("nodes/*/*log"):
             self.assertNotIn(token, path.read_text(errors="replace"), path)

@@ -1,4 +1,4 @@
-"""The README's first cluster in the hardest account. health_labs.py has the easier ones."""
+"""The README's first cluster in the most restricted account. tests/lab/health_labs.py covers the other accounts."""
 import first_cluster
 import lab
 

@@ -1,5 +1,5 @@
-"""The two scripts by which the starter application ci builds images, in a root of their own, with a script in kaniko's place.
-swarm_apps.py runs them with kaniko and a registry."""
+"""The two scripts with which the starter application ci builds images, run in a chroot with a mock of kaniko.
+tests/lab/swarm_apps.py runs them with kaniko and a registry."""
 import base64
 import faulthandler
 import json
@@ -21,7 +21,7 @@ tar -xzOf "${2#tar://}" ./Dockerfile >/tmp/steps
 
 class ImageBuilds(unittest.TestCase):
     def setUp(self):
-        faulthandler.dump_traceback_later(300, exit=True)  # for all that is waited for
+        faulthandler.dump_traceback_later(300, exit=True)  # the timeout of all waits
         self.addCleanup(faulthandler.cancel_dump_traceback_later)
         folder = tempfile.TemporaryDirectory(prefix="builds-")
         self.addCleanup(folder.cleanup)
@@ -38,7 +38,7 @@ class ImageBuilds(unittest.TestCase):
             shutil.copy(world.ROOT / "platform/apps/ci" / name, self.root)
 
     def start(self, *words):
-        """As a container: when its first process ends, the others do."""
+        """Starts a script as in a container: when its first process ends, the others end too."""
         script = ('mount --bind /dev/null "$0/dev/null"; mkdir -p "$0/proc"; mount -t proc proc "$0/proc"; ip link set lo up; '
                   'ip route add default via 127.0.0.7 dev lo; exec chroot "$0" /bin/sh "$@"')
         process = subprocess.Popen(["unshare", "--map-root-user", "--mount", "--net", "--pid", "--kill-child", "sh", "-ec", script, self.root, *words],
@@ -79,9 +79,9 @@ class ImageBuilds(unittest.TestCase):
         self.assertEqual((job.wait(), builder.wait(timeout=120)), (1, 0))
 
     def test_wrong_arguments(self):
-        for words, said in ([], "invalid image name"), (["--help"], "invalid image name"), (["a;b"], "invalid image name"), (["a:1", "/tmp"], "/tmp/Dockerfile is missing"):
+        for words, output in ([], "invalid image name"), (["--help"], "invalid image name"), (["a;b"], "invalid image name"), (["a:1", "/tmp"], "/tmp/Dockerfile is missing"):
             job = self.start("/build-image", *words)
-            self.assertIn(said, job.communicate()[0])
+            self.assertIn(output, job.communicate()[0])
             self.assertEqual(job.returncode, 1)
 
 

@@ -1,5 +1,5 @@
-"""The nodes' agent gets along with what the platform lets nodes do: an etcd node and a worker run with the policies of their roles alone, and
-AWS refuses them nothing."""
+"""The platform's node policies are enough for the agent: an etcd node and a worker run with only their roles' policies,
+and AWS denies no request."""
 import datetime
 import json
 import os
@@ -27,7 +27,7 @@ class NodePoliciesTest(unittest.TestCase):
             iam.put_role_policy(RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node", PolicyDocument=json.dumps(document))
 
     def policies(self):
-        """What `terrace up iam` gives nodes, by their role."""
+        """Returns the policies that `terrace up iam` creates, by role."""
         moto = world.Moto()
         self.addCleanup(moto.close)
         made = cluster.Cluster(moto.endpoint)
@@ -42,7 +42,7 @@ class NodePoliciesTest(unittest.TestCase):
             "Value": image, "PropagateAtLaunch": False}])
 
     def start(self, role, command, image=None):
-        """A node with the credentials that an instance with the role's profile has."""
+        """Starts a node with the credentials of the role's instance profile."""
         self.account.make_group(role, 1)
         if image:
             self.tag_image(role, image)
@@ -71,7 +71,7 @@ class NodePoliciesTest(unittest.TestCase):
         age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(image["CreationDate"])
         self.assertAlmostEqual(float(metrics.pop('age_seconds{group="etcd"}')), age.total_seconds(), delta=600)
         self.assertEqual(metrics, {'available{group="etcd"}': "1", 'available{group="admiral"}': "0"})
-        self.assertEqual(self.moto.rules()["refused"], {}, worker.said() + etcd.said())
+        self.assertEqual(self.moto.rules()["refused"], {}, worker.output() + etcd.output())
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""After an interrupted replacement, the deposed objects, the current one or all are gone when the next run reads."""
+"""After an interrupted replacement, the next refresh finds that the deposed objects, the current one or all are
+gone."""
 import copy
 import itertools
 import json

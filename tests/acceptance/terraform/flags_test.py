@@ -1,4 +1,4 @@
-"""Flags, commands and variables of Terraform that scripts, wrappers and hooks use, with what they give. No AWS is needed."""
+"""Terraform's flags, commands and variables that scripts, wrappers and hooks rely on."""
 import json
 import os
 import pathlib
@@ -67,9 +67,9 @@ class FlagsTest(unittest.TestCase):
         self.assertEqual(self.terrace("output", "-raw", "all"), "eu-west-1 x,y")
         for words, variables in ((["-input=false"], {}), ([], {"TF_INPUT": "0"}), (["-json"], {})):
             terrace = world.Terrace(self.directory, {**self.terrace.environment, **variables})
-            said = terrace("plan", *words, expect=1)
-            self.assertIn("No value for required variable", said)
-            self.assertNotIn("Enter a value", said)
+            output = terrace("plan", *words, expect=1)
+            self.assertIn("No value for required variable", output)
+            self.assertNotIn("Enter a value", output)
 
     def test_a_secret_is_asked_for_without_an_echo(self):
         self.write('variable "password" {\n  sensitive = true\n}\noutput "length" {\n  value = nonsensitive(length(var.password))\n}\n')
@@ -124,8 +124,8 @@ class FlagsTest(unittest.TestCase):
             (self.directory / "main.tf").rename(self.directory / "kept")
             self.assertIn("No configuration files", self.terrace("plan", expect=1))
             self.assertIn("1 to destroy", self.terrace("plan", "-destroy"))
-            said = self.terrace(*words)
-            self.assertIn("Destroy complete! Resources: 1 destroyed." if words[0] == "destroy" else "0 added, 0 changed, 1 destroyed.", said)
+            output = self.terrace(*words)
+            self.assertIn("Destroy complete! Resources: 1 destroyed." if words[0] == "destroy" else "0 added, 0 changed, 1 destroyed.", output)
             (self.directory / "kept").rename(self.directory / "main.tf")
 
     def test_a_plan_is_for_its_workspace(self):
@@ -141,8 +141,8 @@ class FlagsTest(unittest.TestCase):
         self.write("", "cluster/cluster.tfvars")
         self.write('variable "worker" {\n  default = 1\n}\n', "cluster/stacks/a/main.tf")
         for where in (".", "cluster"):
-            said = " ".join(self.terrace(f"-chdir={where}", "plan", "-var", "worker", expect=1).split())
-            self.assertIn('The given -var option "worker" is not correctly specified', said)
+            output = " ".join(self.terrace(f"-chdir={where}", "plan", "-var", "worker", expect=1).split())
+            self.assertIn('The given -var option "worker" is not correctly specified', output)
 
     def test_shells_are_told_how_a_line_goes_on(self):
         def after(line, **more):
@@ -169,7 +169,7 @@ class FlagsTest(unittest.TestCase):
         shown = subprocess.run(["bash", "--norc", "-c", "shopt -s expand_aliases; . ~/.bashrc; complete -p terrace"], env=terrace.environment, text=True,
                                capture_output=True, check=True).stdout
         self.assertIn(self.terrace.program, shown)
-        # A new user's zsh has loaded nothing that completes.
+        # A new user's zsh has not loaded the completion system.
         self.assertIn("$+functions[compdef]", (home / ".zshrc").read_text())
         terrace("-uninstall-autocomplete")
         self.assertEqual((home / "dotfiles").read_text(), "alias ll='ls -l'\n")

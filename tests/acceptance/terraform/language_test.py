@@ -1,4 +1,5 @@
-"""What Terraform and OpenTofu have added since 1.10, through an external provider that notes each call (plugins_provider.py)."""
+"""Features that Terraform and OpenTofu have added since 1.10, tested with an external provider that records each call
+(plugins_provider.py)."""
 import json
 import signal
 import unittest
@@ -22,7 +23,7 @@ class LanguageCase(plugins_test.PluginCase):
         return self.run_in("apply", "-auto-approve", *arguments, **more)
 
     def calls(self):
-        """Since the last time."""
+        """Returns the provider's calls since the last time."""
         path = self.folder / "things/calls"
         lines = path.read_text().splitlines() if path.exists() else []
         path.write_text("")
@@ -33,7 +34,7 @@ class LanguageCase(plugins_test.PluginCase):
         (self.folder / "run/m/main.tf").write_text(plugins_test.REQUIRED + text)
 
     def stored(self):
-        """All that is on the disk of plans and states."""
+        """Returns the text of all plans and states on disk."""
         plan = self.folder / "run/saved"
         return "".join(path.read_text() for path in self.folder.glob("run/*.tfstate*")) + (
             zlib.decompress(plan.read_bytes().split(b"\n", 1)[1]).decode() if plan.exists() else "")

@@ -1,4 +1,4 @@
-"""Input that is too deep, too large or damaged ends with an error that says so, also with little memory: never with a crash."""
+"""Input that is too deep, too large or damaged causes a clear error and no crash, even with little memory."""
 import pathlib
 import re
 import resource
@@ -19,19 +19,20 @@ class LimitsTest(unittest.TestCase):
         self.terrace = world.Terrace(self.directory, world.environment(""))
 
     def run_small(self, *words):
-        """Exit code and output. The sanitizers need all the address space there is."""
+        """Runs terrace with limited memory, and returns its exit code and output. Sanitizers need unlimited address
+        space."""
         limit = resource.RLIM_INFINITY if "MEMORY_TIMES" in self.terrace.environment else MEMORY
         process = self.terrace.start(*words, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)))
-        said = " ".join(process.communicate(timeout=120)[0].split())
-        self.assertIn(process.returncode, (0, 1), said[-500:])
-        self.assertNotIn("ended unexpectedly", said)
-        return process.returncode, said
+        output = " ".join(process.communicate(timeout=120)[0].split())
+        self.assertIn(process.returncode, (0, 1), output[-500:])
+        self.assertNotIn("ended unexpectedly", output)
+        return process.returncode, output
 
     def test_each_limit_is_named(self):
         aliases = "a0: &a0 [x, x]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for n in range(1, 60))
         chain = "locals {\n" + "".join(f"l{n} = local.l{n + 1}\n" for n in range(20000)) + 'l20000 = 1\n}\noutput "o" { value = local.l0 }'
         nested = "locals {\nl0 = 1\n" + "".join(f"l{n + 1} = [local.l{n}]\n" for n in range(1500)) + "}\n"
-        for text, data, told in (('output "o" { value = ' + "[" * 200000, "", "1000 levels"),
+        for text, data, reported in (('output "o" { value = ' + "[" * 200000, "", "1000 levels"),
                                  ("#" * (17 << 20), "", "16 MiB"),
                                  ('output "o" { value = jsondecode(file("data")) }', "[" * 200000, "1000"),
                                  ('output "o" { value = yamldecode(file("data")) }', "[" * 200000, "500"),
@@ -47,12 +48,12 @@ class LimitsTest(unittest.TestCase):
                                  ('resource "time_rotating" "a" { rotation_days = 1e30 }', "", "at most 100000000000"),
                                  ('resource "time_sleep" "a" { create_duration = file("data") }', "9" * 400 + "s", "create_duration"),
                                  (chain, "", "Chain of references is too long")):
-            with self.subTest(told=told):
+            with self.subTest(reported=reported):
                 (self.directory / "main.tf").write_text(text)
                 (self.directory / "data").write_text(data)
-                code, said = self.run_small("plan")
+                code, output = self.run_small("plan")
                 self.assertEqual(code, 1)
-                self.assertIn(told, said[-2000:])
+                self.assertIn(reported, output[-2000:])
 
     def test_what_a_plan_accepts_is_stored_and_shown(self):
         for name, text in (("main.tf", 'resource "terraform_data" "a" { input = %s }' % ("[" * 600 + "]" * 600)),
@@ -89,9 +90,9 @@ class LimitsTest(unittest.TestCase):
     def test_the_excerpt_of_a_file_does_not_steer_the_terminal(self):
         for content in ('x = 1 # \x1b[2J \u009b2J'.encode(), 'locals {}'.encode("utf-16")):
             (self.directory / "main.tf").write_bytes(content)
-            said = self.terrace("validate", expect=1)
-            self.assertIn("main.tf line 1", said)
-            self.assertNotRegex(said, "[\0\x1b\u009b]")
+            output = self.terrace("validate", expect=1)
+            self.assertIn("main.tf line 1", output)
+            self.assertNotRegex(output, "[\0\x1b\u009b]")
 
 
 if __name__ == "__main__":

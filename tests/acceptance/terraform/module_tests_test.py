@@ -1,8 +1,10 @@
-"""`terrace test` beside recordings of stock Terraform 1.11: which runs pass, fail, end in an error or are skipped, and what is said of them.
-tests/golden/tftest/cases.txt has the files of each case after "=== CASE/FILE"; recorded.txt has what the program said after ">>> CASE".
+"""Compares `terrace test` with recordings of stock Terraform 1.11: the status and the messages of each run.
+
+tests/golden/tftest/cases.txt has the files of each case after "=== CASE/FILE". recorded.txt has the output after ">>>
+CASE".
 
 usage: module_tests_test.py            compare
-       module_tests_test.py record     write recorded.txt anew with the terraform on PATH"""
+       module_tests_test.py record     rewrite recorded.txt with the terraform on PATH"""
 import json
 import os
 import pathlib
@@ -30,7 +32,7 @@ def unpack(folder):
 
 
 def lines_of(output):
-    """One line for each thing that was said and that is the same with every run."""
+    """Yields a line for each message that is the same in every run."""
     for line in map(json.loads, output.splitlines()):
         run = line.get("test_run", {})
         if line["type"] == "diagnostic":
@@ -41,8 +43,8 @@ def lines_of(output):
             yield line["@message"] + " " + line.get("test_run", line.get("test_file", line.get("test_summary", {}))).get("status", "")
 
 
-def said(program, environment):
-    """By case, without what names the program."""
+def printed(program, environment):
+    """Returns the output by case, without the program's name."""
     with tempfile.TemporaryDirectory(prefix="terrace-tests-") as folder:
         unpack(folder)
         found = {}
@@ -68,7 +70,7 @@ class ModuleTestsTest(unittest.TestCase):
 
     def test_as_recorded(self):
         expected = dict(sections(GOLDEN / "recorded.txt", ">>>"))
-        found = said(os.environ["TERRACE"], self.environment)
+        found = printed(os.environ["TERRACE"], self.environment)
         self.assertEqual(sorted(found), sorted(expected))
         for case, lines in found.items():
             with self.subTest(case):
@@ -148,6 +150,6 @@ class ModuleTestsTest(unittest.TestCase):
 if __name__ == "__main__":
     if sys.argv[1:] == ["record"]:
         stock = dict(os.environ, CHECKPOINT_DISABLE="1", TF_CLI_CONFIG_FILE=os.devnull)
-        (GOLDEN / "recorded.txt").write_text("".join(f">>> {case}\n{lines}" for case, lines in said("terraform", stock).items()))
+        (GOLDEN / "recorded.txt").write_text("".join(f">>> {case}\n{lines}" for case, lines in printed("terraform", stock).items()))
     else:
         unittest.main()

@@ -1,4 +1,4 @@
-"""The provisioners file and remote-exec, on an SSH server of this test's own."""
+"""The provisioners file and remote-exec, against an SSH server that this test starts."""
 import asyncio
 import os
 import pathlib
@@ -13,7 +13,7 @@ import world
 
 
 async def run_command(process):
-    """What the client asks for, by this machine's shell."""
+    """Runs the client's command in the local shell."""
     shell = await asyncio.create_subprocess_shell(process.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     stdout, stderr = await shell.communicate(await process.stdin.read())
     process.stdout.write(stdout)  # before the exit, which closes the channel
@@ -22,14 +22,14 @@ async def run_command(process):
 
 
 class Files(asyncssh.SFTPServer):
-    """scp wants to be told that all went well."""
+    """scp needs an exit status of success."""
 
     def exit(self):
         self.channel.exit(0)
 
 
 class Machine(asyncssh.SSHServer):
-    """Lets the user `core` in with the test's key or password, and passes connections on, as a bastion does."""
+    """Accepts the user `core` with the test's key or password, and forwards connections like a bastion."""
     passed_on = []
 
     def begin_auth(self, username):

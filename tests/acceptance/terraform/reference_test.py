@@ -1,4 +1,4 @@
-"""The pages of docs/ that are made from the program say what the program says, and shells complete its commands."""
+"""The generated pages in docs/ match the program, and shells complete its commands."""
 import os
 import pathlib
 import subprocess

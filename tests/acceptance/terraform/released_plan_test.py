@@ -1,8 +1,7 @@
-"""A plan file that an earlier release wrote is shown and applied by today's program.
+"""The current program shows and applies a plan file of an earlier release.
 
-fixtures/released/plans/RELEASE/ holds the file and the state that it was made for. To record them:
-
-    released_plan_test.py --record PROGRAM RELEASE"""
+fixtures/released/plans/RELEASE/ holds the plan file and its state.
+To record them: released_plan_test.py --record PROGRAM RELEASE"""
 import json
 import pathlib
 import shutil

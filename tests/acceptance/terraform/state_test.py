@@ -1,4 +1,4 @@
-"""What is done to a state by hand: moves as Terraform makes and refuses them, other providers, pushes, other files. No AWS is needed."""
+"""Manual changes of a state: moves that Terraform accepts or rejects, other providers, pushes and other files."""
 import json
 import pathlib
 import tempfile
@@ -43,7 +43,7 @@ class StateTest(unittest.TestCase):
         return self.terrace("state", "list", *more).splitlines()
 
     def ids(self, path=None):
-        """Each object's address and id."""
+        """Returns the ids of all objects."""
         state = json.loads((path or self.path).read_text())
         return {i["attributes"]["id"] for r in state["resources"] for i in r["instances"]}
 
@@ -60,8 +60,8 @@ class StateTest(unittest.TestCase):
                 ("module.s", "module.s.module.z", "module.s.terraform_data.i", "module.s.module.z.terraform_data.i")):
             with self.subTest(source=source, target=target):
                 self.path.write_text(self.made)
-                said = self.terrace("state", "mv", source, target)
-                self.assertEqual(said, f"Move {json.dumps(source)} to {json.dumps(target)}\nSuccessfully moved 1 object(s).\n")
+                output = self.terrace("state", "mv", source, target)
+                self.assertEqual(output, f"Move {json.dumps(source)} to {json.dumps(target)}\nSuccessfully moved 1 object(s).\n")
                 self.assertIn(new, self.listed())
                 self.assertNotIn(gone, self.listed())
                 self.assertEqual(self.ids(), ids)
@@ -77,8 +77,8 @@ class StateTest(unittest.TestCase):
                 ('module.n["x"]', "module.s", "already a module"), ("module.s", "terraform_data.new", "must also be a module"),
                 ("terraform_data.none", "terraform_data.x", "does not match anything")):
             with self.subTest(source=source, target=target):
-                said = " ".join(self.terrace("state", "mv", source, target, expect=1).split())
-                self.assertIn(why, said)
+                output = " ".join(self.terrace("state", "mv", source, target, expect=1).split())
+                self.assertIn(why, output)
                 self.assertEqual(self.path.read_text(), self.made)
 
     def test_an_object_goes_to_another_file(self):
@@ -93,8 +93,8 @@ class StateTest(unittest.TestCase):
 
     def test_a_provider_is_replaced(self):
         builtin, other = "terraform.io/builtin/terraform", "registry.example.com/acme/terraform"
-        said = self.terrace("state", "replace-provider", "-auto-approve", builtin, other)
-        self.assertIn("Successfully replaced provider for 6 resources.", said)
+        output = self.terrace("state", "replace-provider", "-auto-approve", builtin, other)
+        self.assertIn("Successfully replaced provider for 6 resources.", output)
         self.assertNotIn(builtin, self.path.read_text())
         self.assertIn("No matching resources found.", self.terrace("state", "replace-provider", "-auto-approve", builtin, other))
         self.assertIn("Cancelled", self.terrace("state", "replace-provider", other, builtin))
@@ -110,7 +110,7 @@ class StateTest(unittest.TestCase):
         self.assertEqual(json.loads(self.path.read_text())["serial"], 40)
         self.assertIn("newer state", self.terrace("state", "push", "older.json", expect=1))
         self.terrace("state", "push", "-force", "older.json")
-        self.assertEqual(json.loads(self.path.read_text())["serial"], 41)  # the newest from now on
+        self.assertEqual(json.loads(self.path.read_text())["serial"], 41)  # the newest serial from now on
         (self.directory / "other.json").write_text(json.dumps({**state, "lineage": "another"}))
         self.assertIn("unrelated state", self.terrace("state", "push", "other.json", expect=1))
         self.terrace("state", "push", "-force", "other.json")

@@ -80,8 +80,8 @@ class Targets(unittest.TestCase):
         self.assertEqual(set(self.terrace("state", "list").split()), NETWORK | whole(LIVE))
 
     def test_a_refresh_reads_no_other_instance(self):
-        said = self.terrace("plan", "-refresh-only", f"-target={TEST}")
-        read = {line.partition(": ")[0] for line in said.splitlines() if "Refreshing state" in line}
+        output = self.terrace("plan", "-refresh-only", f"-target={TEST}")
+        read = {line.partition(": ")[0] for line in output.splitlines() if "Refreshing state" in line}
         self.assertEqual(read, NETWORK | whole(TEST))
 
     def test_a_target_that_left_the_configuration_needs_nothing(self):
