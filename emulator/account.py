@@ -1,5 +1,6 @@
 """The account: its plan, vCPU quota, verification and service-linked roles. It starts as an old, paid account without
 a quota. `Account.make_new` turns it into one that was opened today."""
+
 import dataclasses
 import datetime
 import json
@@ -16,37 +17,55 @@ from .strict_conditions import aws, launched
 from .strict_models import Rejected
 
 # https://docs.aws.amazon.com/ec2/latest/instancetypes/ec2-instance-quotas.html
-VCPU_QUOTA = {"ServiceCode": "ec2", "QuotaCode": "L-1216C47A",
-              "QuotaName": "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances"}
+VCPU_QUOTA = {
+    "ServiceCode": "ec2",
+    "QuotaCode": "L-1216C47A",
+    "QuotaName": "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances",
+}
 DEFAULT_VCPUS = 5
 # https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/ec2-free-tier-usage.html
 FREE_TYPES = ("t3.micro", "t3.small", "t4g.micro", "t4g.small", "c7i-flex.large", "m7i-flex.large")
 FREE_DAYS = 182
 
-ROLES = {"autoscaling": "AWSServiceRoleForAutoScaling", "rds": "AWSServiceRoleForRDS",
-         "elasticloadbalancing": "AWSServiceRoleForElasticLoadBalancing"}
+ROLES = {
+    "autoscaling": "AWSServiceRoleForAutoScaling",
+    "rds": "AWSServiceRoleForRDS",
+    "elasticloadbalancing": "AWSServiceRoleForElasticLoadBalancing",
+}
 
 # AWS's codes and messages.
-PENDING = ("PendingVerification",
-           "Your request for accessing resources in this region is being validated, and you will not be able to launch "
-           "additional resources in this region until the validation is complete. We will notify you by email once "
-           "your request has been validated. While normally resolved within minutes, please allow up to 4 hours for "
-           "this process to complete.")
-NOT_FREE = ("InvalidParameterCombination",
-            "The specified instance type is not eligible for Free Tier. For a list of Free Tier instance types, run "
-            "'describe-instance-types' with the filter 'free-tier-eligible=true'.")
-OVER_QUOTA = ("You have requested more vCPU capacity than your current vCPU limit of {:.0f} allows for the instance "
-              "bucket that the specified instance type belongs to. Please visit "
-              "http://aws.amazon.com/contact-us/ec2-request to request an adjustment to this limit.")
-LONG_BACKUPS = ("FreeTierRestrictionError",
-                "The specified backup retention period exceeds the maximum available to free tier customers. To remove "
-                "all limitations, upgrade your account plan.")
-NO_BALANCERS = ("OperationNotPermitted",
-                "This AWS account currently does not support creating load balancers. For more information, please "
-                "contact AWS Support.")
-NO_RDS_ROLE = ("InvalidParameterValue",
-               "Unable to create the resource. Verify that you have permission to create service linked role. "
-               "Otherwise wait and try again later")
+PENDING = (
+    "PendingVerification",
+    "Your request for accessing resources in this region is being validated, and you will not be able to launch "
+    "additional resources in this region until the validation is complete. We will notify you by email once "
+    "your request has been validated. While normally resolved within minutes, please allow up to 4 hours for "
+    "this process to complete.",
+)
+NOT_FREE = (
+    "InvalidParameterCombination",
+    "The specified instance type is not eligible for Free Tier. For a list of Free Tier instance types, run "
+    "'describe-instance-types' with the filter 'free-tier-eligible=true'.",
+)
+OVER_QUOTA = (
+    "You have requested more vCPU capacity than your current vCPU limit of {:.0f} allows for the instance "
+    "bucket that the specified instance type belongs to. Please visit "
+    "http://aws.amazon.com/contact-us/ec2-request to request an adjustment to this limit."
+)
+LONG_BACKUPS = (
+    "FreeTierRestrictionError",
+    "The specified backup retention period exceeds the maximum available to free tier customers. To remove "
+    "all limitations, upgrade your account plan.",
+)
+NO_BALANCERS = (
+    "OperationNotPermitted",
+    "This AWS account currently does not support creating load balancers. For more information, please "
+    "contact AWS Support.",
+)
+NO_RDS_ROLE = (
+    "InvalidParameterValue",
+    "Unable to create the resource. Verify that you have permission to create service linked role. "
+    "Otherwise wait and try again later",
+)
 
 
 def standard_vcpus(instance_type: str) -> int:
@@ -67,8 +86,15 @@ def require_role_creation(call: Call, request: Request, service: str) -> None:
 
 def create_role(call: Call, service: str) -> None:
     trust = {"Effect": "Allow", "Principal": {"Service": f"{service}.amazonaws.com"}, "Action": "sts:AssumeRole"}
-    aws(call, "iam").create_role(ROLES[service], json.dumps({"Version": "2012-10-17", "Statement": [trust]}),
-                                 f"/aws-service-role/{service}.amazonaws.com/", None, "", [], "3600")
+    aws(call, "iam").create_role(
+        ROLES[service],
+        json.dumps({"Version": "2012-10-17", "Statement": [trust]}),
+        f"/aws-service-role/{service}.amazonaws.com/",
+        None,
+        "",
+        [],
+        "3600",
+    )
 
 
 @dataclasses.dataclass
@@ -96,8 +122,12 @@ class Account:
         requested = count * standard_vcpus(instance_type)
         if self.vcpu_quota is None or not requested:
             return None
-        used = sum(standard_vcpus(each.instance_type) for reservation in ec2.reservations.values()
-                   for each in reservation.instances if each.state in ("pending", "running"))
+        used = sum(
+            standard_vcpus(each.instance_type)
+            for reservation in ec2.reservations.values()
+            for each in reservation.instances
+            if each.state in ("pending", "running")
+        )
         return ("VcpuLimitExceeded", OVER_QUOTA.format(self.vcpu_quota)) if used + requested > self.vcpu_quota else None
 
     def check(self, call: Call, request: Request) -> None:
@@ -109,7 +139,9 @@ class Account:
         elif call.operation == "CreateAutoScalingGroup" and self.lacks_role(call, "autoscaling"):
             require_role_creation(call, request, "autoscaling")
             create_role(call, "autoscaling")
-            raise Rejected("ValidationError", f"Access denied when attempting to assume role {role_arn('autoscaling')}.")
+            raise Rejected(
+                "ValidationError", f"Access denied when attempting to assume role {role_arn('autoscaling')}."
+            )
         elif call.operation == "CreateLoadBalancer":
             if self.refuses_load_balancers:
                 raise Rejected(*NO_BALANCERS)
@@ -147,8 +179,9 @@ class Account:
         if call.operation == "RequestServiceQuotaIncrease":
             requested = call.asked["DesiredValue"]
             if requested <= (self.vcpu_quota or 0):
-                raise Rejected("IllegalArgumentException",
-                              "You must provide a quota value greater than the current quota value")
+                raise Rejected(
+                    "IllegalArgumentException", "You must provide a quota value greater than the current quota value"
+                )
             self.vcpu_quota = requested
             granted = {"Id": uuid.uuid4().hex, "DesiredValue": requested, "Status": "APPROVED"}
             return {"RequestedQuota": {**VCPU_QUOTA, **granted}}
@@ -159,9 +192,11 @@ class Account:
 
     def plan_state(self) -> dict[str, Any]:
         state: dict[str, Any] = {
-            "accountId": DEFAULT_ACCOUNT_ID, "accountPlanType": "FREE" if self.free_plan else "PAID",
+            "accountId": DEFAULT_ACCOUNT_ID,
+            "accountPlanType": "FREE" if self.free_plan else "PAID",
             "accountPlanStatus": "ACTIVE",
-            "accountPlanRemainingCredits": {"amount": 100.0 if self.is_new else 0.0, "unit": "USD"}}
+            "accountPlanRemainingCredits": {"amount": 100.0 if self.is_new else 0.0, "unit": "USD"},
+        }
         if self.free_plan:
             state["accountPlanExpirationDate"] = datetime.datetime.now(datetime.UTC) + datetime.timedelta(FREE_DAYS)
         return state

@@ -1,4 +1,5 @@
 """Requests and responses in the names of AWS's API models, which botocore ships."""
+
 import functools
 import re
 import urllib.parse
@@ -24,8 +25,15 @@ class Call:
         self.service = VERSIONS.get(version) or SERVICES.get(request.service, request.service)
         self.operation, self.asked = request.operation, {}
         model = get_service_model(self.service)
-        self.protocol = model.protocol if model.protocol.startswith("rest") else "json" if request.body[:1] == b"{" else \
-            "ec2" if self.service == "ec2" else "query"
+        self.protocol = (
+            model.protocol
+            if model.protocol.startswith("rest")
+            else "json"
+            if request.body[:1] == b"{"
+            else "ec2"
+            if self.service == "ec2"
+            else "query"
+        )
         place = {}
         if self.protocol.startswith("rest"):
             self.operation, place = rest_operation(self.service, request.method, request.path)
@@ -34,14 +42,23 @@ class Call:
         self.model = model.operation_model(self.operation)
         values = MultiDict([(name, value) for name, all in request.parameters.items() for value in all])
         is_file = self.protocol == "rest-xml" and request.body[:1] != b"<"
-        self.asked = PROTOCOL_PARSERS[self.protocol](self.model).parse({
-            "method": request.method, "values": values, "headers": request.headers, "body": b"" if is_file else request.body,
-            "url_path": request.path, "url_params": place})
+        self.asked = PROTOCOL_PARSERS[self.protocol](self.model).parse(
+            {
+                "method": request.method,
+                "values": values,
+                "headers": request.headers,
+                "body": b"" if is_file else request.body,
+                "url_path": request.path,
+                "url_params": place,
+            }
+        )
 
     def encode(self, asked):
         """Returns the body of the same request with other parameters."""
         model = botocore_model(self.service)
-        body = botocore.serialize.create_serializer(self.protocol, False).serialize_to_request(asked, model.operation_model(self.operation))["body"]
+        body = botocore.serialize.create_serializer(self.protocol, False).serialize_to_request(
+            asked, model.operation_model(self.operation)
+        )["body"]
         return urllib.parse.urlencode(body).encode() if isinstance(body, dict) else body
 
     def read(self, content):
@@ -70,7 +87,9 @@ def rest_operations(service):
         if name in ("CopyObject", "UploadPartCopy") or model.operation_model(name).deprecated:
             continue  # another operation has the same path
         path, _, query = http["requestUri"].partition("?")
-        pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>[^/]+)", re.sub(r"\\{(\w+)\\\+\\}", r"(?P<\1>.+)", re.escape(path.rstrip("/"))))
+        pattern = re.sub(
+            r"\\{(\w+)\\}", r"(?P<\1>[^/]+)", re.sub(r"\\{(\w+)\\\+\\}", r"(?P<\1>.+)", re.escape(path.rstrip("/")))
+        )
         found.append((http["method"], pattern, set(query.split("&")) - {""}, name))
     return sorted(found, key=lambda each: (-len(each[2]), -len(each[1])))
 
@@ -89,5 +108,10 @@ def objects(answer, path):
     """Returns the objects of a response at a path such as "Reservations.Instances". Lists are flattened."""
     found = [answer]
     for name in path.split(".") if path else []:
-        found = [one for each in found if name in each for one in (each[name] if isinstance(each[name], list) else [each[name]])]
+        found = [
+            one
+            for each in found
+            if name in each
+            for one in (each[name] if isinstance(each[name], list) else [each[name]])
+        ]
     return found

@@ -1,4 +1,5 @@
 """The console output of instances."""
+
 import base64
 import datetime
 import os
@@ -35,5 +36,10 @@ class Consoles:
         def get_console_output(response: Any) -> Any:
             instance = response.ec2_backend.get_instance(response._get_param("InstanceId")).id
             output = self.output(instance)
-            return ActionResult({"InstanceId": instance, "Timestamp": datetime.datetime.now(datetime.UTC),
-                                 "Output": Base64EncodedString(base64.b64encode(output).decode()) if output else None})
+            return ActionResult(
+                {
+                    "InstanceId": instance,
+                    "Timestamp": datetime.datetime.now(datetime.UTC),
+                    "Output": Base64EncodedString(base64.b64encode(output).decode()) if output else None,
+                }
+            )

@@ -1,5 +1,6 @@
 """The controls with which a test, or a user of the lab, changes how the emulated AWS behaves. Each is an unsigned
 POST with its argument in the query or the body. tests/README.md lists them."""
+
 import base64
 import pathlib
 from collections.abc import Callable

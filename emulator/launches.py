@@ -3,6 +3,7 @@
 No clock drives a group. A group that lacks instances launches them as soon as EC2 would accept them. While EC2 rejects
 them, the group records another failed activity after every few DescribeAutoScalingGroups requests. A new account's
 first launch always fails. It is retried after those requests, or once a client has read the failed activity."""
+
 import collections
 import dataclasses
 import datetime
@@ -39,8 +40,11 @@ def template_of(group: Any) -> dict[str, str] | None:
     template = group.ec2_launch_template
     if not template:
         return None
-    return {"LaunchTemplateId": template.id, "LaunchTemplateName": template.name,
-            "Version": str(template.get_version(group.launch_template_version).number)}
+    return {
+        "LaunchTemplateId": template.id,
+        "LaunchTemplateName": template.name,
+        "Version": str(template.get_version(group.launch_template_version).number),
+    }
 
 
 @dataclasses.dataclass
@@ -55,25 +59,36 @@ class Launches:
         self.failure: str | None = None  # every launch fails with this message
         self.retries: dict[Any, Retry] = {}  # by group
         self.activities: dict[Any, collections.deque[dict[str, Any]]] = collections.defaultdict(
-            lambda: collections.deque(maxlen=ACTIVITIES_KEPT))  # by group, newest first
+            lambda: collections.deque(maxlen=ACTIVITIES_KEPT)
+        )  # by group, newest first
 
     def rejection(self, group: Any, count: int) -> str | None:
         """Returns the StatusMessage if a launch of `count` instances would fail."""
         if self.failure:
             return self.failure
         found = self.account.launch_error(group.ec2_backend, instance_type_of(group), count)
-        return found and (f"Could not launch On-Demand Instances. {found[0]} - {found[1]} "
-                          "Launching EC2 instance failed.")
+        return found and (
+            f"Could not launch On-Demand Instances. {found[0]} - {found[1]} Launching EC2 instance failed."
+        )
 
     def record(self, group: Any, description: str, failure: str | None = None) -> None:
         now = datetime.datetime.now(datetime.UTC)
-        self.activities[group].appendleft({
-            "ActivityId": str(uuid.uuid4()), "AutoScalingGroupName": group.name, "AutoScalingGroupARN": group.arn,
-            "Description": description, "StartTime": now, "EndTime": now, "Progress": 100,
-            "Cause": f"At {now:%FT%TZ} an instance was started in response to a difference between desired and "
-                     "actual capacity.",
-            "Details": json.dumps({"Availability Zone": group.availability_zones[0]}),
-            "StatusCode": "Failed" if failure else "Successful", "StatusMessage": failure})
+        self.activities[group].appendleft(
+            {
+                "ActivityId": str(uuid.uuid4()),
+                "AutoScalingGroupName": group.name,
+                "AutoScalingGroupARN": group.arn,
+                "Description": description,
+                "StartTime": now,
+                "EndTime": now,
+                "Progress": 100,
+                "Cause": f"At {now:%FT%TZ} an instance was started in response to a difference between desired and "
+                "actual capacity.",
+                "Details": json.dumps({"Availability Zone": group.availability_zones[0]}),
+                "StatusCode": "Failed" if failure else "Successful",
+                "StatusMessage": failure,
+            }
+        )
 
     def launch(self, group: Any, count: int, start: Callable[[int], None]) -> None:
         """Starts as many of `count` instances as EC2 accepts."""
@@ -121,8 +136,9 @@ class Launches:
             for group in groups:
                 if group in self.retries and self.retries[group].waits_for_role:
                     self.retries[group].polls_left = 0
-            found = [each for group in groups for each in self.activities[group]
-                     if not ids or each["ActivityId"] in ids]
+            found = [
+                each for group in groups for each in self.activities[group] if not ids or each["ActivityId"] in ids
+            ]
             found.sort(key=lambda each: each["StartTime"], reverse=True)
             first = int(response._get_param("NextToken") or 0)
             end = first + (response._get_int_param("MaxRecords") or ACTIVITIES_KEPT)
@@ -131,6 +147,7 @@ class Launches:
 
 def keep_desired_capacity() -> None:
     """Makes new bounds move the desired capacity only if it is outside them. moto compares them with the instances."""
+
     @around(FakeAutoScalingGroup, "update")
     def within_bounds(update: Any, group: Any, **params: Any) -> None:
         if params["desired_capacity"] is None and (params["min_size"], params["max_size"]) != (None, None):
@@ -143,6 +160,7 @@ def keep_desired_capacity() -> None:
 def launch_from_versions() -> None:
     """Makes a group launch from the version that it names, and each instance keep that version. moto takes disks and
     tags from the default version, and fails on the user data of any version but the first."""
+
     @around(LaunchTemplate, "create_version")
     def with_user_data(create: Any, template: Any, data: dict[str, Any], description: str) -> Any:
         if type(data.get("UserData")) is str:
@@ -163,4 +181,5 @@ def launch_from_versions() -> None:
             template.default_version_number = default
         for state in group.instance_states[before:]:
             state.launch_template = used
+
     InstanceState.launch_template = None

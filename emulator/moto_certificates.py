@@ -1,4 +1,5 @@
 """Corrections of moto's certificates, and of the listeners that use them."""
+
 import datetime
 import hashlib
 import math
@@ -20,12 +21,19 @@ def metadata(certificate: Any) -> dict[str, Any]:
         expiration = x509.load_pem_x509_certificate(certificate.cert_body.encode()).not_valid_after_utc
     except ValueError:  # moto accepts any text as a certificate
         expiration = None
-    return {"ServerCertificateName": certificate.cert_name, "Path": certificate.path, "Arn": certificate.arn,
-            "ServerCertificateId": certificate.id, "UploadDate": certificate.uploaded, "Expiration": expiration}
+    return {
+        "ServerCertificateName": certificate.cert_name,
+        "Path": certificate.path,
+        "Arn": certificate.arn,
+        "ServerCertificateId": certificate.id,
+        "UploadDate": certificate.uploaded,
+        "Expiration": expiration,
+    }
 
 
 def keep_server_certificates() -> None:
     """Gives each server certificate its own id, dates and tags. In moto all have the same id and dates, and no tags."""
+
     def named(response: Any) -> Any:
         return response.backend.get_server_certificate(response._get_param("ServerCertificateName"))
 
@@ -41,14 +49,24 @@ def keep_server_certificates() -> None:
     @operation_of(IamResponse)
     def get_server_certificate(response: Any) -> Any:
         certificate = named(response)
-        return ActionResult({"ServerCertificate": {
-            "ServerCertificateMetadata": metadata(certificate), "CertificateBody": certificate.cert_body,
-            "CertificateChain": certificate.cert_chain, "Tags": certificate.tags}})
+        return ActionResult(
+            {
+                "ServerCertificate": {
+                    "ServerCertificateMetadata": metadata(certificate),
+                    "CertificateBody": certificate.cert_body,
+                    "CertificateChain": certificate.cert_chain,
+                    "Tags": certificate.tags,
+                }
+            }
+        )
 
     @operation_of(IamResponse)
     def list_server_certificates(response: Any) -> Any:
-        found = [metadata(each) for each in response.backend.list_server_certificates()
-                 if each.path.startswith(response._get_param("PathPrefix") or "/")]
+        found = [
+            metadata(each)
+            for each in response.backend.list_server_certificates()
+            if each.path.startswith(response._get_param("PathPrefix") or "/")
+        ]
         return ActionResult({"ServerCertificateMetadataList": found, "IsTruncated": False})
 
     @operation_of(IamResponse)
@@ -84,8 +102,13 @@ def validate_by_records() -> None:
         certificate = get(backend, arn)
         if certificate.status == "PENDING_VALIDATION":
             zones = route53_backends[backend.account_id][backend.partition].zones.values()
-            present = {(record.name.rstrip("."), value.rstrip("."))
-                       for zone in zones for record in zone.rrsets if record.type == "CNAME" for value in record.records}
+            present = {
+                (record.name.rstrip("."), value.rstrip("."))
+                for zone in zones
+                for record in zone.rrsets
+                if record.type == "CNAME"
+                for value in record.records
+            }
             options = certificate.describe()["Certificate"]["DomainValidationOptions"]
             needed = [each["ResourceRecord"] for each in options]
             if all((each["Name"].rstrip("."), each["Value"].rstrip(".")) in present for each in needed):
@@ -95,6 +118,7 @@ def validate_by_records() -> None:
 
 def keep_instance_protocols() -> None:
     """Makes a listener keep its InstanceProtocol. moto returns the listener's own protocol."""
+
     def with_protocols(create: Any, backend: Any, **params: Any) -> Any:
         balancer = create(backend, **params)
         protocols = {port["LoadBalancerPort"]: port.get("InstanceProtocol") for port in params["ports"]}
@@ -103,6 +127,7 @@ def keep_instance_protocols() -> None:
                 default = "HTTP" if listener.protocol.startswith("HTTP") else "TCP"
                 listener.instance_protocol = (protocols[listener.load_balancer_port] or default).upper()
         return balancer
+
     del FakeListener.instance_protocol
     around(ELBBackend, "create_load_balancer")(with_protocols)
     around(ELBBackend, "create_load_balancer_listeners")(with_protocols)

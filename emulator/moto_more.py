@@ -1,4 +1,5 @@
 """Adds operations that moto lacks and that whole resource types need. moto_worlds.py installs them."""
+
 import json
 
 from moto.autoscaling.models import AutoScalingBackend
@@ -62,6 +63,7 @@ def add_placement_groups():
     def with_groups(backend, *arguments, **named):
         begin(backend, *arguments, **named)
         backend.placement_groups = {}
+
     EC2Backend.__init__ = with_groups
     EC2_RESOURCE_TO_PREFIX["placement-group"] = "pg"
     for operation in (create_placement_group, describe_placement_groups, delete_placement_group):
@@ -80,6 +82,7 @@ def fix_dhcp_options():
     def instead(backend, options, vpc):
         backend.disassociate_dhcp_options(vpc)
         associate(backend, options, vpc)
+
     EC2Response.create_dhcp_options, EC2Backend.associate_dhcp_options = with_tags, instead
 
 
@@ -87,13 +90,17 @@ def put_backup_policy(response):
     file_system = response.efs_backend.describe_file_systems(file_system_id=response._get_param("FileSystemId"))[1][0]
     file_system._backup = response._get_param("BackupPolicy")["Status"] == "ENABLED"
     file_system._backup_policy = response._get_param("BackupPolicy")
-    return json.dumps({"BackupPolicy": {"Status": "ENABLED" if file_system._backup else "DISABLED"}}), {"Content-Type": "application/json"}
+    return json.dumps({"BackupPolicy": {"Status": "ENABLED" if file_system._backup else "DISABLED"}}), {
+        "Content-Type": "application/json"
+    }
 
 
 def add_backup_policies():
     """Lets a file system's backups be turned on and off. moto sets them only at creation."""
     EFSResponse.put_backup_policy = put_backup_policy
-    FileSystem.backup_policy = property(lambda it: {"Status": "ENABLED"} if it._backup else getattr(it, "_backup_policy", None))
+    FileSystem.backup_policy = property(
+        lambda it: {"Status": "ENABLED"} if it._backup else getattr(it, "_backup_policy", None)
+    )
 
 
 def delete_file_system_policy(response):
@@ -107,7 +114,9 @@ def notifications_of(response):
 
 
 def put_notification_configuration(response):
-    notifications_of(response)[response._get_param("AutoScalingGroupName"), response._get_param("TopicARN")] = response._get_param("NotificationTypes")
+    notifications_of(response)[response._get_param("AutoScalingGroupName"), response._get_param("TopicARN")] = (
+        response._get_param("NotificationTypes")
+    )
     return EmptyResult()
 
 
@@ -118,14 +127,25 @@ def delete_notification_configuration(response):
 
 def describe_notification_configurations(response):
     names = response._get_param("AutoScalingGroupNames")
-    return ActionResult({"NotificationConfigurations": [
-        {"AutoScalingGroupName": group, "TopicARN": topic, "NotificationType": kind}
-        for (group, topic), kinds in notifications_of(response).items() if not names or group in names for kind in kinds]})
+    return ActionResult(
+        {
+            "NotificationConfigurations": [
+                {"AutoScalingGroupName": group, "TopicARN": topic, "NotificationType": kind}
+                for (group, topic), kinds in notifications_of(response).items()
+                if not names or group in names
+                for kind in kinds
+            ]
+        }
+    )
 
 
 def add_operations():
     EFSResponse.delete_file_system_policy = delete_file_system_policy
-    for operation in (put_notification_configuration, delete_notification_configuration, describe_notification_configurations):
+    for operation in (
+        put_notification_configuration,
+        delete_notification_configuration,
+        describe_notification_configurations,
+    ):
         setattr(AutoScalingResponse, operation.__name__, operation)
 
 
@@ -142,6 +162,7 @@ def size_images():
         size = next(size for start, size in ROOT_SIZES.items() if (image.name or "").startswith(start))
         mappings[0]["Ebs"]["VolumeSize"] = size
         return mappings
+
     Ami.block_device_mappings = property(with_size)
 
 
@@ -153,6 +174,7 @@ def date_images():
         load(backend)
         for image in backend.amis.values():
             image.creation_date = started
+
     EC2Backend._load_amis = with_one_date
 
 
@@ -167,11 +189,18 @@ def fix_group_rules():
         for rule, params in rules.items():
             changed = existing.get_rule(rule)
             if "ReferencedGroupId" in params:
-                changed.source_group = {"GroupId": params["ReferencedGroupId"], "Description": params.get("Description"), "UserId": backend.account_id}
+                changed.source_group = {
+                    "GroupId": params["ReferencedGroupId"],
+                    "Description": params.get("Description"),
+                    "UserId": backend.account_id,
+                }
             if params["IpProtocol"] == "-1":
                 changed.from_port = changed.to_port = None
+
     EC2Backend.modify_security_group_rules = with_groups
-    SecurityGroupRule.description = property(lambda rule: rule.ip_range.get("Description") or rule.source_group.get("Description"))
+    SecurityGroupRule.description = property(
+        lambda rule: rule.ip_range.get("Description") or rule.source_group.get("Description")
+    )
 
 
 def fix_lifecycle_hooks():
@@ -181,9 +210,10 @@ def fix_lifecycle_hooks():
     def as_requested(response):
         answer = put(response)
         group, name = map(response._get_param, ("AutoScalingGroupName", "LifecycleHookName"))
-        hook, = response.autoscaling_backend.describe_lifecycle_hooks(group, [name])
+        (hook,) = response.autoscaling_backend.describe_lifecycle_hooks(group, [name])
         hook.role_arn, hook.notification_target_arn = map(response._get_param, ("RoleARN", "NotificationTargetARN"))
         return answer
+
     AutoScalingResponse.put_lifecycle_hook = as_requested
 
 
@@ -194,9 +224,11 @@ def name_secrets_by_seed():
 
 def name_root_disks():
     """Attaches an instance's root volume at the device that its image names."""
+
     def with_root_disk(instance):
         volume = instance.ec2_backend.create_volume(size=8, zone_name=instance._placement.zone)
         instance.ec2_backend.attach_volume(volume.id, instance.id, instance.root_device_name, True)
+
     Instance.setup_defaults = with_root_disk
 
 
@@ -209,4 +241,5 @@ def end_with_groups():
             for state in each.instance_states:
                 state.protected_from_scale_in = False
         delete(backend, group_name)
+
     AutoScalingBackend.delete_auto_scaling_group = unprotected

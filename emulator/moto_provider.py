@@ -1,4 +1,5 @@
 """Corrects moto for requests that only hashicorp/aws sends. tools/agree turns this on."""
+
 import gzip
 import io
 import json
@@ -24,22 +25,39 @@ def correct_services():
     @around(ELBBackend, "create_load_balancer")
     def with_health_check(create, *arguments, **named):
         balancer = create(*arguments, **named)
-        balancer.health_check = FakeHealthCheck(timeout=5, healthy_threshold=10, unhealthy_threshold=2, interval=30,
-                                                target=f"TCP:{balancer.listeners[0].instance_port}")
+        balancer.health_check = FakeHealthCheck(
+            timeout=5,
+            healthy_threshold=10,
+            unhealthy_threshold=2,
+            interval=30,
+            target=f"TCP:{balancer.listeners[0].instance_port}",
+        )
         return balancer
 
     for operation in ("start_logging", "stop_logging"):
-        around(CloudTrailBackend, operation)(lambda method, backend, name: method(backend, backend.get_trail(name).trail_name))
+        around(CloudTrailBackend, operation)(
+            lambda method, backend, name: method(backend, backend.get_trail(name).trail_name)
+        )
 
     @around(CloudTrailResponse, "describe_trails")
     def only_requested(describe, response):
         names = set(response._get_param("trailNameList") or [])
-        return json.dumps({"trailList": [each for each in json.loads(describe(response))["trailList"] if not names or names & {each["Name"], each["TrailARN"]}]})
+        return json.dumps(
+            {
+                "trailList": [
+                    each
+                    for each in json.loads(describe(response))["trailList"]
+                    if not names or names & {each["Name"], each["TrailARN"]}
+                ]
+            }
+        )
 
     @around(EC2Response, "describe_placement_groups")
     def by_names(describe, response):
         answer, names = describe(response), response._get_param("GroupNames")
-        answer.result["PlacementGroups"] = [each for each in answer.result["PlacementGroups"] if not names or each.group_name in names]
+        answer.result["PlacementGroups"] = [
+            each for each in answer.result["PlacementGroups"] if not names or each.group_name in names
+        ]
         return answer
 
     @around(EC2Response, "_get_int_param")
@@ -52,8 +70,14 @@ def correct_services():
     @around(EC2Response, "create_launch_template")
     def without_own_tags_in_data(create, response):
         answer = create(response)
-        data = response.ec2_backend.get_launch_template(answer.result["LaunchTemplate"]["LaunchTemplateId"]).latest_version().data
-        data["TagSpecifications"] = [each for each in data.get("TagSpecifications", []) if each["ResourceType"] != "launch-template"]
+        data = (
+            response.ec2_backend.get_launch_template(answer.result["LaunchTemplate"]["LaunchTemplateId"])
+            .latest_version()
+            .data
+        )
+        data["TagSpecifications"] = [
+            each for each in data.get("TagSpecifications", []) if each["ResourceType"] != "launch-template"
+        ]
         return answer
 
     @around(DBInstance, "__init__")
@@ -63,18 +87,23 @@ def correct_services():
 
     @around(Route53, "_get_bool_param")
     def private_with_a_vpc(get, response, name, *more):
-        return get(response, name, *more) or (name == "HostedZoneConfig.PrivateZone" and bool(response._get_param("VPC")))
+        return get(response, name, *more) or (
+            name == "HostedZoneConfig.PrivateZone" and bool(response._get_param("VPC"))
+        )
 
     @around(S3Response, "_bucket_response_put")
     def created_with_tags(put, response, request, bucket, query):
         answer = put(response, request, bucket, query)
         if not query and response.body and (tags := ElementTree.fromstring(response.body).findall(".//{*}Tag")):
-            response.backend.put_bucket_tagging(bucket, {tag.findtext("{*}Key"): tag.findtext("{*}Value") for tag in tags})
+            response.backend.put_bucket_tagging(
+                bucket, {tag.findtext("{*}Key"): tag.findtext("{*}Value") for tag in tags}
+            )
         return answer
 
 
 def with_other_protocols(strict):
     """Wraps `strict`: accepts CloudWatch's CBOR, and passes S3 Control straight to moto."""
+
     def answer(environ, start_response, request):
         if environ["PATH_INFO"].startswith("/v20180820/"):
             return strict.moto(environ, start_response)
@@ -83,12 +112,23 @@ def with_other_protocols(strict):
         operation = get_service_model("cloudwatch").operation_model(environ["PATH_INFO"].rpartition("/")[2])
         body = gzip.decompress(request.body) if environ.pop("HTTP_CONTENT_ENCODING", None) else request.body
         asked = json.dumps(botocore.parsers.RpcV2CBORParser()._initial_body_parse(body) or {}).encode()
-        environ = {**environ, "wsgi.input": io.BytesIO(asked), "CONTENT_LENGTH": str(len(asked)), "CONTENT_TYPE": "application/x-amz-json-1.0",
-                   "PATH_INFO": "/", "RAW_URI": "/", "REQUEST_URI": "/", "HTTP_X_AMZ_TARGET": f"GraniteServiceVersion20100801.{operation.name}"}
+        environ = {
+            **environ,
+            "wsgi.input": io.BytesIO(asked),
+            "CONTENT_LENGTH": str(len(asked)),
+            "CONTENT_TYPE": "application/x-amz-json-1.0",
+            "PATH_INFO": "/",
+            "RAW_URI": "/",
+            "REQUEST_URI": "/",
+            "HTTP_X_AMZ_TARGET": f"GraniteServiceVersion20100801.{operation.name}",
+        }
         statuses, content = [], bytearray()
         body_of_moto = b"".join(strict.moto(environ, lambda status, *_: statuses.append(status)))
         if statuses[0].startswith("2") and operation.output_shape:
-            botocore.serialize.RpcV2CBORSerializer()._serialize_data_item(content, json.loads(body_of_moto), operation.output_shape)
+            botocore.serialize.RpcV2CBORSerializer()._serialize_data_item(
+                content, json.loads(body_of_moto), operation.output_shape
+            )
         start_response(statuses[0], [("Content-Type", "application/cbor"), ("Smithy-Protocol", "rpc-v2-cbor")])
         return [bytes(content)]
+
     return answer

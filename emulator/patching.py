@@ -1,4 +1,5 @@
 """Replaces methods of moto's classes."""
+
 from collections.abc import Callable
 from typing import Any
 

@@ -1,4 +1,5 @@
 """An HTTP request to AWS. This module needs only the standard library."""
+
 import re
 import urllib.parse
 from typing import Any

@@ -1,4 +1,5 @@
 """The lab connects the nodes of all VPCs to one bridge, so no two of them may have the same address."""
+
 from typing import Any
 
 from moto.ec2.models.subnets import Subnet

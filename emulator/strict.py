@@ -3,6 +3,7 @@
 Each request is checked against AWS's service models (strict_models.py), AWS's documentation (strict_rules.py), the
 caller's policies (strict_policies.py) and the account's limits (account.py). A test can also turn on AWS's delays
 (strict_times.py, late_answers.py)."""
+
 import collections
 import io
 import ipaddress
@@ -16,16 +17,30 @@ from .late_answers import LateAnswers
 
 # These operations store 10.20.0.1/16 as 10.20.0.0/16. "We modify the specified CIDR block to its canonical form",
 # https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateVpc.html
-CANONICAL = ("CreateVpc", "CreateSubnet", "CreateRoute", "ReplaceRoute", "AuthorizeSecurityGroupIngress", "AuthorizeSecurityGroupEgress")
+CANONICAL = (
+    "CreateVpc",
+    "CreateSubnet",
+    "CreateRoute",
+    "ReplaceRoute",
+    "AuthorizeSecurityGroupIngress",
+    "AuthorizeSecurityGroupEgress",
+)
 
 # Tests whose requests are not checked here, with the reason.
 UNCHECKED = {
-    "answers_test": "a proxy changes its requests into ones that moto takes; it holds them to AWS's models before that (answers.py)",
+    "answers_test": "its proxy checks each request against AWS's models, then rewrites it for moto (answers.py)",
 }
 
 # HTTP statuses of the errors for which AWS's models have none.
-STATUS = {"AccessDenied": 403, "UnauthorizedOperation": 403, "InvalidBucketState": 409, "RequestLimitExceeded": 503,
-          "DryRunOperation": 412, "NoSuchBucket": 404, "NoSuchBucketPolicy": 404}
+STATUS = {
+    "AccessDenied": 403,
+    "UnauthorizedOperation": 403,
+    "InvalidBucketState": 409,
+    "RequestLimitExceeded": 503,
+    "DryRunOperation": 412,
+    "NoSuchBucket": 404,
+    "NoSuchBucketPolicy": 404,
+}
 
 
 class Strict:
@@ -66,7 +81,10 @@ class Strict:
             self.refused[f"{call.service}:{call.operation} {error.code}"] += 1
             answer = get_serializer_class(call.service, call.protocol)(call.model).serialize(error)
             status = f"{STATUS.get(error.code, answer['status_code'])} Refused"
-            headers, content = list(answer["headers"].items()), b"" if request.method == "HEAD" else answer["body"].encode()
+            headers, content = (
+                list(answer["headers"].items()),
+                b"" if request.method == "HEAD" else answer["body"].encode(),
+            )
         start_response(status, headers)
         return [content]
 
@@ -79,7 +97,9 @@ class Strict:
         if token and (call.operation, token) in self.tokens:
             asked, answer = self.tokens[call.operation, token]
             if asked != call.asked:
-                raise strict_models.Rejected("IdempotentParameterMismatch", f"Client token {token} was used with other parameters.")
+                raise strict_models.Rejected(
+                    "IdempotentParameterMismatch", f"Client token {token} was used with other parameters."
+                )
             return answer
         if call.service == "ec2" and call.operation in CANONICAL and canonical(call.asked):
             request.body = call.encode(call.asked)
@@ -101,7 +121,13 @@ class Strict:
 
     def statistics(self, _):
         """Returns the counts of rules, checked requests and rejections."""
-        return {"rules": strict_rules.count(), "checked": self.checked, "refused": self.refused, "early": self.times.early, "unbroken": strict_rules.unbroken()}
+        return {
+            "rules": strict_rules.count(),
+            "checked": self.checked,
+            "refused": self.refused,
+            "early": self.times.early,
+            "unbroken": strict_rules.unbroken(),
+        }
 
     def enable(self, test):
         """Turns the checks on, unless `test` is exempt."""

@@ -1,5 +1,6 @@
 """The conditions of strict_rules.py. Each takes a request, reads moto's state, and returns a true value if AWS rejects
 the request. A string or number that it returns goes into the error message."""
+
 import base64
 import ipaddress
 import json
@@ -30,12 +31,15 @@ def first(call, path):
 
 # --- of any service
 
+
 def longer(paths, limit):
     return lambda call: next((f"{value[:20]}..." for value in values(call, paths) if len(value) > limit), None)
 
 
 def unlike(paths, pattern):
-    return lambda call: next((value or "(empty)" for value in values(call, paths) if not re.fullmatch(pattern, value)), None)
+    return lambda call: next(
+        (value or "(empty)" for value in values(call, paths) if not re.fullmatch(pattern, value)), None
+    )
 
 
 def like(paths, pattern):
@@ -56,9 +60,11 @@ def many(path, limit):
 
 def twice(path):
     """Finds a value that occurs twice."""
+
     def condition(call):
         found = values(call, path)
         return next((value for value in found if found.count(value) > 1), None)
+
     return condition
 
 
@@ -81,13 +87,33 @@ def none_of(*members):
 
 # --- EC2
 
-TARGETS = ("CarrierGatewayId", "CoreNetworkArn", "EgressOnlyInternetGatewayId", "GatewayId", "InstanceId", "LocalGatewayId", "LocalTarget",
-           "NatGatewayId", "NetworkInterfaceId", "OdbNetworkArn", "TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId")
+TARGETS = (
+    "CarrierGatewayId",
+    "CoreNetworkArn",
+    "EgressOnlyInternetGatewayId",
+    "GatewayId",
+    "InstanceId",
+    "LocalGatewayId",
+    "LocalTarget",
+    "NatGatewayId",
+    "NetworkInterfaceId",
+    "OdbNetworkArn",
+    "TransitGatewayId",
+    "VpcEndpointId",
+    "VpcPeeringConnectionId",
+)
 DESTINATIONS = ("DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId")
 MAPPED = "BlockDeviceMappings.Ebs LaunchTemplateData.BlockDeviceMappings.Ebs"
 # The minimum and maximum size in GiB, then the minimum and maximum IOPS.
-VOLUMES = {"gp2": (1, 16384), "gp3": (1, 65536, 3000, 80000), "io1": (4, 16384, 100, 64000), "io2": (4, 65536, 100, 256000),
-           "st1": (125, 16384), "sc1": (125, 16384), "standard": (1, 1024)}
+VOLUMES = {
+    "gp2": (1, 16384),
+    "gp3": (1, 65536, 3000, 80000),
+    "io1": (4, 16384, 100, 64000),
+    "io2": (4, 65536, 100, 256000),
+    "st1": (125, 16384),
+    "sc1": (125, 16384),
+    "standard": (1, 1024),
+}
 
 
 def subnet_size(call):
@@ -114,18 +140,39 @@ def interfaces(call):
     """Returns the existing network interfaces. moto also keeps those of terminated instances and deleted gateways."""
     ec2 = aws(call, "ec2")
     gone = {gateway._eni.id for gateway in ec2.nat_gateways.values() if gateway.state == "deleted"}
-    return [one for one in ec2.enis.values() if one.id not in gone and (not one.instance or one.instance.state != "terminated")]
+    return [
+        one
+        for one in ec2.enis.values()
+        if one.id not in gone and (not one.instance or one.instance.state != "terminated")
+    ]
 
 
 def users_of_group(call, group):
     """Yields everything that has an interface in the security group."""
     ec2 = aws(call, "ec2")
     yield from (one.id for one in interfaces(call) if group in [each.id for each in one.group_set])
-    yield from (one.id for one in ec2.all_instances() if one.state != "terminated" and group in [each.id for each in one.security_groups])
-    yield from (one.id for one in ec2.vpc_end_points.values() if one.state != "deleted" and group in one.security_group_ids)
-    yield from (one.name for service in ("elb", "elbv2") for one in aws(call, service).load_balancers.values() if group in one.security_groups)
-    yield from (one.mount_target_id for one in aws(call, "efs").mount_targets_by_id.values() if group in (one.security_groups or []))
-    yield from (one.db_instance_identifier for one in aws(call, "rds").databases.values() if group in one.vpc_security_group_ids)
+    yield from (
+        one.id
+        for one in ec2.all_instances()
+        if one.state != "terminated" and group in [each.id for each in one.security_groups]
+    )
+    yield from (
+        one.id for one in ec2.vpc_end_points.values() if one.state != "deleted" and group in one.security_group_ids
+    )
+    yield from (
+        one.name
+        for service in ("elb", "elbv2")
+        for one in aws(call, service).load_balancers.values()
+        if group in one.security_groups
+    )
+    yield from (
+        one.mount_target_id
+        for one in aws(call, "efs").mount_targets_by_id.values()
+        if group in (one.security_groups or [])
+    )
+    yield from (
+        one.db_instance_identifier for one in aws(call, "rds").databases.values() if group in one.vpc_security_group_ids
+    )
 
 
 def group_in_use(call):
@@ -136,8 +183,15 @@ def group_in_use(call):
 def group_referenced(call):
     group = group_of(call)
     others = [other for other in aws(call, "ec2").groups[group.vpc_id].values() if other is not group] if group else []
-    return next((group.id for other in others for rule in (*other.ingress_rules, *other.egress_rules)
-                 if rule.source_group.get("GroupId") == group.id), None)
+    return next(
+        (
+            group.id
+            for other in others
+            for rule in (*other.ingress_rules, *other.egress_rules)
+            if rule.source_group.get("GroupId") == group.id
+        ),
+        None,
+    )
 
 
 SOURCES = ("CidrIpv4", "CidrIpv6", "PrefixListId", "ReferencedGroupId")
@@ -148,7 +202,13 @@ def other_source(call):
     group = group_of(call)
     for each in call.asked.get("SecurityGroupRules", []):
         rule = group and group.get_rule(each["SecurityGroupRuleId"])
-        now = rule and next(kind for kind, existing in zip(SOURCES, (rule.cidr_ipv4, rule.cidr_ipv6, rule.prefix_list_id, rule.source_group), strict=True) if existing)
+        now = rule and next(
+            kind
+            for kind, existing in zip(
+                SOURCES, (rule.cidr_ipv4, rule.cidr_ipv6, rule.prefix_list_id, rule.source_group), strict=True
+            )
+            if existing
+        )
         requested = next((kind for kind in SOURCES if kind in each["SecurityGroupRule"]), now)
         if requested != now:
             return f"'{rule.id}'. You may not specify a {requested} for an existing {now} rule"
@@ -156,18 +216,30 @@ def other_source(call):
 
 
 def ports_reversed(call):
-    return any(rule["FromPort"] > rule["ToPort"] for rule in [call.asked, *values(call, "IpPermissions")]
-               if rule.get("IpProtocol") in ("tcp", "udp", "6", "17") and "FromPort" in rule and "ToPort" in rule)
+    return any(
+        rule["FromPort"] > rule["ToPort"]
+        for rule in [call.asked, *values(call, "IpPermissions")]
+        if rule.get("IpProtocol") in ("tcp", "udp", "6", "17") and "FromPort" in rule and "ToPort" in rule
+    )
 
 
 def no_ports(call):
-    return any(rule.get("IpProtocol") in ("tcp", "udp", "6", "17") and not ("FromPort" in rule and "ToPort" in rule)
-               for rule in [call.asked, *values(call, "IpPermissions")])
+    return any(
+        rule.get("IpProtocol") in ("tcp", "udp", "6", "17") and not ("FromPort" in rule and "ToPort" in rule)
+        for rule in [call.asked, *values(call, "IpPermissions")]
+    )
 
 
 def same_tags(call):
-    return next((key for tags in values(call, "TagSpecifications") for key in [tag.get("Key") for tag in tags.get("Tags", [])]
-                 if [tag.get("Key") for tag in tags["Tags"]].count(key) > 1), None)
+    return next(
+        (
+            key
+            for tags in values(call, "TagSpecifications")
+            for key in [tag.get("Key") for tag in tags.get("Tags", [])]
+            if [tag.get("Key") for tag in tags["Tags"]].count(key) > 1
+        ),
+        None,
+    )
 
 
 def launched(call):
@@ -181,7 +253,9 @@ def launched(call):
 
 def template_data(call, template):
     ec2 = aws(call, "ec2")
-    found = ec2.launch_templates.get(template.get("LaunchTemplateId") or ec2.launch_template_name_to_ids.get(template.get("LaunchTemplateName")))
+    found = ec2.launch_templates.get(
+        template.get("LaunchTemplateId") or ec2.launch_template_name_to_ids.get(template.get("LaunchTemplateName"))
+    )
     if not found:
         return {}
     version = template.get("Version") or "$Default"
@@ -204,7 +278,14 @@ def instances(call, path):
 
 
 def credits_requested_without_burst(call):
-    return next((one.id for one in instances(call, "InstanceIds InstanceCreditSpecifications.InstanceId") if no_credits(one.instance_type)), None)
+    return next(
+        (
+            one.id
+            for one in instances(call, "InstanceIds InstanceCreditSpecifications.InstanceId")
+            if no_credits(one.instance_type)
+        ),
+        None,
+    )
 
 
 def image(call, params):
@@ -220,7 +301,11 @@ def no_image(call):
 def other_architecture(call):
     params = launched(call)
     known, found = INSTANCE_TYPES.get(params.get("InstanceType")), image(call, params)
-    return found.architecture if known and found and found.architecture not in known["ProcessorInfo"]["SupportedArchitectures"] else None
+    return (
+        found.architecture
+        if known and found and found.architecture not in known["ProcessorInfo"]["SupportedArchitectures"]
+        else None
+    )
 
 
 def no_such_key(call):
@@ -252,7 +337,9 @@ def too_small_for(call, params):
         size = device.get("Ebs", {}).get("VolumeSize")
         needed = found.block_device_mappings[0]["Ebs"]["VolumeSize"]
         if size and device.get("DeviceName") == found.root_device_name and int(size) < needed:
-            return f"Volume of size {size}GB is smaller than snapshot '{found.ebs_snapshot.id}', expect size >= {needed}GB"
+            return (
+                f"Volume of size {size}GB is smaller than snapshot '{found.ebs_snapshot.id}', expect size >= {needed}GB"
+            )
     return None
 
 
@@ -272,12 +359,20 @@ def subnet_in_use(call):
 
 def public_addresses_left(call):
     network = call.asked["VpcId"]
-    return next((network for one in aws(call, "ec2").all_instances()
-                 if one.vpc_id == network and one.state == "running" and one.public_ip), None)
+    return next(
+        (
+            network
+            for one in aws(call, "ec2").all_instances()
+            if one.vpc_id == network and one.state == "running" and one.public_ip
+        ),
+        None,
+    )
 
 
 def address(call):
-    return next((one for one in aws(call, "ec2").addresses if one.allocation_id == call.asked.get("AllocationId")), None)
+    return next(
+        (one for one in aws(call, "ec2").addresses if one.allocation_id == call.asked.get("AllocationId")), None
+    )
 
 
 def address_in_use(call):
@@ -287,11 +382,22 @@ def address_in_use(call):
 
 def subnet_has_table(call):
     subnet = call.asked.get("SubnetId")
-    return next((table.id for table in aws(call, "ec2").route_tables.values() if subnet and subnet in table._associations.values()), None)
+    return next(
+        (
+            table.id
+            for table in aws(call, "ec2").route_tables.values()
+            if subnet and subnet in table._associations.values()
+        ),
+        None,
+    )
 
 
 def public_gateway_without_address(call):
-    return call.asked.get("ConnectivityType") != "private" and call.asked.get("AvailabilityMode") != "regional" and not call.asked.get("AllocationId")
+    return (
+        call.asked.get("ConnectivityType") != "private"
+        and call.asked.get("AvailabilityMode") != "regional"
+        and not call.asked.get("AllocationId")
+    )
 
 
 def private_gateway_with_address(call):
@@ -308,7 +414,11 @@ WORDS = {word[0].lower() + word[1:]: word for word in STOPPED}
 
 def must_be_stopped(call):
     params = set(call.asked) | {WORDS.get(call.asked.get("Attribute"))}
-    return next((one.id for one in instances(call, "InstanceId") if one.state != "stopped"), None) if params & set(STOPPED) else None
+    return (
+        next((one.id for one in instances(call, "InstanceId") if one.state != "stopped"), None)
+        if params & set(STOPPED)
+        else None
+    )
 
 
 def volume_of_wrong_size(call):
@@ -333,17 +443,27 @@ def throughput_of_others(call):
 
 def volume_in_other_zone(call):
     volume = aws(call, "ec2").volumes.get(call.asked["VolumeId"])
-    return next((volume.id for one in instances(call, "InstanceId") if volume and volume.zone.name != one._placement.zone), None)
+    return next(
+        (volume.id for one in instances(call, "InstanceId") if volume and volume.zone.name != one._placement.zone), None
+    )
 
 
 def endpoint_kind(kind, *members):
     """Rejects members that belong to other kinds of endpoints."""
-    return lambda call: call.asked.get("VpcEndpointType", "Gateway") == kind and any(call.asked.get(member) for member in members)
+    return lambda call: (
+        call.asked.get("VpcEndpointType", "Gateway") == kind and any(call.asked.get(member) for member in members)
+    )
 
 
 def private_names_off(call):
     network = aws(call, "ec2").vpcs.get(call.asked.get("VpcId"))
-    return network.id if call.asked.get("PrivateDnsEnabled") and network and not (network.enable_dns_support and network.enable_dns_hostnames) else None
+    return (
+        network.id
+        if call.asked.get("PrivateDnsEnabled")
+        and network
+        and not (network.enable_dns_support and network.enable_dns_hostnames)
+        else None
+    )
 
 
 def service_elsewhere(call):
@@ -353,11 +473,20 @@ def service_elsewhere(call):
 
 def table_has_endpoint(call):
     params = call.asked
-    return next((table for one in aws(call, "ec2").vpc_end_points.values() if one.state != "deleted" and one.service_name == params.get("ServiceName")
-                 for table in params.get("RouteTableIds", []) if table in (one.route_table_ids or [])), None)
+    return next(
+        (
+            table
+            for one in aws(call, "ec2").vpc_end_points.values()
+            if one.state != "deleted" and one.service_name == params.get("ServiceName")
+            for table in params.get("RouteTableIds", [])
+            if table in (one.route_table_ids or [])
+        ),
+        None,
+    )
 
 
 # --- EC2 Auto Scaling
+
 
 def group_now(call):
     return aws(call, "autoscaling").autoscaling_groups.get(call.asked.get("AutoScalingGroupName"))
@@ -367,7 +496,9 @@ def sizes(call):
     """Returns the minimum, desired and maximum size after the request."""
     now = group_now(call)
     kept = (now.min_size, now.desired_capacity, now.max_size) if now else (None, None, None)
-    smallest, requested, largest = (call.asked.get(name, old) for name, old in zip(("MinSize", "DesiredCapacity", "MaxSize"), kept, strict=True))
+    smallest, requested, largest = (
+        call.asked.get(name, old) for name, old in zip(("MinSize", "DesiredCapacity", "MaxSize"), kept, strict=True)
+    )
     return smallest, smallest if requested is None else requested, largest
 
 
@@ -380,7 +511,11 @@ def desired_out_of_bounds(call):
     smallest, requested, largest = sizes(call)
     if None in (smallest, requested, largest) or "DesiredCapacity" not in call.asked:
         return None
-    return None if smallest <= requested <= largest else f"Desired capacity:{requested} must be between the specified min size:{smallest} and max size:{largest}"
+    return (
+        None
+        if smallest <= requested <= largest
+        else f"Desired capacity:{requested} must be between the specified min size:{smallest} and max size:{largest}"
+    )
 
 
 def lifetime_too_short(call):
@@ -394,15 +529,23 @@ def group_has_instances(call):
 
 def not_launchable(call):
     """Validates a launch template when a group gets it."""
-    template = call.asked.get("LaunchTemplate") or first(call, "MixedInstancesPolicy.LaunchTemplate.LaunchTemplateSpecification")
+    template = call.asked.get("LaunchTemplate") or first(
+        call, "MixedInstancesPolicy.LaunchTemplate.LaunchTemplateSpecification"
+    )
     params = template_data(call, template) if template else {}
     return too_small_for(call, params)
 
 
 def managed(call):
     """Returns the group of the instance that the request names."""
-    return next((group for group in aws(call, "autoscaling").autoscaling_groups.values()
-                 if call.asked["InstanceId"] in [each.instance.id for each in group.instance_states]), None)
+    return next(
+        (
+            group
+            for group in aws(call, "autoscaling").autoscaling_groups.values()
+            if call.asked["InstanceId"] in [each.instance.id for each in group.instance_states]
+        ),
+        None,
+    )
 
 
 def not_managed(call):
@@ -411,19 +554,36 @@ def not_managed(call):
 
 def below_min(call):
     group = managed(call)
-    return group and call.asked["ShouldDecrementDesiredCapacity"] and group.desired_capacity <= group.min_size and str(group.min_size)
+    return (
+        group
+        and call.asked["ShouldDecrementDesiredCapacity"]
+        and group.desired_capacity <= group.min_size
+        and str(group.min_size)
+    )
 
 
 def no_such_balancer(call):
-    return next((name for name in values(call, "LoadBalancerNames") if name not in aws(call, "elb").load_balancers), None)
+    return next(
+        (name for name in values(call, "LoadBalancerNames") if name not in aws(call, "elb").load_balancers), None
+    )
 
 
 # --- IAM
 
+
 def same_name(member, attribute, kind):
     """Finds an existing name. IAM ignores case."""
-    return lambda call: next((one.name for one in getattr(aws(call, "iam"), attribute).values()
-                              if one.name.lower() == call.asked[member].lower()), None) and f"{kind} with name {call.asked[member]}"
+    return lambda call: (
+        next(
+            (
+                one.name
+                for one in getattr(aws(call, "iam"), attribute).values()
+                if one.name.lower() == call.asked[member].lower()
+            ),
+            None,
+        )
+        and f"{kind} with name {call.asked[member]}"
+    )
 
 
 def without_space(text):
@@ -436,12 +596,22 @@ def document_too_long(limit):
 
 def inline_too_long(kind, limit):
     """Checks the total size of an identity's inline policies."""
+
     def condition(call):
         iam, name = aws(call, "iam"), call.asked[f"{kind}Name"]
         found = next((one for one in getattr(iam, f"{kind.lower()}s").values() if one.name == name), None)
         existing = {} if found is None else found.policies
-        return found is not None and without_space(call.asked["PolicyDocument"]) + sum(
-            without_space(text if isinstance(text, str) else json.dumps(text)) for name, text in dict(existing).items() if name != call.asked["PolicyName"]) > limit
+        return (
+            found is not None
+            and without_space(call.asked["PolicyDocument"])
+            + sum(
+                without_space(text if isinstance(text, str) else json.dumps(text))
+                for name, text in dict(existing).items()
+                if name != call.asked["PolicyName"]
+            )
+            > limit
+        )
+
     return condition
 
 
@@ -475,11 +645,19 @@ def group_has_users(call):
 
 def certificate_in_use(call):
     name = call.asked["ServerCertificateName"]
-    return next((f"{name} is currently in use by {one.name}" for one in aws(call, "elb").load_balancers.values() for each in one.listeners
-                 if (each.ssl_certificate_id or "").endswith("/" + name)), None)
+    return next(
+        (
+            f"{name} is currently in use by {one.name}"
+            for one in aws(call, "elb").load_balancers.values()
+            for each in one.listeners
+            if (each.ssl_certificate_id or "").endswith("/" + name)
+        ),
+        None,
+    )
 
 
 # --- S3
+
 
 def bucket(call):
     return aws(call, "s3").buckets.get(call.asked.get("Bucket"))
@@ -492,7 +670,11 @@ def key_too_long(call):
 def acls_disabled(call):
     """Rejects ACLs on a bucket with the default object ownership."""
     found, params = bucket(call), call.asked
-    requested = params.get("ACL") not in (None, "private", "bucket-owner-full-control") or any(name.startswith("Grant") for name in params) or "AccessControlPolicy" in params
+    requested = (
+        params.get("ACL") not in (None, "private", "bucket-owner-full-control")
+        or any(name.startswith("Grant") for name in params)
+        or "AccessControlPolicy" in params
+    )
     ownership = params.get("ObjectOwnership") if call.operation == "CreateBucket" else found and found.ownership_rule
     return requested and ownership in (None, "BucketOwnerEnforced")
 
@@ -507,29 +689,52 @@ def listed(one):
 
 def policy_of_other_bucket(call):
     name = f"arn:aws:s3:::{call.asked['Bucket']}"
-    return any(resource != name and not resource.startswith((name + "/", name + "*")) for one in statements(call.asked["Policy"]) or []
-               for resource in listed(one.get("Resource", name)))
+    return any(
+        resource != name and not resource.startswith((name + "/", name + "*"))
+        for one in statements(call.asked["Policy"]) or []
+        for resource in listed(one.get("Resource", name))
+    )
 
 
 def policy_public(call):
     found = bucket(call)
-    blocked = found and found.public_access_block and str(found.public_access_block.block_public_policy).lower() == "true"
-    return blocked and any(one.get("Effect") == "Allow" and not one.get("Condition") and one.get("Principal") in ("*", {"AWS": "*"}, {"AWS": ["*"]})
-                           for one in statements(call.asked["Policy"]) or [])
+    blocked = (
+        found and found.public_access_block and str(found.public_access_block.block_public_policy).lower() == "true"
+    )
+    return blocked and any(
+        one.get("Effect") == "Allow"
+        and not one.get("Condition")
+        and one.get("Principal") in ("*", {"AWS": "*"}, {"AWS": ["*"]})
+        for one in statements(call.asked["Policy"]) or []
+    )
 
 
 def tags_in_header(call):
-    return len([each for each in (call.asked.get("Tagging") or "").split("&") if each]) > 10 if isinstance(call.asked.get("Tagging"), str) else False
+    return (
+        len([each for each in (call.asked.get("Tagging") or "").split("&") if each]) > 10
+        if isinstance(call.asked.get("Tagging"), str)
+        else False
+    )
 
 
 def rule_does_nothing(call):
-    actions = {"Expiration", "Transitions", "NoncurrentVersionTransitions", "NoncurrentVersionExpiration", "AbortIncompleteMultipartUpload"}
+    actions = {
+        "Expiration",
+        "Transitions",
+        "NoncurrentVersionTransitions",
+        "NoncurrentVersionExpiration",
+        "AbortIncompleteMultipartUpload",
+    }
     return any(not actions & set(rule) for rule in values(call, "LifecycleConfiguration.Rules"))
 
 
 def expires_before_move(call):
-    return any(move.get("Days", -1) >= rule["Expiration"]["Days"] for rule in values(call, "LifecycleConfiguration.Rules")
-               if rule.get("Expiration", {}).get("Days") for move in rule.get("Transitions", []))
+    return any(
+        move.get("Days", -1) >= rule["Expiration"]["Days"]
+        for rule in values(call, "LifecycleConfiguration.Rules")
+        if rule.get("Expiration", {}).get("Days")
+        for move in rule.get("Transitions", [])
+    )
 
 
 def key_without_kms(call):
@@ -544,17 +749,24 @@ def locked_bucket_suspended(call):
 
 def locked_without_checksum(call):
     params = call.asked
-    return any(name.startswith("ObjectLock") for name in params) and not any(name.startswith(("ContentMD5", "Checksum")) for name in params)
+    return any(name.startswith("ObjectLock") for name in params) and not any(
+        name.startswith(("ContentMD5", "Checksum")) for name in params
+    )
 
 
 # --- Route 53
+
 
 def zone(call):
     return aws(call, "route53").zones.get(call.asked.get("HostedZoneId", "").rpartition("/")[2])
 
 
 def changed(call, actions="CREATE UPSERT"):
-    return [change["ResourceRecordSet"] for change in values(call, "ChangeBatch.Changes") if change["Action"] in actions.split()]
+    return [
+        change["ResourceRecordSet"]
+        for change in values(call, "ChangeBatch.Changes")
+        if change["Action"] in actions.split()
+    ]
 
 
 def texts(record):
@@ -562,13 +774,31 @@ def texts(record):
 
 
 def same_reference(call):
-    return next((call.asked["CallerReference"] for one in aws(call, "route53").zones.values() if one.caller_reference == call.asked["CallerReference"]), None)
+    return next(
+        (
+            call.asked["CallerReference"]
+            for one in aws(call, "route53").zones.values()
+            if one.caller_reference == call.asked["CallerReference"]
+        ),
+        None,
+    )
 
 
 def neither_alias_nor_values(call):
     """Requires either an alias, or values with a TTL."""
-    return next((f"[Name={one['Name']}, Type={one['Type']}]" for one in changed(call) if not one.get("TrafficPolicyInstanceId")
-                 and (("AliasTarget" in one) == ("ResourceRecords" in one and "TTL" in one) or "AliasTarget" in one and "TTL" in one)), None)
+    return next(
+        (
+            f"[Name={one['Name']}, Type={one['Type']}]"
+            for one in changed(call)
+            if not one.get("TrafficPolicyInstanceId")
+            and (
+                ("AliasTarget" in one) == ("ResourceRecords" in one and "TTL" in one)
+                or "AliasTarget" in one
+                and "TTL" in one
+            )
+        ),
+        None,
+    )
 
 
 def no_address(call):
@@ -586,7 +816,14 @@ def no_address(call):
 
 def cname_at_apex(call):
     existing = zone(call)
-    return next((one["Name"] for one in changed(call) if existing and one["Type"] == "CNAME" and one["Name"].rstrip(".") == existing.name.rstrip(".")), None)
+    return next(
+        (
+            one["Name"]
+            for one in changed(call)
+            if existing and one["Type"] == "CNAME" and one["Name"].rstrip(".") == existing.name.rstrip(".")
+        ),
+        None,
+    )
 
 
 def cname_with_other_records(call):
@@ -595,16 +832,40 @@ def cname_with_other_records(call):
     batch = [(change["Action"], change["ResourceRecordSet"]) for change in values(call, "ChangeBatch.Changes")]
     gone = {(one["Name"].rstrip("."), one["Type"]) for action, one in batch if action == "DELETE"}
     there = {(one.name.rstrip("."), one.type) for one in existing.rrsets} - gone if existing else set()
-    return next((one["Name"] for one in changed(call) for name, kind in there
-                 if name == one["Name"].rstrip(".") and kind != one["Type"] and "CNAME" in (kind, one["Type"])), None)
+    return next(
+        (
+            one["Name"]
+            for one in changed(call)
+            for name, kind in there
+            if name == one["Name"].rstrip(".") and kind != one["Type"] and "CNAME" in (kind, one["Type"])
+        ),
+        None,
+    )
 
 
 def text_without_quotes(call):
-    return next((text for one in changed(call) if one["Type"] in ("TXT", "SPF") for text in texts(one) if not re.fullmatch(r'\s*"(?s:.*)"\s*', text)), None)
+    return next(
+        (
+            text
+            for one in changed(call)
+            if one["Type"] in ("TXT", "SPF")
+            for text in texts(one)
+            if not re.fullmatch(r'\s*"(?s:.*)"\s*', text)
+        ),
+        None,
+    )
 
 
 def routed_without_identifier(call):
-    kinds = {"Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer", "CidrRoutingConfig", "GeoProximityLocation"}
+    kinds = {
+        "Weight",
+        "Region",
+        "GeoLocation",
+        "Failover",
+        "MultiValueAnswer",
+        "CidrRoutingConfig",
+        "GeoProximityLocation",
+    }
     return next((one["Name"] for one in changed(call) if bool(kinds & set(one)) != ("SetIdentifier" in one)), None)
 
 
@@ -622,11 +883,18 @@ def same_values(call):
 
 def network_knows_name(call):
     network, name = first(call, "VPC.VPCId"), call.asked["Name"].rstrip(".")
-    return next((network for one in aws(call, "route53").zones.values() if one.name.rstrip(".") == name
-                 and network and network in [each["vpc_id"] for each in one.vpcs]), None)
+    return next(
+        (
+            network
+            for one in aws(call, "route53").zones.values()
+            if one.name.rstrip(".") == name and network and network in [each["vpc_id"] for each in one.vpcs]
+        ),
+        None,
+    )
 
 
 # --- Elastic Load Balancing
+
 
 def zones_of(call, path="Subnets SubnetMappings.SubnetId"):
     found = aws(call, "ec2").subnets
@@ -644,21 +912,30 @@ def one_zone(call):
 def no_internet_gateway(call):
     """Rejects an internet-facing load balancer in a VPC without an internet gateway."""
     ec2, requested = aws(call, "ec2"), values(call, "Subnets SubnetMappings.SubnetId")
-    networks = {existing[subnet].vpc_id for existing in ec2.subnets.values() for subnet in requested if subnet in existing}
+    networks = {
+        existing[subnet].vpc_id for existing in ec2.subnets.values() for subnet in requested if subnet in existing
+    }
     reached = {one.vpc.id for one in ec2.internet_gateways.values() if one.vpc}
     return call.asked.get("Scheme") != "internal" and next(iter(networks - reached), None)
 
 
 def listeners(call):
-    return [(each["Protocol"].upper(), (each.get("InstanceProtocol") or each["Protocol"]).upper(), each) for each in values(call, "Listeners")]
+    return [
+        (each["Protocol"].upper(), (each.get("InstanceProtocol") or each["Protocol"]).upper(), each)
+        for each in values(call, "Listeners")
+    ]
 
 
 def no_certificate(call):
-    return any(protocol in ("HTTPS", "SSL") and not each.get("SSLCertificateId") for protocol, _, each in listeners(call))
+    return any(
+        protocol in ("HTTPS", "SSL") and not each.get("SSLCertificateId") for protocol, _, each in listeners(call)
+    )
 
 
 def other_layer(call):
-    return any((protocol in ("HTTP", "HTTPS")) != (behind in ("HTTP", "HTTPS")) for protocol, behind, _ in listeners(call))
+    return any(
+        (protocol in ("HTTP", "HTTPS")) != (behind in ("HTTP", "HTTPS")) for protocol, behind, _ in listeners(call)
+    )
 
 
 def slower_than_interval(call):
@@ -677,6 +954,7 @@ def no_running_instance(call):
 
 
 # --- RDS
+
 
 def passwords_too_short(call):
     return any(len(text) < 8 for text in values(call, "MasterUserPassword"))
@@ -721,27 +999,41 @@ def subnet_group_in_use(call):
 
 
 def no_such_group(path):
-    return lambda call: next((group for group in values(call, path) if not aws(call, "ec2").get_security_group_from_id(group)), None)
+    return lambda call: next(
+        (group for group in values(call, path) if not aws(call, "ec2").get_security_group_from_id(group)), None
+    )
 
 
 def shrinks(call):
     now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
-    return now and call.asked.get("AllocatedStorage") is not None and call.asked["AllocatedStorage"] < now.allocated_storage
+    return (
+        now
+        and call.asked.get("AllocatedStorage") is not None
+        and call.asked["AllocatedStorage"] < now.allocated_storage
+    )
 
 
 def no_final_snapshot(call):
     now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
-    return now and not now.is_replica and not call.asked.get("SkipFinalSnapshot") and not call.asked.get("FinalDBSnapshotIdentifier")
+    return (
+        now
+        and not now.is_replica
+        and not call.asked.get("SkipFinalSnapshot")
+        and not call.asked.get("FinalDBSnapshotIdentifier")
+    )
 
 
 # --- EFS
+
 
 def provisioned_without_amount(call):
     return call.asked.get("ThroughputMode") == "provisioned" and not call.asked.get("ProvisionedThroughputInMibps")
 
 
 def max_io_elsewhere(call):
-    return call.asked.get("PerformanceMode") == "maxIO" and (call.asked.get("ThroughputMode") == "elastic" or call.asked.get("AvailabilityZoneName"))
+    return call.asked.get("PerformanceMode") == "maxIO" and (
+        call.asked.get("ThroughputMode") == "elastic" or call.asked.get("AvailabilityZoneName")
+    )
 
 
 def two_transitions(call):
@@ -750,18 +1042,27 @@ def two_transitions(call):
 
 def archive_of_others(call):
     system = aws(call, "efs").file_systems_by_id.get(call.asked["FileSystemId"])
-    return system and system.throughput_mode != "elastic" and any("TransitionToArchive" in each for each in call.asked.get("LifecyclePolicies", []))
+    return (
+        system
+        and system.throughput_mode != "elastic"
+        and any("TransitionToArchive" in each for each in call.asked.get("LifecyclePolicies", []))
+    )
 
 
 # --- CloudTrail
+
 
 def bucket_closed_to_trails(call):
     """Requires a bucket policy that lets CloudTrail read the ACL and write objects."""
     found = bucket_named(call, call.asked.get("S3BucketName"))
     if not found:
         return None
-    allowed = {action.lower() for one in statements((found.policy or b"{}").decode()) or [] if one.get("Effect") == "Allow"
-               and "cloudtrail.amazonaws.com" in json.dumps(one.get("Principal", "")) for action in listed(one.get("Action", []))}
+    allowed = {
+        action.lower()
+        for one in statements((found.policy or b"{}").decode()) or []
+        if one.get("Effect") == "Allow" and "cloudtrail.amazonaws.com" in json.dumps(one.get("Principal", ""))
+        for action in listed(one.get("Action", []))
+    }
     return found.name if not {"s3:getbucketacl", "s3:putobject"} <= allowed and "s3:*" not in allowed else None
 
 
@@ -774,6 +1075,7 @@ def many_trails(call):
 
 
 # --- KMS
+
 
 def key(call):
     return aws(call, "kms").keys.get((call.asked.get("KeyId") or "").rpartition("/")[2])
@@ -794,12 +1096,21 @@ def key_policy_no_json(call):
 
 
 def key_policy_locks_out(call):
-    actions = [action.lower() for one in statements(call.asked.get("Policy") or "{}") or [] if one.get("Effect") == "Allow" for action in listed(one.get("Action", []))]
-    return "Policy" in call.asked and not call.asked.get("BypassPolicyLockoutSafetyCheck") and not any(
-        re.fullmatch(action.replace("*", ".*"), "kms:putkeypolicy") for action in actions)
+    actions = [
+        action.lower()
+        for one in statements(call.asked.get("Policy") or "{}") or []
+        if one.get("Effect") == "Allow"
+        for action in listed(one.get("Action", []))
+    ]
+    return (
+        "Policy" in call.asked
+        and not call.asked.get("BypassPolicyLockoutSafetyCheck")
+        and not any(re.fullmatch(action.replace("*", ".*"), "kms:putkeypolicy") for action in actions)
+    )
 
 
 # --- Systems Manager
+
 
 def parameter(call):
     existing = aws(call, "ssm")._parameters.get(call.asked["Name"])
@@ -831,6 +1142,7 @@ def back_to_standard(call):
 
 
 # --- Secrets Manager
+
 
 def secret_pending_deletion(call):
     found = aws(call, "secretsmanager").secrets.get(call.asked.get("SecretId") or call.asked.get("Name"))

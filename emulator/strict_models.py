@@ -1,5 +1,6 @@
 """Checks requests against AWS's service models, as botocore ships them: required members, enumerations, lengths, ranges
 and patterns. moto checks few of these."""
+
 import functools
 
 import regex  # the patterns know \p{L}, which Python's own do not
@@ -8,7 +9,12 @@ from moto.core.exceptions import ServiceException
 
 # Constraints that a service does not enforce: (service, shape, constraint, reason).
 LOOSER: tuple[tuple[str, str, str, str], ...] = (
-    ("s3", "BucketCannedACL", "enum", "log-delivery-write is missing; https://docs.aws.amazon.com/AmazonS3/latest/userguide/acl-overview.html"),
+    (
+        "s3",
+        "BucketCannedACL",
+        "enum",
+        "log-delivery-write is missing; https://docs.aws.amazon.com/AmazonS3/latest/userguide/acl-overview.html",
+    ),
 )
 UNENFORCED = {(service, shape, what) for service, shape, what, _ in LOOSER}
 
@@ -55,9 +61,13 @@ class Validator(validate.ParamValidator):
     def _validate_string(self, param, shape, errors, name):
         self.bounds(len(param), shape, errors, name, "length")
         if self.enforces(shape, "enum") and param not in shape.metadata["enum"]:
-            errors.report(name, f"Member must satisfy enum value set: [{', '.join(shape.metadata['enum'])}]", value=param)
+            errors.report(
+                name, f"Member must satisfy enum value set: [{', '.join(shape.metadata['enum'])}]", value=param
+            )
         if self.enforces(shape, "pattern") and not compiled(shape.metadata["pattern"]).fullmatch(param):
-            errors.report(name, f"Member must satisfy regular expression pattern: {shape.metadata['pattern']}", value=param)
+            errors.report(
+                name, f"Member must satisfy regular expression pattern: {shape.metadata['pattern']}", value=param
+            )
 
     def _validate_list(self, param, shape, errors, name):
         self.bounds(len(param), shape, errors, name, "length")
@@ -81,13 +91,20 @@ def validator(service):
 
 def check(call):
     """Raises the service's error if the request violates its model."""
-    errors = validator(call.service).validate(call.asked, call.model.input_shape)._errors if call.model.input_shape else []
+    errors = (
+        validator(call.service).validate(call.asked, call.model.input_shape)._errors if call.model.input_shape else []
+    )
     if not errors:
         return
-    missing, wrong = CODES.get(call.service) or OTHERWISE.get(call.protocol, ("ValidationException", "ValidationException"))
+    missing, wrong = CODES.get(call.service) or OTHERWISE.get(
+        call.protocol, ("ValidationException", "ValidationException")
+    )
     reason, place, more = errors[0]
     if reason == "missing required field":
         name = f"{place}.{more['required_name']}".lstrip(".")
         raise Rejected(missing, f"The request must contain the parameter {name}")
-    raise Rejected(wrong, f"1 validation error detected: Value '{more.get('value', '')}' at '{place.lstrip('.')}' "
-                                  f"failed to satisfy constraint: {reason}")
+    raise Rejected(
+        wrong,
+        f"1 validation error detected: Value '{more.get('value', '')}' at '{place.lstrip('.')}' "
+        f"failed to satisfy constraint: {reason}",
+    )

@@ -3,6 +3,7 @@ ignores. A caller that moto does not know is the account's owner, and may do eve
 
 Actions, their resources and their dependent actions follow
 https://docs.aws.amazon.com/service-authorization/latest/reference/."""
+
 import fnmatch
 import re
 
@@ -12,24 +13,50 @@ from moto.iam import access_control
 from .strict_conditions import aws, listed
 from .strict_models import Rejected
 
-PREFIXES = {"efs": "elasticfilesystem", "elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}
+PREFIXES = {
+    "efs": "elasticfilesystem",
+    "elb": "elasticloadbalancing",
+    "elbv2": "elasticloadbalancing",
+    "service-quotas": "servicequotas",
+}
 
 # S3 operations whose IAM action has another name.
 OF_S3 = {
-    "DeleteBucketEncryption": "PutEncryptionConfiguration", "DeleteBucketLifecycle": "PutLifecycleConfiguration",
-    "DeleteBucketOwnershipControls": "PutBucketOwnershipControls", "DeleteBucketTagging": "PutBucketTagging",
-    "DeletePublicAccessBlock": "PutBucketPublicAccessBlock", "GetBucketEncryption": "GetEncryptionConfiguration",
-    "GetBucketLifecycleConfiguration": "GetLifecycleConfiguration", "GetPublicAccessBlock": "GetBucketPublicAccessBlock",
-    "HeadBucket": "ListBucket", "HeadObject": "GetObject", "ListBuckets": "ListAllMyBuckets", "ListObjects": "ListBucket",
-    "ListObjectVersions": "ListBucketVersions", "ListObjectsV2": "ListBucket", "PutBucketEncryption": "PutEncryptionConfiguration",
-    "PutBucketLifecycleConfiguration": "PutLifecycleConfiguration", "PutPublicAccessBlock": "PutBucketPublicAccessBlock",
+    "DeleteBucketEncryption": "PutEncryptionConfiguration",
+    "DeleteBucketLifecycle": "PutLifecycleConfiguration",
+    "DeleteBucketOwnershipControls": "PutBucketOwnershipControls",
+    "DeleteBucketTagging": "PutBucketTagging",
+    "DeletePublicAccessBlock": "PutBucketPublicAccessBlock",
+    "GetBucketEncryption": "GetEncryptionConfiguration",
+    "GetBucketLifecycleConfiguration": "GetLifecycleConfiguration",
+    "GetPublicAccessBlock": "GetBucketPublicAccessBlock",
+    "HeadBucket": "ListBucket",
+    "HeadObject": "GetObject",
+    "ListBuckets": "ListAllMyBuckets",
+    "ListObjects": "ListBucket",
+    "ListObjectVersions": "ListBucketVersions",
+    "ListObjectsV2": "ListBucket",
+    "PutBucketEncryption": "PutEncryptionConfiguration",
+    "PutBucketLifecycleConfiguration": "PutLifecycleConfiguration",
+    "PutPublicAccessBlock": "PutBucketPublicAccessBlock",
 }
 
 # Members that name an object, with the resource type in its ARN.
-OF_IAM = (("InstanceProfileName", "instance-profile/"), ("RoleName", "role/"), ("UserName", "user/"), ("GroupName", "group/"),
-          ("ServerCertificateName", "server-certificate/"), ("PolicyName", "policy/"))
-OF_RDS = (("DBInstanceIdentifier", "db:"), ("DBSubnetGroupName", "subgrp:"), ("DBParameterGroupName", "pg:"), ("FinalDBSnapshotIdentifier", "snapshot:"),
-          ("DBSnapshotIdentifier", "snapshot:"))
+OF_IAM = (
+    ("InstanceProfileName", "instance-profile/"),
+    ("RoleName", "role/"),
+    ("UserName", "user/"),
+    ("GroupName", "group/"),
+    ("ServerCertificateName", "server-certificate/"),
+    ("PolicyName", "policy/"),
+)
+OF_RDS = (
+    ("DBInstanceIdentifier", "db:"),
+    ("DBSubnetGroupName", "subgrp:"),
+    ("DBParameterGroupName", "pg:"),
+    ("FinalDBSnapshotIdentifier", "snapshot:"),
+    ("DBSnapshotIdentifier", "snapshot:"),
+)
 
 
 def arn(call, service, resource, region=None):
@@ -45,28 +72,52 @@ def resources(call):
             return [f"{name}/{one['Key']}" for one in params["Delete"]["Objects"]]
         return [f"{name}/{params['Key']}" if "Key" in params else name] if "Bucket" in params else ["*"]
     if call.service == "iam":
-        return next(([arn(call, "iam", kind + params[member], "")] for member, kind in OF_IAM if member in params), ["*"])
+        return next(
+            ([arn(call, "iam", kind + params[member], "")] for member, kind in OF_IAM if member in params), ["*"]
+        )
     if call.service == "rds" and not reads:
         found = [arn(call, "rds", kind + params[member]) for member, kind in OF_RDS if params.get(member)]
         return [params["ResourceName"]] if "ResourceName" in params else found or ["*"]
     if call.service == "autoscaling" and not reads:
-        name = params.get("AutoScalingGroupName") or next((tag["ResourceId"] for tag in params.get("Tags", [])), None) or group_of(call)
+        name = (
+            params.get("AutoScalingGroupName")
+            or next((tag["ResourceId"] for tag in params.get("Tags", [])), None)
+            or group_of(call)
+        )
         return [arn(call, "autoscaling", f"autoScalingGroup:8-4:autoScalingGroupName/{name}")]
     if call.service == "elb" and not reads:
-        return [arn(call, "elasticloadbalancing", f"loadbalancer/{name}") for name in params.get("LoadBalancerNames") or [params["LoadBalancerName"]]]
+        return [
+            arn(call, "elasticloadbalancing", f"loadbalancer/{name}")
+            for name in params.get("LoadBalancerNames") or [params["LoadBalancerName"]]
+        ]
     if call.service == "cloudtrail" and call.operation != "DescribeTrails":
-        names = params.get("ResourceIdList") or [params.get("Name") or params.get("TrailName") or params.get("ResourceId")]
+        names = params.get("ResourceIdList") or [
+            params.get("Name") or params.get("TrailName") or params.get("ResourceId")
+        ]
         return [name if name.startswith("arn:") else arn(call, "cloudtrail", f"trail/{name}") for name in names]
     if call.service == "ssm" and call.operation != "DescribeParameters":
-        return [arn(call, "ssm", "parameter/" + name.lstrip("/")) for name in params.get("Names") or [params.get("Name") or params["ResourceId"]]]
+        return [
+            arn(call, "ssm", "parameter/" + name.lstrip("/"))
+            for name in params.get("Names") or [params.get("Name") or params["ResourceId"]]
+        ]
     if call.service == "secretsmanager" and "SecretId" in params:
-        return [params["SecretId"] if params["SecretId"].startswith("arn:") else arn(call, "secretsmanager", f"secret:{params['SecretId']}")]
+        return [
+            params["SecretId"]
+            if params["SecretId"].startswith("arn:")
+            else arn(call, "secretsmanager", f"secret:{params['SecretId']}")
+        ]
     return ["*"]
 
 
 def group_of(call):
-    return next((group.name for group in aws(call, "autoscaling").autoscaling_groups.values()
-                 if call.asked.get("InstanceId") in [each.instance.id for each in group.instance_states]), "")
+    return next(
+        (
+            group.name
+            for group in aws(call, "autoscaling").autoscaling_groups.values()
+            if call.asked.get("InstanceId") in [each.instance.id for each in group.instance_states]
+        ),
+        "",
+    )
 
 
 def role(call, name):
@@ -83,20 +134,36 @@ def dependent_actions(call):
     own = resources(call)[0]
     if call.service == "ec2" and params.get("TagSpecifications") and call.operation != "CreateLaunchTemplateVersion":
         yield "ec2:CreateTags", "*", {}
-    tagging = {"iam:CreateRole": "iam:TagRole", "iam:CreateInstanceProfile": "iam:TagInstanceProfile", "iam:CreateUser": "iam:TagUser", "iam:UploadServerCertificate": "iam:TagServerCertificate",
-               "rds:CreateDBInstance": "rds:AddTagsToResource", "rds:CreateDBSubnetGroup": "rds:AddTagsToResource", "efs:CreateFileSystem": "elasticfilesystem:TagResource",
-               "elb:CreateLoadBalancer": "elasticloadbalancing:AddTags", "elbv2:CreateLoadBalancer": "elasticloadbalancing:AddTags", "ssm:PutParameter": "ssm:AddTagsToResource",
-               "cloudtrail:CreateTrail": "cloudtrail:AddTags", "kms:CreateKey": "kms:TagResource", "secretsmanager:CreateSecret": "secretsmanager:TagResource"}
+    tagging = {
+        "iam:CreateRole": "iam:TagRole",
+        "iam:CreateInstanceProfile": "iam:TagInstanceProfile",
+        "iam:CreateUser": "iam:TagUser",
+        "iam:UploadServerCertificate": "iam:TagServerCertificate",
+        "rds:CreateDBInstance": "rds:AddTagsToResource",
+        "rds:CreateDBSubnetGroup": "rds:AddTagsToResource",
+        "efs:CreateFileSystem": "elasticfilesystem:TagResource",
+        "elb:CreateLoadBalancer": "elasticloadbalancing:AddTags",
+        "elbv2:CreateLoadBalancer": "elasticloadbalancing:AddTags",
+        "ssm:PutParameter": "ssm:AddTagsToResource",
+        "cloudtrail:CreateTrail": "cloudtrail:AddTags",
+        "kms:CreateKey": "kms:TagResource",
+        "secretsmanager:CreateSecret": "secretsmanager:TagResource",
+    }
     if name in tagging and (params.get("Tags") or params.get("TagsList")):
         yield tagging[name], own, {}
     if name == "iam:AddRoleToInstanceProfile":
         yield "iam:PassRole", role(call, params["RoleName"]), passed("ec2")
-    if name in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup") and (params.get("LaunchTemplate") or params.get("MixedInstancesPolicy")):
+    if name in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup") and (
+        params.get("LaunchTemplate") or params.get("MixedInstancesPolicy")
+    ):
         yield "ec2:RunInstances", "*", {}
     if name == "rds:CreateDBInstance" and params.get("MonitoringRoleArn"):
         yield "iam:PassRole", params["MonitoringRoleArn"], passed("monitoring.rds")
     if name == "efs:CreateMountTarget":
-        yield from ((f"ec2:{action}", "*", {}) for action in ("DescribeSubnets", "DescribeNetworkInterfaces", "CreateNetworkInterface"))
+        yield from (
+            (f"ec2:{action}", "*", {})
+            for action in ("DescribeSubnets", "DescribeNetworkInterfaces", "CreateNetworkInterface")
+        )
     if name == "efs:DescribeMountTargetSecurityGroups":
         yield "ec2:DescribeNetworkInterfaceAttribute", "*", {}
     if name == "efs:DeleteMountTarget":
@@ -111,7 +178,9 @@ def needed(call):
     if call.service == "s3":
         action = OF_S3.get(action, action)
         if action == "DeleteObjects":
-            return [(f"s3:{each}", one, {}) for one in resources(call) for each in ("DeleteObject", "DeleteObjectVersion")]
+            return [
+                (f"s3:{each}", one, {}) for one in resources(call) for each in ("DeleteObject", "DeleteObjectVersion")
+            ]
         if "VersionId" in call.asked and action in ("DeleteObject", "GetObject"):
             action += "Version"
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
@@ -120,6 +189,7 @@ def needed(call):
 
 
 # --- the caller and its permissions
+
 
 def identity(call, request):
     """Returns the user or role that signed the request, or None for the account's owner."""
@@ -147,7 +217,12 @@ def condition_matches(condition, context, variables):
             if key not in context:
                 if not operator.endswith("IfExists"):
                     return False
-            elif operator.startswith("StringLike") and not fits(context[key], requested, variables) or operator.startswith("StringEquals") and context[key] not in listed(requested):
+            elif (
+                operator.startswith("StringLike")
+                and not fits(context[key], requested, variables)
+                or operator.startswith("StringEquals")
+                and context[key] not in listed(requested)
+            ):
                 return False
     return True
 
@@ -156,8 +231,11 @@ def allowed(policies, action, resource, context, variables):
     answer = False
     for policy in policies:
         for one in listed(access_control.IAMPolicy(policy)._policy_json["Statement"]):
-            if fits(action.lower(), [each.lower() for each in listed(one["Action"])], {}) and fits(resource, one["Resource"], variables) \
-                    and condition_matches(one.get("Condition", {}), context, variables):
+            if (
+                fits(action.lower(), [each.lower() for each in listed(one["Action"])], {})
+                and fits(resource, one["Resource"], variables)
+                and condition_matches(one.get("Condition", {}), context, variables)
+            ):
                 if one["Effect"] == "Deny":
                     return False
                 answer = True
@@ -176,7 +254,11 @@ def check(call, request):
     for action, resource, context in needed(call):
         if not allowed(policies, action, resource, context, variables):
             raise denied(call, who, action, resource)
-    if call.service == "s3" and call.operation in ("GetObject", "HeadObject") and not may_know(call, policies, variables):
+    if (
+        call.service == "s3"
+        and call.operation in ("GetObject", "HeadObject")
+        and not may_know(call, policies, variables)
+    ):
         raise Rejected("AccessDenied", "Access Denied")
 
 
@@ -188,8 +270,10 @@ def require(call, request, action, resource, context):
 
 
 def denied(call, who, action, resource):
-    return Rejected(CODES.get(call.protocol, "AccessDeniedException"),
-                   f"{who.arn} is not authorized to perform: {action} on resource: {resource}")
+    return Rejected(
+        CODES.get(call.protocol, "AccessDeniedException"),
+        f"{who.arn} is not authorized to perform: {action} on resource: {resource}",
+    )
 
 
 def user_id(call, who):
@@ -203,4 +287,8 @@ def may_know(call, policies, variables):
     """Returns whether the caller may learn that an object is missing. That needs s3:ListBucket without a prefix.
     https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html"""
     bucket = aws(call, "s3").buckets.get(call.asked["Bucket"])
-    return not bucket or call.asked["Key"] in bucket.keys or allowed(policies, "s3:ListBucket", f"arn:aws:s3:::{bucket.name}", {}, variables)
+    return (
+        not bucket
+        or call.asked["Key"] in bucket.keys
+        or allowed(policies, "s3:ListBucket", f"arn:aws:s3:::{bucket.name}", {}, variables)
+    )

@@ -4,7 +4,6 @@ import functools
 import gc
 from typing import Any
 
-from botocore.session import get_session
 from moto import backends
 from moto.core import errors, responses, utils
 from moto.moto_server import werkzeug_app
@@ -51,7 +50,7 @@ def cache_lookups() -> None:
     responses.method_names_from_class = functools.cache(responses.method_names_from_class)
     factory = errors.ErrorLookupFactory()
     errors.ErrorLookupFactory = lambda: factory
-    services = {name.replace("-", ""): name for name in get_session().get_available_services()}
+    services = {name.replace("-", ""): name for name in utils.Session().get_available_services()}
     utils.service_name_from_moto_package_name = lambda package: services.get(package, package)
 
 

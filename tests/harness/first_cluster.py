@@ -1,4 +1,5 @@
 """Runs the README's "A first cluster" word for word, in a new account with real nodes."""
+
 import re
 
 import lab
@@ -27,7 +28,9 @@ class FirstClusterCase(lab.LabCase):
                     account.become_operator()
                 continue
             if line == "terrace down all":
-                self.assertEqual(account.run("exec", "-node=worker-1", "curl", "-sm5", "http://127.0.0.1:8080/"), "hello\n")
+                self.assertEqual(
+                    account.run("exec", "-node=worker-1", "curl", "-sm5", "http://127.0.0.1:8080/"), "hello\n"
+                )
                 self.assertIn("1 of 1 application ready", account.shell("terrace status -check"))
             said[line] = account.shell(line, answers.get(line, ""))
         self.assertIn("Authentication Failure", said["terrace up worker"], "the account's first launch")

@@ -1,4 +1,5 @@
 """An empty lab with containers, in an emulated AWS account that was opened today."""
+
 import json
 import pathlib
 import shlex
@@ -24,7 +25,9 @@ class NewAccount(lab.Lab):
     def shell(self, line: str, typed: str = "", expect: int = 0) -> str:
         """Runs a command line with `typed` as its input."""
         variables = [f"{name}={value}" for name, value in self.variables.items()]
-        return self.run("exec", "env", *variables, "sh", "-c", f"printf %s {shlex.quote(typed)} | {line}", expect=expect)
+        return self.run(
+            "exec", "env", *variables, "sh", "-c", f"printf %s {shlex.quote(typed)} | {line}", expect=expect
+        )
 
     def aws(self, line: str) -> dict:
         """Runs the AWS CLI as the account's owner."""

@@ -1,4 +1,5 @@
 """A lab whose nodes run Docker Engines, with a service and a client that polls it."""
+
 import hashlib
 import io
 import json
@@ -15,11 +16,18 @@ import nodes
 
 COMPOSE = {
     "version": "3.8",
-    "services": {"web": {
-        "image": "web:1",
-        "command": ["httpd", "-f", "-p", "8080", "-h", "/"],
-        "ports": [{"target": 8080, "published": 8080, "mode": "host"}],
-        "deploy": {"endpoint_mode": "dnsrr", "mode": "global", "placement": {"constraints": ["node.labels.role == worker"]}}}},
+    "services": {
+        "web": {
+            "image": "web:1",
+            "command": ["httpd", "-f", "-p", "8080", "-h", "/"],
+            "ports": [{"target": 8080, "published": 8080, "mode": "host"}],
+            "deploy": {
+                "endpoint_mode": "dnsrr",
+                "mode": "global",
+                "placement": {"constraints": ["node.labels.role == worker"]},
+            },
+        }
+    },
 }
 # Sends five requests a second until it is stopped, and prints "ok" or the error for each.
 CLIENT = """
@@ -36,9 +44,11 @@ while True:
 BALANCER = """
 import time, urllib.request, boto3
 ec2 = boto3.client("ec2", region_name="us-west-2")
-filters = [{"Name": "tag:aws:autoscaling:groupName", "Values": ["lab-worker"]}, {"Name": "instance-state-name", "Values": ["running"]}]
+filters = [{"Name": "tag:aws:autoscaling:groupName", "Values": ["lab-worker"]},
+           {"Name": "instance-state-name", "Values": ["running"]}]
 while True:
-    addresses = [each["PrivateIpAddress"] for group in ec2.describe_instances(Filters=filters)["Reservations"] for each in group["Instances"]]
+    addresses = [each["PrivateIpAddress"] for group in ec2.describe_instances(Filters=filters)["Reservations"]
+                 for each in group["Instances"]]
     for _ in range(5):
         said = "no worker"
         for address in addresses:
@@ -67,11 +77,22 @@ def save_image(path: pathlib.Path, tag: str, programs: list[str], files: dict[st
     """Writes an image with these programs of BusyBox as `docker save` would, for `lab up -preload`."""
     busybox = pathlib.Path("/bin/busybox").read_bytes()
     layer = tar_of({f"bin/{name}": busybox for name in programs} | files)
-    config = {"architecture": "amd64", "os": "linux", "config": {},
-              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}
+    config = {
+        "architecture": "amd64",
+        "os": "linux",
+        "config": {},
+        "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]},
+    }
     manifest = [{"Config": "config.json", "RepoTags": [tag], "Layers": ["layer.tar"]}]
-    path.write_bytes(tar_of({"layer.tar": layer, "config.json": json.dumps(config).encode(),
-                             "manifest.json": json.dumps(manifest).encode()}))
+    path.write_bytes(
+        tar_of(
+            {
+                "layer.tar": layer,
+                "config.json": json.dumps(config).encode(),
+                "manifest.json": json.dumps(manifest).encode(),
+            }
+        )
+    )
     return path
 
 
@@ -85,17 +106,32 @@ class Swarm(lab.Lab):
 
     def containers(self):
         """Returns the container status of each reachable node, by name."""
-        return {name: each["health"]["containers"] for name, each in self.all_nodes().items()
-                if each["health"] and "containers" in each["health"]}
+        return {
+            name: each["health"]["containers"]
+            for name, each in self.all_nodes().items()
+            if each["health"] and "containers" in each["health"]
+        }
 
     def until_joined(self, managers, seconds=180):
         """Waits until every node is healthy and has its role in the swarm. Returns the seconds that it took."""
+
         def joined(status):
-            states = [(each["state"], each["role"], each["health"]["containers"]["manager"]) for each in status["nodes"] if each["health"]]
-            return (len(states) == len(status["nodes"]) and all(state == "well" and (role == "etcd") == manager for state, role, manager in states)
-                    and sum(manager for *_, manager in states) == managers
-                    and any(each["health"]["containers"]["action"] == "keep" and each["health"]["containers"]["nodes"] == len(states)
-                            for each in status["nodes"]))
+            states = [
+                (each["state"], each["role"], each["health"]["containers"]["manager"])
+                for each in status["nodes"]
+                if each["health"]
+            ]
+            return (
+                len(states) == len(status["nodes"])
+                and all(state == "well" and (role == "etcd") == manager for state, role, manager in states)
+                and sum(manager for *_, manager in states) == managers
+                and any(
+                    each["health"]["containers"]["action"] == "keep"
+                    and each["health"]["containers"]["nodes"] == len(states)
+                    for each in status["nodes"]
+                )
+            )
+
         return self.until(f"all are in one swarm with {managers} managers", joined, seconds)
 
     def leader(self):
@@ -128,8 +164,11 @@ class Swarm(lab.Lab):
                 self.run("exec", f"-node={worker}", "sh", "-c", f"tar -C {image} -c . | docker import - web:{version}")
 
     def until_answers(self, version):
-        nodes.until("it answers on each worker", lambda: all(
-            self.get(worker) == f"version {version}\n" for worker in self.nodes("worker")), 120)
+        nodes.until(
+            "it answers on each worker",
+            lambda: all(self.get(worker) == f"version {version}\n" for worker in self.nodes("worker")),
+            120,
+        )
 
     def make_image(self, folder, version):
         for name in ("bin", "etc"):
@@ -140,8 +179,22 @@ class Swarm(lab.Lab):
         (folder / "etc/answer").write_text(f"version {version}\n")
 
     def get(self, node):
-        done = subprocess.run([lab.TERRACE, "lab", "exec", f"-dir={self.directory}", f"-node={node}", "curl", "-sm2",
-                               "http://127.0.0.1:8080/etc/answer"], env=lab.environment(), capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [
+                lab.TERRACE,
+                "lab",
+                "exec",
+                f"-dir={self.directory}",
+                f"-node={node}",
+                "curl",
+                "-sm2",
+                "http://127.0.0.1:8080/etc/answer",
+            ],
+            env=lab.environment(),
+            capture_output=True,
+            text=True,
+            timeout=60,
+        )
         return done.stdout
 
     def ask(self):
@@ -153,8 +206,14 @@ class Swarm(lab.Lab):
         self.start_asking("any", sys.executable, "-c", BALANCER)
 
     def start_asking(self, name, *words):
-        self.clients[name] = subprocess.Popen([lab.TERRACE, "lab", "exec", f"-dir={self.directory}", *words], env=lab.environment(),
-                                              stdout=subprocess.PIPE, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
+        self.clients[name] = subprocess.Popen(
+            [lab.TERRACE, "lab", "exec", f"-dir={self.directory}", *words],
+            env=lab.environment(),
+            stdout=subprocess.PIPE,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+        )
 
     def answers(self, hurt=()):
         """Stops the clients. Returns the number of responses, and the errors on workers that are not in `hurt`."""

@@ -1,5 +1,6 @@
 """When a group's launches fail, the wait continues and prints the reason, the group is kept, and the next run waits
 again. Also, etcd's group is not replaced without approval."""
+
 import json
 import pathlib
 import signal
@@ -113,8 +114,15 @@ class EtcdGroup(unittest.TestCase):
         untaint = f"terrace -chdir=stacks/etcd untaint '{ETCD_GROUP}'"
 
         def answered(answers, *command):
-            return subprocess.run([terrace.program, *command], cwd=terrace.directory, env=terrace.environment,
-                                  input=answers, text=True, capture_output=True, check=False)
+            return subprocess.run(
+                [terrace.program, *command],
+                cwd=terrace.directory,
+                env=terrace.environment,
+                input=answers,
+                text=True,
+                capture_output=True,
+                check=False,
+            )
 
         terrace("-chdir=stacks/etcd", "taint", ETCD_GROUP)
         for command in "up", "apply":

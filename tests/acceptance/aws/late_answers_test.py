@@ -1,5 +1,6 @@
 """AWS returns "not found" for objects that were just created. `types_test.py --late` tests every resource type this
 way."""
+
 import re
 import unittest
 

@@ -1,4 +1,5 @@
 """Existing configurations: written for older versions of hashicorp/aws, or naming objects that do not exist."""
+
 import json
 import pathlib
 import signal
@@ -9,7 +10,12 @@ import unittest
 import world
 
 BUCKET = pathlib.Path(__file__).resolve().parents[2] / "fixtures/older/bucket.tf"
-PROVIDER = f'provider "aws" {{\n  region = "{world.REGION}"\n  s3_force_path_style = true\n  skip_get_ec2_platforms = true\n}}\n'
+PROVIDER = f"""provider "aws" {{
+  region = "{world.REGION}"
+  s3_force_path_style = true
+  skip_get_ec2_platforms = true
+}}
+"""
 
 
 def block(kind, *lines):
@@ -32,9 +38,15 @@ class Older(unittest.TestCase):
     def test_settings_on_the_bucket(self):
         s3 = world.session(self.moto.endpoint)("s3")
         for second in "false", "true":
-            self.assertIn('"older-it.s3-website', self.run_with(BUCKET.read_text(), "apply", "-auto-approve", f"-var=second={second}"))
+            self.assertIn(
+                '"older-it.s3-website',
+                self.run_with(BUCKET.read_text(), "apply", "-auto-approve", f"-var=second={second}"),
+            )
             self.terrace("plan", "-detailed-exitcode", f"-var=second={second}")
-        self.assertEqual(s3.get_bucket_lifecycle_configuration(Bucket="older-it")["Rules"][0]["NoncurrentVersionExpiration"], {"NoncurrentDays": 90})
+        self.assertEqual(
+            s3.get_bucket_lifecycle_configuration(Bucket="older-it")["Rules"][0]["NoncurrentVersionExpiration"],
+            {"NoncurrentDays": 90},
+        )
         s3.delete_bucket_cors(Bucket="older-it")
         s3.put_bucket_versioning(Bucket="older-it", VersioningConfiguration={"Status": "Suspended"})
         self.assertIn("0 added, 1 changed", self.terrace("apply", "-auto-approve", "-var=second=true"))
@@ -43,23 +55,48 @@ class Older(unittest.TestCase):
         self.terrace("destroy", "-auto-approve")
 
     def test_removed_arguments(self):
-        text = ('terraform {\n required_providers {\n aws = { version = "~> 4.0" }\n }\n}\n' + block("eip", 'vpc = "true"')
-                + block("vpc", 'cidr_block = "10.0.0.0/16"', 'enable_classiclink = "false"', "enable_classiclink_dns_support = null")
-                + block("launch_template", 'dynamic "elastic_gpu_specifications" {\n for_each = []\n content { type = "x" }\n}')
-                + block("instance", 'ami = "ami-1"', 'instance_type = "c5.large"', "cpu_core_count = 1", "cpu_threads_per_core = 2")
-                + block("db_instance", 'name = "shop"', 'instance_class = "db.t3.micro"'))
+        text = (
+            'terraform {\n required_providers {\n aws = { version = "~> 4.0" }\n }\n}\n'
+            + block("eip", 'vpc = "true"')
+            + block(
+                "vpc",
+                'cidr_block = "10.0.0.0/16"',
+                'enable_classiclink = "false"',
+                "enable_classiclink_dns_support = null",
+            )
+            + block(
+                "launch_template", 'dynamic "elastic_gpu_specifications" {\n for_each = []\n content { type = "x" }\n}'
+            )
+            + block(
+                "instance",
+                'ami = "ami-1"',
+                'instance_type = "c5.large"',
+                "cpu_core_count = 1",
+                "cpu_threads_per_core = 2",
+            )
+            + block("db_instance", 'name = "shop"', 'instance_class = "db.t3.micro"')
+        )
         self.assertIn("older version of hashicorp/aws", self.run_with(text, "init"))
         shown = self.run_with(text, "plan")
         for line in 'domain = "vpc"', "core_count = 1", "threads_per_core = 2", 'db_name = "shop"':
             self.assertIn(line, shown)
-        for wrong, message in [(block("vpc", "enable_classiclink = true"), "removed in version 5"),
-                               (block("launch_template", 'elastic_inference_accelerator { type = "x" }'), "removed in version 6"),
-                               (block("eip", "vpc = true", 'domain = "standard"'), '"domain" is set to another value')]:
+        for wrong, message in [
+            (block("vpc", "enable_classiclink = true"), "removed in version 5"),
+            (block("launch_template", 'elastic_inference_accelerator { type = "x" }'), "removed in version 6"),
+            (block("eip", "vpc = true", 'domain = "standard"'), '"domain" is set to another value'),
+        ]:
             self.assertIn(message, self.run_with(wrong, "validate", expect=1))
 
     def test_a_database_of_version_4(self):
-        text = block("db_instance", 'identifier = "orders"', 'engine = "mysql"', 'instance_class = "db.t3.micro"',
-                     "allocated_storage = 20", 'username = "clerk"', 'password = "only-for-this-test"')
+        text = block(
+            "db_instance",
+            'identifier = "orders"',
+            'engine = "mysql"',
+            'instance_class = "db.t3.micro"',
+            "allocated_storage = 20",
+            'username = "clerk"',
+            'password = "only-for-this-test"',
+        )
         self.run_with(text, "apply", "-auto-approve")
         path = self.folder / "terraform.tfstate"
         state = json.loads(path.read_text())
@@ -70,10 +107,32 @@ class Older(unittest.TestCase):
         self.assertIn("Warning: The id of a database changes", self.run_with(text, "plan", "-detailed-exitcode"))
 
     def test_a_missing_parent_is_not_waited_for(self):
-        text = (block("route53_record", 'zone_id = "Z0000000NOTHERE"', 'name = "a.example.com"', 'type = "A"', "ttl = 60", 'records = ["192.0.2.1"]')
-                + block("security_group_rule", 'security_group_id = "sg-0123456789abcdef0"', 'type = "ingress"', 'protocol = "tcp"', "from_port = 1", "to_port = 1", "self = true")
-                + block("route", 'route_table_id = "rtb-0123456789abcdef0"', 'destination_cidr_block = "0.0.0.0/0"', 'gateway_id = "igw-0123456789abcdef0"')
-                + block("s3_object", 'bucket = "not-there"', 'key = "a"'))
+        text = (
+            block(
+                "route53_record",
+                'zone_id = "Z0000000NOTHERE"',
+                'name = "a.example.com"',
+                'type = "A"',
+                "ttl = 60",
+                'records = ["192.0.2.1"]',
+            )
+            + block(
+                "security_group_rule",
+                'security_group_id = "sg-0123456789abcdef0"',
+                'type = "ingress"',
+                'protocol = "tcp"',
+                "from_port = 1",
+                "to_port = 1",
+                "self = true",
+            )
+            + block(
+                "route",
+                'route_table_id = "rtb-0123456789abcdef0"',
+                'destination_cidr_block = "0.0.0.0/0"',
+                'gateway_id = "igw-0123456789abcdef0"',
+            )
+            + block("s3_object", 'bucket = "not-there"', 'key = "a"')
+        )
         self.assertEqual(self.run_with(text, "apply", "-auto-approve", expect=1).count("with aws_"), 4)
         self.assertLess(len(self.proxy.requests), 30)
 
@@ -91,8 +150,12 @@ class Older(unittest.TestCase):
 
     def test_changes_end(self):
         image = world.session(self.moto.endpoint)("ec2").describe_images()["Images"][0]["ImageId"]
-        self.run_with(block("launch_template", "credit_specification { cpu_credits = null }")
-                      + block("instance", f'ami = "{image}"', 'instance_type = "t3.micro"', "vpc_security_group_ids = []"), "apply", "-auto-approve")
+        self.run_with(
+            block("launch_template", "credit_specification { cpu_credits = null }")
+            + block("instance", f'ami = "{image}"', 'instance_type = "t3.micro"', "vpc_security_group_ids = []"),
+            "apply",
+            "-auto-approve",
+        )
         self.terrace("plan", "-detailed-exitcode")
 
 

@@ -1,5 +1,6 @@
 """The emulated AWS as a new account, with late answers, failed launches and instance refreshes. Part of
 acceptance/strict."""
+
 import base64
 import datetime
 import json
@@ -14,11 +15,20 @@ from botocore.exceptions import ClientError
 
 IMAGE = "ami-0f1a7ca4000000001"
 ONCE = Config(retries={"total_max_attempts": 1})
-TRUST = json.dumps({"Version": "2012-10-17", "Statement": [
-    {"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"}]})
+TRUST = json.dumps(
+    {
+        "Version": "2012-10-17",
+        "Statement": [{"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"}],
+    }
+)
 VCPUS = {"ServiceCode": "ec2", "QuotaCode": "L-1216C47A"}
-DATABASE = {"DBInstanceClass": "db.t3.micro", "Engine": "postgres", "AllocatedStorage": 20, "MasterUsername": "root1",
-            "MasterUserPassword": "long enough"}
+DATABASE = {
+    "DBInstanceClass": "db.t3.micro",
+    "Engine": "postgres",
+    "AllocatedStorage": 20,
+    "MasterUsername": "root1",
+    "MasterUserPassword": "long enough",
+}
 WEB = {"Protocol": "HTTP", "LoadBalancerPort": 80, "InstancePort": 80}
 
 
@@ -31,14 +41,25 @@ class Case(unittest.TestCase):
         self.subnet = self.ec2.create_subnet(VpcId=self.vpc, CidrBlock="10.0.0.0/24")["Subnet"]["SubnetId"]
 
     def client(self, service: str, key: str = "test") -> Any:
-        return boto3.client(service, endpoint_url=self.moto.endpoint, region_name=world.REGION, aws_access_key_id=key,
-                            aws_secret_access_key="test", config=ONCE)
+        return boto3.client(
+            service,
+            endpoint_url=self.moto.endpoint,
+            region_name=world.REGION,
+            aws_access_key_id=key,
+            aws_secret_access_key="test",
+            config=ONCE,
+        )
 
     def user(self, name: str, *actions: str) -> str:
         """Creates a user who may perform only `actions`, and returns its access key."""
         self.iam.create_user(UserName=name)
-        self.iam.put_user_policy(UserName=name, PolicyName="p", PolicyDocument=json.dumps(
-            {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}))
+        self.iam.put_user_policy(
+            UserName=name,
+            PolicyName="p",
+            PolicyDocument=json.dumps(
+                {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}
+            ),
+        )
         return self.iam.create_access_key(UserName=name)["AccessKey"]["AccessKeyId"]
 
     def fails(self, pattern: str, operation: Callable[..., Any], **arguments: Any) -> None:
@@ -51,10 +72,22 @@ class Case(unittest.TestCase):
 
     def group(self, size: int, instance_type: str = "t3.micro") -> dict[str, Any]:
         """Returns the arguments that create a group "g"."""
-        self.ec2.create_launch_template(LaunchTemplateName="tpl", LaunchTemplateData={
-            "ImageId": IMAGE, "InstanceType": instance_type, "UserData": base64.b64encode(b"one").decode()})
-        return {"AutoScalingGroupName": "g", "MinSize": 0, "MaxSize": 9, "DesiredCapacity": size,
-                "VPCZoneIdentifier": self.subnet, "LaunchTemplate": {"LaunchTemplateName": "tpl", "Version": "1"}}
+        self.ec2.create_launch_template(
+            LaunchTemplateName="tpl",
+            LaunchTemplateData={
+                "ImageId": IMAGE,
+                "InstanceType": instance_type,
+                "UserData": base64.b64encode(b"one").decode(),
+            },
+        )
+        return {
+            "AutoScalingGroupName": "g",
+            "MinSize": 0,
+            "MaxSize": 9,
+            "DesiredCapacity": size,
+            "VPCZoneIdentifier": self.subnet,
+            "LaunchTemplate": {"LaunchTemplateName": "tpl", "Version": "1"},
+        }
 
     def instances(self) -> list[dict[str, Any]]:
         return self.groups.describe_auto_scaling_groups()["AutoScalingGroups"][0]["Instances"]
@@ -63,8 +96,9 @@ class Case(unittest.TestCase):
         return self.groups.describe_scaling_activities(AutoScalingGroupName="g")["Activities"]
 
     def launch(self, instance_type: str = "t3.micro", count: int = 1, **more: Any) -> Any:
-        return self.ec2.run_instances(ImageId=IMAGE, InstanceType=instance_type, MinCount=count, MaxCount=count,
-                                      SubnetId=self.subnet, **more)
+        return self.ec2.run_instances(
+            ImageId=IMAGE, InstanceType=instance_type, MinCount=count, MaxCount=count, SubnetId=self.subnet, **more
+        )
 
 
 class NewAccountTest(Case):
@@ -81,7 +115,7 @@ class NewAccountTest(Case):
         self.fails_once("ValidationError.*assume role", self.groups.create_auto_scaling_group, **self.group(2))
         self.assertEqual(self.roles(), ["AWSServiceRoleForAutoScaling"])
         self.assertEqual(self.instances(), [])
-        failed, = self.activities()
+        (failed,) = self.activities()
         self.assertEqual(failed["StatusCode"], "Failed")
         self.assertIn("Authentication Failure", failed["StatusMessage"])
         self.assertLess(abs(datetime.datetime.now(datetime.UTC) - failed["StartTime"]), datetime.timedelta(minutes=30))
@@ -122,8 +156,10 @@ class NewAccountTest(Case):
     def test_the_first_load_balancer_needs_more_permissions(self) -> None:
         self.new_account()
         more = ("ec2:DescribeAccountAttributes", "iam:CreateServiceLinkedRole")
-        creators = [self.client("elb", self.user(f"u{count}", "elasticloadbalancing:*", *more[:count]))
-                    .create_load_balancer for count in range(3)]
+        creators = [
+            self.client("elb", self.user(f"u{count}", "elasticloadbalancing:*", *more[:count])).create_load_balancer
+            for count in range(3)
+        ]
         balancer = {"Listeners": [WEB], "Subnets": [self.subnet], "Scheme": "internal"}
         for create, missing in zip(creators, more, strict=False):
             self.fails(f"AccessDenied.*{missing}", create, LoadBalancerName="a", **balancer)
@@ -141,8 +177,9 @@ class NewAccountTest(Case):
         self.assertEqual(plan()["accountPlanType"], "FREE")
         self.assertGreater(plan()["accountPlanExpirationDate"], datetime.datetime.now(datetime.UTC))
         types = self.ec2.describe_instance_types(InstanceTypes=["t3.small", "t3.medium"])["InstanceTypes"]
-        self.assertEqual({each["InstanceType"]: each["FreeTierEligible"] for each in types},
-                         {"t3.small": True, "t3.medium": False})
+        self.assertEqual(
+            {each["InstanceType"]: each["FreeTierEligible"] for each in types}, {"t3.small": True, "t3.medium": False}
+        )
         for dry in (True, False):
             self.fails("InvalidParameterCombination.*Free Tier", self.launch, instance_type="t3.medium", DryRun=dry)
         self.fails("DryRunOperation", self.launch, instance_type="t3.small", DryRun=True)
@@ -168,14 +205,22 @@ class LateAnswersTest(Case):
     def test_each_operation_misses_a_young_object_once(self) -> None:
         self.moto.new_account()
         vpc = self.ec2.create_vpc(CidrBlock="10.1.0.0/16")["Vpc"]["VpcId"]
-        self.fails_once("InvalidVpcID.NotFound", self.ec2.describe_vpc_attribute, VpcId=vpc,
-                        Attribute="enableDnsSupport")
-        self.assertEqual([len(self.ec2.describe_vpcs(Filters=[{"Name": "vpc-id", "Values": [vpc]}])["Vpcs"])
-                          for _ in range(2)], [0, 1])
+        self.fails_once(
+            "InvalidVpcID.NotFound", self.ec2.describe_vpc_attribute, VpcId=vpc, Attribute="enableDnsSupport"
+        )
+        self.assertEqual(
+            [len(self.ec2.describe_vpcs(Filters=[{"Name": "vpc-id", "Values": [vpc]}])["Vpcs"]) for _ in range(2)],
+            [0, 1],
+        )
         self.fails_once("InvalidVpcID.NotFound", self.ec2.create_subnet, VpcId=vpc, CidrBlock="10.1.0.0/24")
         table = self.ec2.create_route_table(VpcId=self.vpc)["RouteTable"]["RouteTableId"]
-        self.fails_once("InvalidRouteTableId.NotFound", self.ec2.create_vpc_endpoint, VpcId=self.vpc,
-                        ServiceName="com.amazonaws.us-west-2.s3", RouteTableIds=[table])
+        self.fails_once(
+            "InvalidRouteTableId.NotFound",
+            self.ec2.create_vpc_endpoint,
+            VpcId=self.vpc,
+            ServiceName="com.amazonaws.us-west-2.s3",
+            RouteTableIds=[table],
+        )
         self.iam.create_role(RoleName="r", AssumeRolePolicyDocument=TRUST)
         self.fails_once("NoSuchEntity", self.iam.get_role, RoleName="r")
         self.iam.create_instance_profile(InstanceProfileName="p")
@@ -188,9 +233,18 @@ class LateAnswersTest(Case):
         self.moto.late_answers()
         s3, trails = self.client("s3"), self.client("cloudtrail")
         s3.create_bucket(Bucket="logs", CreateBucketConfiguration={"LocationConstraint": world.REGION})
-        policy = {"Version": "2012-10-17", "Statement": [
-            {"Effect": "Allow", "Principal": {"Service": "cloudtrail.amazonaws.com"}, "Action": action, "Resource": arn}
-            for action, arn in (("s3:GetBucketAcl", "arn:aws:s3:::logs"), ("s3:PutObject", "arn:aws:s3:::logs/*"))]}
+        policy = {
+            "Version": "2012-10-17",
+            "Statement": [
+                {
+                    "Effect": "Allow",
+                    "Principal": {"Service": "cloudtrail.amazonaws.com"},
+                    "Action": action,
+                    "Resource": arn,
+                }
+                for action, arn in (("s3:GetBucketAcl", "arn:aws:s3:::logs"), ("s3:PutObject", "arn:aws:s3:::logs/*"))
+            ],
+        }
         self.fails_once("NoSuchBucket", s3.put_bucket_policy, Bucket="logs", Policy=json.dumps(policy))
         self.fails("S3BucketDoesNotExistException", trails.create_trail, Name="trail", S3BucketName="logs")
         self.fails_once("InsufficientS3BucketPolicyException", trails.create_trail, Name="trail", S3BucketName="logs")
@@ -205,10 +259,17 @@ class LateAnswersTest(Case):
 
 class GroupsTest(Case):
     def second_version(self) -> None:
-        self.ec2.create_launch_template_version(LaunchTemplateName="tpl", LaunchTemplateData={
-            "ImageId": IMAGE, "InstanceType": "t3.small", "UserData": base64.b64encode(b"two").decode()})
-        self.groups.update_auto_scaling_group(AutoScalingGroupName="g",
-                                              LaunchTemplate={"LaunchTemplateName": "tpl", "Version": "2"})
+        self.ec2.create_launch_template_version(
+            LaunchTemplateName="tpl",
+            LaunchTemplateData={
+                "ImageId": IMAGE,
+                "InstanceType": "t3.small",
+                "UserData": base64.b64encode(b"two").decode(),
+            },
+        )
+        self.groups.update_auto_scaling_group(
+            AutoScalingGroupName="g", LaunchTemplate={"LaunchTemplateName": "tpl", "Version": "2"}
+        )
 
     def versions(self) -> list[str]:
         return sorted(each["LaunchTemplate"]["Version"] for each in self.instances())
@@ -227,14 +288,17 @@ class GroupsTest(Case):
         self.second_version()
         self.groups.set_desired_capacity(AutoScalingGroupName="g", DesiredCapacity=2)
         self.assertEqual(self.versions(), ["1", "2"])
-        reported = [self.ec2.describe_instance_attribute(InstanceId=each["InstanceId"], Attribute="userData")["UserData"]
-                for each in self.instances()]
+        reported = [
+            self.ec2.describe_instance_attribute(InstanceId=each["InstanceId"], Attribute="userData")["UserData"]
+            for each in self.instances()
+        ]
         self.assertEqual([base64.b64decode(each["Value"]) for each in reported], [b"one", b"two"])
 
     def test_an_instance_refresh(self) -> None:
         def latest() -> tuple[str, int]:
             refresh = self.groups.describe_instance_refreshes(AutoScalingGroupName="g")["InstanceRefreshes"][0]
             return refresh["Status"], refresh["PercentageComplete"]
+
         self.groups.create_auto_scaling_group(**self.group(3))
         self.second_version()
         self.moto.fail_launches("No capacity.")
@@ -263,9 +327,13 @@ class ServicesTest(Case):
         efs = self.client("efs")
         system = efs.create_file_system(CreationToken="s")["FileSystemId"]
         target = efs.create_mount_target(FileSystemId=system, SubnetId=self.subnet)["MountTargetId"]
-        without, with_it = (self.client("efs", key).describe_mount_target_security_groups for key in (
-            self.user("a", "elasticfilesystem:*"),
-            self.user("b", "elasticfilesystem:*", "ec2:DescribeNetworkInterfaceAttribute")))
+        without, with_it = (
+            self.client("efs", key).describe_mount_target_security_groups
+            for key in (
+                self.user("a", "elasticfilesystem:*"),
+                self.user("b", "elasticfilesystem:*", "ec2:DescribeNetworkInterfaceAttribute"),
+            )
+        )
         self.fails("ec2:DescribeNetworkInterfaceAttribute", without, MountTargetId=target)
         with_it(MountTargetId=target)
 
@@ -276,9 +344,22 @@ class ServicesTest(Case):
         certificate = acm.describe_certificate(CertificateArn=arn)["Certificate"]
         self.assertEqual(certificate["Status"], "PENDING_VALIDATION")
         record = certificate["DomainValidationOptions"][0]["ResourceRecord"]
-        zones.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={"Changes": [{
-            "Action": "CREATE", "ResourceRecordSet": {
-                "Name": record["Name"], "Type": "CNAME", "TTL": 60, "ResourceRecords": [{"Value": record["Value"]}]}}]})
+        zones.change_resource_record_sets(
+            HostedZoneId=zone,
+            ChangeBatch={
+                "Changes": [
+                    {
+                        "Action": "CREATE",
+                        "ResourceRecordSet": {
+                            "Name": record["Name"],
+                            "Type": "CNAME",
+                            "TTL": 60,
+                            "ResourceRecords": [{"Value": record["Value"]}],
+                        },
+                    }
+                ]
+            },
+        )
         self.assertEqual(acm.describe_certificate(CertificateArn=arn)["Certificate"]["Status"], "ISSUED")
 
     def test_images_keep_one_date(self) -> None:

@@ -1,6 +1,7 @@
 """The plan rejects values that AWS would reject or alter. Valid values are applied as written.
 
 usage: values_test.py [ValuesTest.test_NAME...]"""
+
 import json
 import pathlib
 import tempfile
@@ -48,28 +49,46 @@ class ValuesTest(unittest.TestCase):
         self.assertIn("No changes.", self.terrace("plan", "-detailed-exitcode"))
 
     def test_host_bits_in_a_block_of_addresses(self):
-        output = self.rejected("""
+        output = self.rejected(
+            """
             resource "aws_vpc" "main" { cidr_block = "10.20.1.0/16" }
             resource "aws_route" "out" {
               route_table_id         = "rtb-0123"
               destination_cidr_block = "10.0.0.1/8"
               gateway_id             = "igw-0123"
-            }""", 'The value is "10.20.1.0/16".', 'Did you mean "10.20.0.0/16"?', 'Did you mean "10.0.0.0/8"?')
+            }""",
+            'The value is "10.20.1.0/16".',
+            'Did you mean "10.20.0.0/16"?',
+            'Did you mean "10.0.0.0/8"?',
+        )
         self.assertIn('resource "aws_vpc" "main"', output)
 
     def test_a_lifecycle_rule_gets_nothing_of_the_one_that_was_in_its_place(self):
         def rules(*several):
-            return ('resource "aws_s3_bucket" "it" { bucket = "kept" }\nresource "aws_s3_bucket_lifecycle_configuration" "it" {\nbucket = aws_s3_bucket.it.id\n'
-                    + "".join(f'rule {{\nid = "{name}"\nstatus = "Enabled"\nfilter {{ {which} }}\nexpiration {{ {when} }}\n}}\n' for name, which, when in several) + "}")
+            return (
+                'resource "aws_s3_bucket" "it" { bucket = "kept" }\n'
+                'resource "aws_s3_bucket_lifecycle_configuration" "it" {\nbucket = aws_s3_bucket.it.id\n'
+                + "".join(
+                    f'rule {{\nid = "{name}"\nstatus = "Enabled"\nfilter {{ {which} }}\nexpiration {{ {when} }}\n}}\n'
+                    for name, which, when in several
+                )
+                + "}"
+            )
+
         markers = ("markers", 'prefix = "data/"', "expired_object_delete_marker = true")
         self.applied(rules(("temporary", 'prefix = "tmp/"', "days = 1"), markers))
         for rule, prefix in ((markers, "data/"), (("markers", "", markers[2]), "")):
             self.applied(rules(rule))
-            found, = self.client("s3").get_bucket_lifecycle_configuration(Bucket="kept")["Rules"]
-            self.assertEqual((found["Expiration"], found["Filter"].get("Prefix", "")), ({"ExpiredObjectDeleteMarker": True}, prefix))
+            (found,) = self.client("s3").get_bucket_lifecycle_configuration(Bucket="kept")["Rules"]
+            self.assertEqual(
+                (found["Expiration"], found["Filter"].get("Prefix", "")), ({"ExpiredObjectDeleteMarker": True}, prefix)
+            )
 
     def test_another_name_of_a_protocol_is_no_change(self):
-        text = 'resource "aws_security_group" "it" {\ningress {\nfrom_port = 22\nto_port = 22\nself = true\nprotocol = "%s"\n}\n}'
+        text = (
+            'resource "aws_security_group" "it" {\n'
+            'ingress {\nfrom_port = 22\nto_port = 22\nself = true\nprotocol = "%s"\n}\n}'
+        )
         self.applied(text % "6")
         self.assertIn('"protocol": "tcp"', self.terrace("state", "pull"))
         for name, code in (("tcp", 0), ("TCP", 0), ("6", 0), ("udp", 2)):
@@ -78,7 +97,10 @@ class ValuesTest(unittest.TestCase):
 
     def test_json_tells_texts_from_numbers_of_any_length(self):
         self.applied('output "o" { value = ["\\u0001number 1", 123456789012345678901234567890, 0.1] }')
-        self.assertEqual(json.loads(self.terrace("output", "-json"))["o"]["value"], ["\x01number 1", 123456789012345678901234567890, 0.1])
+        self.assertEqual(
+            json.loads(self.terrace("output", "-json"))["o"]["value"],
+            ["\x01number 1", 123456789012345678901234567890, 0.1],
+        )
 
     def test_requests_keep_to_the_parallelism_and_carry_the_user_agent(self):
         self.applied('resource "aws_sqs_queue" "it" { count = 12 }')
@@ -93,7 +115,8 @@ class ValuesTest(unittest.TestCase):
         self.assertIn("Invalid parallelism value", self.terrace("plan", "-parallelism=-1", expect=1))
 
     def test_one_wrong_value_of_each_kind(self):
-        self.rejected("""
+        self.rejected(
+            """
             resource "aws_sqs_queue" "range" { delay_seconds = 901 }
             resource "aws_iam_role" "length" {
               name               = "${join("", [for i in range(65) : "a"])}"
@@ -111,19 +134,29 @@ class ValuesTest(unittest.TestCase):
               public_key      = "ssh-ed25519 AAAA"
             }
             resource "aws_ebs_volume" "neither" { availability_zone = "us-west-2a" }
-            """, "Invalid value for delay_seconds", "The value is 901. It must be from 0 to 900.",
-            "Invalid value for name", "It must have 1 to 64 characters.",
-            "Invalid value for retention_in_days", "Invalid value for policy", "Invalid value for policy_arn",
-            "key_name_prefix can't be set together with key_name", "One of size and snapshot_id must be set.")
+            """,
+            "Invalid value for delay_seconds",
+            "The value is 901. It must be from 0 to 900.",
+            "Invalid value for name",
+            "It must have 1 to 64 characters.",
+            "Invalid value for retention_in_days",
+            "Invalid value for policy",
+            "Invalid value for policy_arn",
+            "key_name_prefix can't be set together with key_name",
+            "One of size and snapshot_id must be set.",
+        )
 
     def test_a_check_waits_only_for_what_it_needs(self):
-        self.rejected("""
+        self.rejected(
+            """
             resource "aws_sqs_queue" "dead" { name = "dead.fifo" }
             resource "aws_sqs_queue" "jobs" {
               name           = "jobs"
               fifo_queue     = true
               redrive_policy = jsonencode({ deadLetterTargetArn = aws_sqs_queue.dead.arn, maxReceiveCount = 4 })
-            }""", "The name of a FIFO queue must end with .fifo")
+            }""",
+            "The name of a FIFO queue must end with .fifo",
+        )
 
     def test_members_of_maps_that_are_null(self):
         self.applied("""
@@ -182,8 +215,14 @@ class ValuesTest(unittest.TestCase):
               target_type = "lambda"
             }"""
         self.applied(text)
-        for kind in ("aws_security_group", "aws_s3_bucket", "aws_iam_role", "aws_launch_template", "aws_sqs_queue",
-                     "aws_lb_target_group"):
+        for kind in (
+            "aws_security_group",
+            "aws_s3_bucket",
+            "aws_iam_role",
+            "aws_launch_template",
+            "aws_sqs_queue",
+            "aws_lb_target_group",
+        ):
             identity = self.terrace("state", "show", f"{kind}.it").split(" id ")[1].split('"')[1]
             self.terrace("state", "rm", f"{kind}.it")
             self.terrace("import", f"{kind}.it", identity)

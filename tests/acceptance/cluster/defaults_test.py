@@ -1,4 +1,5 @@
 """A cluster with the default values of `terrace new` is created, planned again and destroyed."""
+
 import pathlib
 import subprocess
 import tempfile
@@ -15,14 +16,24 @@ class Defaults(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
         self.addCleanup(folder.cleanup)
         environment = world.environment(self.moto.endpoint)
-        world.Terrace(folder.name, environment)("new", "harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7")
+        world.Terrace(folder.name, environment)(
+            "new", "harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7"
+        )
         self.directory = pathlib.Path(folder.name, "harbor")
         self.terrace = world.Terrace(self.directory, environment)
 
     def answer(self, *answers, expect):
         """Runs `terrace down all` with the operator's answers, and returns its output."""
-        done = subprocess.run([self.terrace.program, "down", "all"], cwd=self.directory, env=self.terrace.environment, timeout=300,
-                              input="".join(f"{answer}\n" for answer in answers), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        done = subprocess.run(
+            [self.terrace.program, "down", "all"],
+            cwd=self.directory,
+            env=self.terrace.environment,
+            timeout=300,
+            input="".join(f"{answer}\n" for answer in answers),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         self.assertEqual(done.returncode, expect, done.stdout)
         return done.stdout
 
@@ -34,15 +45,22 @@ class Defaults(unittest.TestCase):
         s3.put_object(Bucket=bucket, Key="apps/a.sh", Body=b"echo\n")
 
         # Protected objects are listed before anything is deleted, and nothing is deleted without a further approval.
-        held = ("harbor-mysql is protected from deletion", "harbor-postgres is protected from deletion",
-                f"{bucket} contains 1 object that no stack created, such as apps/a.sh")
+        held = (
+            "harbor-mysql is protected from deletion",
+            "harbor-postgres is protected from deletion",
+            f"{bucket} contains 1 object that no stack created, such as apps/a.sh",
+        )
         for output in (self.terrace("down", "-auto-approve", "all", expect=1), self.answer("harbor", "no", expect=1)):
             for words in (*held, "Nothing was changed", "terrace down -force all", "terrace down "):
                 self.assertIn(words, " ".join(output.split()))
         self.terrace("plan", "-detailed-exitcode", "all")
 
         output = " ".join(self.answer("harbor", "yes", expect=0).split())
-        self.assertRegex(output, r"complete!.*The last snapshot of each database stays.* --db-snapshot-identifier harbor-mysql-final-[0-9a-f]{8}")
+        self.assertRegex(
+            output,
+            r"complete!.*The last snapshot of each database stays.* --db-snapshot-identifier "
+            r"harbor-mysql-final-[0-9a-f]{8}",
+        )
         self.assertEqual(world.added(world.inventory(self.moto.endpoint), self.before), {})
         self.assertEqual(world.session(self.moto.endpoint)("rds").describe_db_instances()["DBInstances"], [])
         self.assertEqual({kind: found for kind, found in world.in_states(self.directory).items() if found}, {})

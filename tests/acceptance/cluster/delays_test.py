@@ -1,5 +1,6 @@
 """A whole cluster with AWS's delays (strict_times.py): roles that EC2 does not know yet, stale lists, and instances,
 databases, load balancers and gateways that become ready late. The emulated seconds are short."""
+
 import unittest
 
 import cluster

@@ -1,4 +1,5 @@
 """`terrace doctor` prints a line for each problem that would stop the first apply, and changes nothing."""
+
 import json
 import re
 import unittest
@@ -17,17 +18,27 @@ class Doctor(unittest.TestCase):
         self.addCleanup(self.proxy.close)
         self.quotas, self.denied = {STANDARD_VCPUS: 32.0, "L-F678F1CE": 5.0}, []
         self.proxy.before = self.answer
-        self.cluster = cluster.Cluster(self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE)
+        self.cluster = cluster.Cluster(
+            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE
+        )
         self.addCleanup(self.cluster.close)
 
     def answer(self, _, request):
         """Returns the quotas that the emulator lacks, and denies the operations that this operator may not perform."""
         if request.operation == "GetServiceQuota":
             return 200, json.dumps({"Quota": {"Value": self.quotas[json.loads(request.body)["QuotaCode"]]}}).encode()
-        error = "UnauthorizedOperation" if request.operation in self.denied else "DryRunOperation" if "DryRun" in request.parameters else None
+        error = (
+            "UnauthorizedOperation"
+            if request.operation in self.denied
+            else "DryRunOperation"
+            if "DryRun" in request.parameters
+            else None
+        )
         if error:  # the emulator would execute some dry runs
-            return 403 if request.operation in self.denied else 412, (f"<Response><Errors><Error><Code>{error}</Code><Message>{error}</Message></Error></Errors>"
-                                                          "<RequestID>1</RequestID></Response>").encode()
+            return 403 if request.operation in self.denied else 412, (
+                f"<Response><Errors><Error><Code>{error}</Code><Message>{error}</Message></Error></Errors>"
+                "<RequestID>1</RequestID></Response>"
+            ).encode()
         return None
 
     def doctor(self, *arguments, expect=0):
@@ -41,13 +52,31 @@ class Doctor(unittest.TestCase):
         self.assertEqual(self.doctor(), {})
         self.assertEqual(self.moto.objects(), before)
         lines = self.cluster.terrace("doctor", "worker").splitlines()
-        self.assertEqual([line.split()[:2] for line in lines],
-                         [["ok", name] for name in ("values", "account", "clock", "region", "image", "types", "permissions", "quota", "quota", "names")])
+        self.assertEqual(
+            [line.split()[:2] for line in lines],
+            [
+                ["ok", name]
+                for name in (
+                    "values",
+                    "account",
+                    "clock",
+                    "region",
+                    "image",
+                    "types",
+                    "permissions",
+                    "quota",
+                    "quota",
+                    "names",
+                )
+            ],
+        )
 
     def test_what_would_stop_an_apply(self):
         client = world.session(self.moto.endpoint)
         client("iam").create_role(RoleName="harbor-etcd", AssumeRolePolicyDocument="{}")
-        client("s3").create_bucket(Bucket=f"{world.ACCOUNT}-harbor-logs", CreateBucketConfiguration={"LocationConstraint": world.REGION})
+        client("s3").create_bucket(
+            Bucket=f"{world.ACCOUNT}-harbor-logs", CreateBucketConfiguration={"LocationConstraint": world.REGION}
+        )
         self.quotas[STANDARD_VCPUS], self.denied = 5.0, ["CreateVpc"]
         found = self.doctor("all", expect=1)
         self.assertEqual(sorted(found), ["names", "permissions", "quota"])
@@ -56,7 +85,10 @@ class Doctor(unittest.TestCase):
         self.assertIn("ec2:CreateVpc", found["permissions"]["text"])
         # Problems in stacks that a smaller cluster does not need are not reported.
         found = self.doctor("worker", expect=1)
-        self.assertEqual({name: each["level"] for name, each in found.items()}, {"names": "error", "permissions": "error", "quota": "warning"})
+        self.assertEqual(
+            {name: each["level"] for name, each in found.items()},
+            {"names": "error", "permissions": "error", "quota": "warning"},
+        )
 
     def test_wrong_values_are_found_before_aws_is_asked(self):
         values = self.cluster.directory / "cluster.tfvars"
@@ -82,7 +114,9 @@ class NewAccount(unittest.TestCase):
         self.addCleanup(self.moto.close)
         self.proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(self.proxy.close)
-        self.cluster = cluster.Cluster(self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE)
+        self.cluster = cluster.Cluster(
+            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE
+        )
         self.addCleanup(self.cluster.close)
         self.defaults = (self.cluster.directory / "cluster.tfvars").read_text()
         self.set(values)
@@ -101,7 +135,9 @@ class NewAccount(unittest.TestCase):
     def test_the_first_cluster_fits_the_free_plan_and_five_vcpus(self):
         self.begin(free_plan=True)
         output = self.doctor()
-        self.assertRegex(output, r"warning plan .*Free plan.*\$100 of credits are left. The plan ends on \d{4}-\d\d-\d\d ")
+        self.assertRegex(
+            output, r"warning plan .*Free plan.*\$100 of credits are left. The plan ends on \d{4}-\d\d-\d\d "
+        )
         self.assertRegex(output, "warning plan .*Set rds_backup_days = 1")
         self.assertIn('warning quota "terrace up all" would use 6 vCPUs, and the quota is 5', output)
         self.assertRegex(output, "warning quota replacing a node .* would use 6 vCPUs.*-max-surge=0")
@@ -118,16 +154,26 @@ class NewAccount(unittest.TestCase):
 
     def test_each_type_that_the_free_plan_refuses_is_named_with_its_variable(self):
         self.begin(free_plan=True)
-        for variable, value, stack in (("etcd_instance_type", '"t3.large"', "etcd"), ("worker_instance_type", '"t3.large"', "worker"),
-                                       ("admiral_instance_type", '"t3.large"', "admiral"), ("rds_instance_class", '"db.t3.large"', "rds"),
-                                       ("worker_spot", '{ instance_types = ["t3.small", "t3.large"] }', "worker")):
+        for variable, value, stack in (
+            ("etcd_instance_type", '"t3.large"', "etcd"),
+            ("worker_instance_type", '"t3.large"', "worker"),
+            ("admiral_instance_type", '"t3.large"', "admiral"),
+            ("rds_instance_class", '"db.t3.large"', "rds"),
+            ("worker_spot", '{ instance_types = ["t3.small", "t3.large"] }', "worker"),
+        ):
             self.set(f"{variable} = {value}")
-            self.assertRegex(self.doctor(stack, expect=1), rf"error plan .*t3.large for the stack {stack}. Set .*{variable}")
+            self.assertRegex(
+                self.doctor(stack, expect=1), rf"error plan .*t3.large for the stack {stack}. Set .*{variable}"
+            )
 
     def test_spot_workers_count_against_their_own_quota(self):
-        self.begin('worker_size = { desired = 5, max = 5 }\n'
-                   'worker_spot = { instance_types = ["t3.small", "t3.medium"], on_demand_base = 1 }')
-        self.proxy.before = lambda _, request: (200, b'{"Quota": {"Value": 5.0}}') if b"L-34B43A08" in request.body else None
+        self.begin(
+            "worker_size = { desired = 5, max = 5 }\n"
+            'worker_spot = { instance_types = ["t3.small", "t3.medium"], on_demand_base = 1 }'
+        )
+        self.proxy.before = lambda _, request: (
+            (200, b'{"Quota": {"Value": 5.0}}') if b"L-34B43A08" in request.body else None
+        )
         output = self.cluster.terrace("doctor", "worker", expect=1)
         self.assertIn("4 vCPUs needed, 0 of 5 in use", output)
         self.assertRegex(output, "error +quota +8 spot vCPUs are needed")
@@ -140,9 +186,15 @@ class NewAccount(unittest.TestCase):
         self.moto.verify_account()
         self.assertNotIn("dry-run", self.doctor("worker"))
         for operation in ("RunInstances", "CreateVpc"):
-            for status, code, level in ((403, "PendingVerification", "error"), (400, "Blocked", "error"), (401, "OptInRequired", "error"),
-                                        (400, "NeverHeardOf", "error"), (400, "VcpuLimitExceeded", "error"),
-                                        (400, "VPCIdNotSpecified", "warning"), (503, "Unavailable", "warning")):
+            for status, code, level in (
+                (403, "PendingVerification", "error"),
+                (400, "Blocked", "error"),
+                (401, "OptInRequired", "error"),
+                (400, "NeverHeardOf", "error"),
+                (400, "VcpuLimitExceeded", "error"),
+                (400, "VPCIdNotSpecified", "warning"),
+                (503, "Unavailable", "warning"),
+            ):
                 body = f"<Response><Errors><Error><Code>{code}</Code><Message>No.</Message></Error></Errors></Response>"
                 answers = {operation: (status, body.encode())}
                 self.proxy.before = lambda _, request, answers=answers: answers.get(request.operation)

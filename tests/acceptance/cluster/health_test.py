@@ -1,5 +1,6 @@
 """The verdict of `status`, and the wait of `up`, on an emulated AWS whose instances don't boot: the test writes the
 nodes' reports. health_labs.py does the same with real nodes."""
+
 import datetime
 import json
 import re
@@ -49,13 +50,30 @@ class Health(unittest.TestCase):
     def put(self, key: str, document: object) -> None:
         self.s3.put_object(Bucket=BUCKET, Key=f"etcd/{key}.json", Body=json.dumps(document))
 
-    def report(self, healthy: int = 3, age: int = 0, silent: tuple[str, ...] = (),
-               applications: tuple[dict, ...] = ()) -> None:
-        members = [{"id": str(number), "name": name, "address": f"10.10.1.{number}", "learner": False,
-                    "healthy": number <= healthy} for number, name in enumerate(self.etcd, 1)]
+    def report(
+        self, healthy: int = 3, age: int = 0, silent: tuple[str, ...] = (), applications: tuple[dict, ...] = ()
+    ) -> None:
+        members = [
+            {
+                "id": str(number),
+                "name": name,
+                "address": f"10.10.1.{number}",
+                "learner": False,
+                "healthy": number <= healthy,
+            }
+            for number, name in enumerate(self.etcd, 1)
+        ]
         self.put("status", {"time": ago(age), "cluster_id": "1", "leader": "1", "members": members})
-        self.put("machines", {"machines": [{"id": node, "address": "10.10.5.9", "metadata": {"containers": "active"}}
-                                           for node in self.etcd + self.workers if node not in silent]})
+        self.put(
+            "machines",
+            {
+                "machines": [
+                    {"id": node, "address": "10.10.5.9", "metadata": {"containers": "active"}}
+                    for node in self.etcd + self.workers
+                    if node not in silent
+                ]
+            },
+        )
         self.put("apps/status", {"time": ago(age), "applications": applications, "problems": [], "instances": []})
 
     def problems(self, *command: str, expect: int) -> list[dict]:
@@ -71,8 +89,11 @@ class Health(unittest.TestCase):
         self.assertIn("The cluster has no etcd nodes", self.before)
 
     def test_only_check_changes_the_exit_code(self) -> None:
-        for state, code in (({"age": 3 * 3600}, "etcd_old_report"), ({"healthy": 1}, "etcd_no_quorum"),
-                            ({"healthy": 2}, "etcd_member_unhealthy")):
+        for state, code in (
+            ({"age": 3 * 3600}, "etcd_old_report"),
+            ({"healthy": 1}, "etcd_no_quorum"),
+            ({"healthy": 2}, "etcd_member_unhealthy"),
+        ):
             self.report(**state)
             for command in (("status",), ("etcd", "status")):
                 with self.subTest(code=code, command=command):
@@ -82,13 +103,17 @@ class Health(unittest.TestCase):
 
     def test_a_node_that_has_not_registered_is_named(self) -> None:
         self.report(silent=tuple(self.workers))
-        self.assertEqual([(each["nodes"], each["command"]) for each in self.problems("status", expect=2)],
-                         [(self.workers, f"terrace nodes -console {self.workers[0]}")])
+        self.assertEqual(
+            [(each["nodes"], each["command"]) for each in self.problems("status", expect=2)],
+            [(self.workers, f"terrace nodes -console {self.workers[0]}")],
+        )
         self.terrace("etcd", "status", "-check")
 
     def test_new_nodes_without_a_report(self) -> None:
         self.assertEqual(self.problems("status", expect=2)[0]["severity"], "critical")
-        self.assertRegex(words(self.terrace("etcd", "status", expect=1)), r"has not reported yet .* started \d+ \w+ ago")
+        self.assertRegex(
+            words(self.terrace("etcd", "status", expect=1)), r"has not reported yet .* started \d+ \w+ ago"
+        )
         self.assertNotIn("request is saved", words(self.terrace("apps", expect=1)))
 
     def test_what_cannot_be_read_is_unknown(self) -> None:
@@ -111,7 +136,9 @@ class Health(unittest.TestCase):
         self.assertNotIn("<script>alert", page)
 
     def test_the_console_has_no_control_characters(self) -> None:
-        self.moto.set_console(self.workers[0], b"\x1b[1;31mFAILED\x1b[0m ignition-fetch\r\n\x07\x1b]0;x\x07emergency\xff")
+        self.moto.set_console(
+            self.workers[0], b"\x1b[1;31mFAILED\x1b[0m ignition-fetch\r\n\x07\x1b]0;x\x07emergency\xff"
+        )
         for name in (self.workers[0], "worker"):
             self.assertEqual(self.terrace("nodes", "-console", name), "FAILED ignition-fetch\nemergency\ufffd\n")
         self.assertIn("FAILED", json.loads(self.terrace("nodes", "-json", "-console", "worker"))["output"])
@@ -137,7 +164,9 @@ class Health(unittest.TestCase):
         self.moto.set_console(self.workers[0], b"".join(b"line %d\r\n" % number for number in range(100)))
         command = ("up", "-auto-approve", "-wait", "-timeout=0s", "worker")
         output = self.terrace(*command, expect=1)
-        self.assertRegex(output, rf"(?s)Degraded: 1 problem.*console of {self.workers[0]}:.*line 99\n.*not healthy after")
+        self.assertRegex(
+            output, rf"(?s)Degraded: 1 problem.*console of {self.workers[0]}:.*line 99\n.*not healthy after"
+        )
         self.assertNotIn("line 50", output)
         last = [json.loads(line) for line in self.terrace(*command, "-json", expect=1).splitlines()][-1]
         self.assertEqual((last["health"]["status"], list(last["consoles"])), ("degraded", self.workers))
@@ -167,7 +196,8 @@ class Health(unittest.TestCase):
         self.assertRegex(output, "a launch failed: You have requested.*terrace roll -max-surge=0 -all worker")
         self.assertEqual((self.nodes("worker"), self.problems("status", expect=0)), (self.workers, []))
         self.client("autoscaling").terminate_instance_in_auto_scaling_group(
-            InstanceId=self.workers[0], ShouldDecrementDesiredCapacity=False)
+            InstanceId=self.workers[0], ShouldDecrementDesiredCapacity=False
+        )
         worst = self.problems("status", expect=2)[0]
         self.assertEqual(worst["summary"], "The worker group has 0 of 1 node in service")
         self.assertIn("vCPU limit of 5", worst["cause"])
@@ -179,7 +209,9 @@ class Health(unittest.TestCase):
         new = cluster.Cluster(moto.endpoint)
         self.addCleanup(new.close)
         output = words(new.terrace("up", "-auto-approve", "-wait", "-timeout=2s", "worker", expect=1, timeout=120))
-        self.assertRegex(output, "Critical.*The etcd group has 0 of 1 node in service. A launch failed .*being validated")
+        self.assertRegex(
+            output, "Critical.*The etcd group has 0 of 1 node in service. A launch failed .*being validated"
+        )
 
     def test_more_nodes_than_one_request_can_name(self) -> None:
         moto = self.moto.copy()
@@ -187,7 +219,8 @@ class Health(unittest.TestCase):
         client = world.session(moto.endpoint)
         roomy = next(each for each in client("ec2").describe_subnets()["Subnets"] if each["DefaultForAz"])
         client("autoscaling").update_auto_scaling_group(
-            AutoScalingGroupName="harbor-worker", VPCZoneIdentifier=roomy["SubnetId"], MaxSize=200, DesiredCapacity=200)
+            AutoScalingGroupName="harbor-worker", VPCZoneIdentifier=roomy["SubnetId"], MaxSize=200, DesiredCapacity=200
+        )
         terrace = world.Terrace(self.cluster.directory, world.environment(moto.endpoint))
         self.assertIn("200 worker nodes are in service but not registered", terrace("status", "-check", "s3", expect=2))
 

@@ -1,4 +1,5 @@
 """When the channel has a newer image, a group keeps its current one until that is old or withdrawn."""
+
 import copy
 import datetime
 import unittest
@@ -48,7 +49,9 @@ class Images(cluster.AppliedCase):
 
     def test_it_stays_until_it_is_old_or_gone(self):
         groups = world.session(self.proxy.endpoint)("autoscaling").describe_auto_scaling_groups()["AutoScalingGroups"]
-        self.assertEqual([tag["Value"] for group in groups for tag in group["Tags"] if tag["Key"] == "LaunchImage"], [FIRST, FIRST])
+        self.assertEqual(
+            [tag["Value"] for group in groups for tag in group["Tags"] if tag["Key"] == "LaunchImage"], [FIRST, FIRST]
+        )
         self.has_next, self.days = True, 55
         self.plan(code=0)
         self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan("-var=image_days=30", code=2))

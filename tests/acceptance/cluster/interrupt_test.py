@@ -1,5 +1,6 @@
 """Signals and crashes. A run with nothing to save exits at the first signal and releases its lock. A crash prints no
 data that the run has read."""
+
 import json
 import pathlib
 import resource
@@ -12,7 +13,7 @@ import unittest
 import cluster
 import world
 
-BACKEND = '''terraform {
+BACKEND = """terraform {
   backend "s3" {
     bucket       = "states"
     key          = "k"
@@ -22,7 +23,7 @@ BACKEND = '''terraform {
 }
 data "aws_vpcs" "all" {}
 resource "terraform_data" "a" {}
-'''
+"""
 
 
 class InterruptTest(unittest.TestCase):
@@ -39,6 +40,7 @@ class InterruptTest(unittest.TestCase):
             if request.operation == operation:
                 self.held.set()
                 self.go.wait(60)
+
         self.proxy.before = before
 
     def ended(self, process, signal_number):
@@ -86,15 +88,28 @@ class InterruptTest(unittest.TestCase):
     def test_an_unexpected_end_shows_nothing_that_was_read(self):
         with tempfile.TemporaryDirectory(prefix="terrace-") as folder:
             secret = "hunter2" * 10_000_000
-            state = {"version": 4, "serial": 1, "lineage": "l", "outputs": {"o": {"value": secret, "type": "string", "sensitive": True}}, "resources": []}
+            state = {
+                "version": 4,
+                "serial": 1,
+                "lineage": "l",
+                "outputs": {"o": {"value": secret, "type": "string", "sensitive": True}},
+                "resources": [],
+            }
             pathlib.Path(folder, "terraform.tfstate").write_text(json.dumps(state))
 
             def limit():
                 resource.setrlimit(resource.RLIMIT_CORE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
                 resource.setrlimit(resource.RLIMIT_AS, (300_000_000, 300_000_000))
 
-            done = subprocess.run([world.Terrace(folder, {}).program, "output", "-json"], cwd=folder, env=world.environment(self.moto.endpoint), text=True,
-                                  capture_output=True, preexec_fn=limit, timeout=60)
+            done = subprocess.run(
+                [world.Terrace(folder, {}).program, "output", "-json"],
+                cwd=folder,
+                env=world.environment(self.moto.endpoint),
+                text=True,
+                capture_output=True,
+                preexec_fn=limit,
+                timeout=60,
+            )
             self.assertEqual(done.returncode, 1, done.stderr[:500])
             self.assertIn('"terrace output" ended unexpectedly', done.stderr)
             self.assertIn("Out of memory", done.stderr)
@@ -103,7 +118,10 @@ class InterruptTest(unittest.TestCase):
 
     def test_bytes_that_are_no_text_are_written_as_json(self):
         with tempfile.TemporaryDirectory(prefix="terrace-") as folder:
-            state = b'{"version":4,"serial":1,"lineage":"l","outputs":{"o":{"value":"Zo\xeb","type":"string"}},"resources":[]}'
+            state = (
+                b'{"version":4,"serial":1,"lineage":"l",'
+                b'"outputs":{"o":{"value":"Zo\xeb","type":"string"}},"resources":[]}'
+            )
             pathlib.Path(folder, "terraform.tfstate").write_bytes(state)
             terrace = world.Terrace(folder, world.environment(self.moto.endpoint))
             self.assertEqual(json.loads(terrace("output", "-json"))["o"]["value"], "Zo\ufffd")
@@ -114,7 +132,9 @@ class InterruptTest(unittest.TestCase):
         self.addCleanup(made.close)
         made.terrace("up", "-auto-approve", "-only", "s3")
         lock = {"id": "1", "who": "ada@\x1b]0;owned\x07tower", "created": "2026-01-01T00:00:00Z", "why": "\x1b[2J"}
-        world.session(self.moto.endpoint)("s3").put_object(Bucket=f"{world.ACCOUNT}-harbor-config", Key="session-lock.json", Body=json.dumps(lock))
+        world.session(self.moto.endpoint)("s3").put_object(
+            Bucket=f"{world.ACCOUNT}-harbor-config", Key="session-lock.json", Body=json.dumps(lock)
+        )
         for words, code in ((["status"], 0), (["session", "show"], 0), (["up", "-auto-approve", "-only", "vpc"], 1)):
             printed = made.terrace(*words, expect=code)
             self.assertNotIn("\x1b", printed)

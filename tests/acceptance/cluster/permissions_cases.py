@@ -1,5 +1,6 @@
 """The cases of acceptance/permissions: every command, in the order of a cluster's lifecycle, with the printed
 policies."""
+
 import collections
 import contextlib
 import dataclasses
@@ -43,8 +44,12 @@ class Scene:
         self.users: dict[str, world.Terrace] = {}
         agent = self.cleanups.enter_context(contextlib.closing(keys_test.Agent()))
         self.write(self.folder / "ssh", '#!/bin/sh\necho ssh "$@"\n').chmod(0o755)
-        self.environment = {**made.terrace.environment, "TERRACE_CA_PASSPHRASE": "correct horse battery",
-                            "SSH_AUTH_SOCK": agent.socket, "PATH": f"{self.folder}:{os.environ['PATH']}"}
+        self.environment = {
+            **made.terrace.environment,
+            "TERRACE_CA_PASSPHRASE": "correct horse battery",
+            "SSH_AUTH_SOCK": agent.socket,
+            "PATH": f"{self.folder}:{os.environ['PATH']}",
+        }
         self.write("nodes/terraced.tar.gz", "the agent's archive")
         self.write("stacks/probe/main.tf", PROBE % "a" + 'output "answer" {\n  value = 42\n}\n')
         self.write("stacks/probe/main.tftest.hcl", 'run "plan" {\n  command = plan\n}\n')
@@ -75,8 +80,9 @@ class Scene:
     def denied(self) -> collections.Counter[str]:
         """Counts the calls that IAM has denied so far, including those that no command reported."""
         rejected = self.moto.rules()["refused"]
-        return collections.Counter({call: count for call, count in rejected.items()
-                                    if "AccessDenied" in call or "Unauthorized" in call})
+        return collections.Counter(
+            {call: count for call, count in rejected.items() if "AccessDenied" in call or "Unauthorized" in call}
+        )
 
     def instance(self, role: str) -> tuple[str, str]:
         """Returns the id and address of a node."""
@@ -85,8 +91,9 @@ class Scene:
 
     def start_etcd_node(self) -> None:
         instance, address = self.instance("etcd")
-        node = nodes.Node(types.SimpleNamespace(moto=self.moto), "etcd", instance, address, self.folder,
-                          containers="10.240.0.0/13")
+        node = nodes.Node(
+            types.SimpleNamespace(moto=self.moto), "etcd", instance, address, self.folder, containers="10.240.0.0/13"
+        )
         engine = self.running.enter_context(contextlib.closing(apps_engine.Engine(node.root, address)))
         self.running.callback(node.close)
         node.start(path=f"{engine.path}:{os.environ['PATH']}")
@@ -115,8 +122,17 @@ def plainly(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
     input."""
     line, _, typed = line.partition(" < ")
     words = [scene.instance("worker")[0] if word == "WORKER" else word for word in shlex.split(line)]
-    done = subprocess.run([terrace.program, *words], cwd=terrace.directory, env=terrace.environment, input=typed,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False)
+    done = subprocess.run(
+        [terrace.program, *words],
+        cwd=terrace.directory,
+        env=terrace.environment,
+        input=typed,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=600,
+        check=False,
+    )
     return done.returncode, done.stdout
 
 
@@ -130,6 +146,7 @@ def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, st
                 with urllib.request.urlopen(address, timeout=60) as answer:
                     page = answer.read().decode()
                 return page if worker in page else ""
+
             page = nodes.until("the page shows the nodes", complete_page)
         finally:
             process.send_signal(signal.SIGINT)
@@ -208,7 +225,6 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("cloudtrail show"),
     Case("cloudtrail delete -auto-approve"),
     Case("cloudtrail create -auto-approve"),
-
     Scene.start_etcd_node,
     reads("machines"),
     reads("etcd status"),
@@ -242,7 +258,6 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps logout registry.example.com"),
     Case("etcd restore -auto-approve"),
     Scene.stop_etcd_node,
-
     # One root module, whose state is in the bucket.
     reads(f"{IN_PROBE} init"),
     reads(f"{IN_PROBE} get"),
@@ -266,24 +281,41 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case(f"{IN_PROBE} refresh"),
     Case(f"{IN_PROBE} destroy -auto-approve"),
     Case(f"{IN_PROBE} apply -auto-approve"),
-    lambda scene: scene.client("s3").put_object(Bucket=f"{world.ACCOUNT}-harbor-states", Body=b'{"ID": "stuck"}',
-                                                Key="probe/terraform.tfstate.tflock"),
+    lambda scene: scene.client("s3").put_object(
+        Bucket=f"{world.ACCOUNT}-harbor-states", Body=b'{"ID": "stuck"}', Key="probe/terraform.tfstate.tflock"
+    ),
     Case(f"{IN_PROBE} force-unlock -force stuck"),
     Case(f"{IN_PROBE} workspace new second"),
     reads(f"{IN_PROBE} workspace list", prints="second"),
     reads(f"{IN_PROBE} workspace show"),
     Case(f"{IN_PROBE} workspace select default"),
     Case(f"{IN_PROBE} workspace delete second"),
-
     # A lab has an emulated AWS and credentials of its own. Only acceptance/lab starts one.
-    *(reads(f"lab {name} -help") for name in ("boot", "clock", "cut", "down", "exec", "heal", "hub", "kill", "reboot",
-                                              "replace", "roll", "scale", "status", "up", "wipe", "with-clock")),
-
+    *(
+        reads(f"lab {name} -help")
+        for name in (
+            "boot",
+            "clock",
+            "cut",
+            "down",
+            "exec",
+            "heal",
+            "hub",
+            "kill",
+            "reboot",
+            "replace",
+            "roll",
+            "scale",
+            "status",
+            "up",
+            "wipe",
+            "with-clock",
+        )
+    ),
     # No node boots here, so the self-test fails at its health check and removes its cluster. tests/lab/selftest_labs.py
     # goes further.
     Case("selftest -auto-approve -timeout=1s", codes=(1,), prints="The self-test failed: health Checks"),
     Case("selftest -clean"),
-
     Case("up -auto-approve worker"),
     Case("certs delete -auto-approve"),
     Case("keys delete -auto-approve"),

@@ -1,5 +1,6 @@
 """The printed policy allows every request of terrace. A user with only that policy creates all twelve stacks, runs
 every command and destroys the stacks, on an emulator that enforces policies (strict_policies.py)."""
+
 import json
 import os
 import pathlib
@@ -23,7 +24,9 @@ def arn(service, resource, region=world.REGION):
 
 
 def allows(policy, action, resource, **context):
-    return strict_policies.allowed([json.dumps(policy)], action, resource, {key.replace("_", ":"): value for key, value in context.items()}, {})
+    return strict_policies.allowed(
+        [json.dumps(policy)], action, resource, {key.replace("_", ":"): value for key, value in context.items()}, {}
+    )
 
 
 def actions_of(policy):
@@ -46,7 +49,9 @@ def size(document):
 
 def commands_of(terrace, words=()):
     """Lists every command that the help shows below `words`. A command with subcommands is replaced by them."""
-    lists = re.findall(r"(?m)^(?:Main commands|All other commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help"))
+    lists = re.findall(
+        r"(?m)^(?:Main commands|All other commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help")
+    )
     names = [line.split()[0] for part in lists for line in part.splitlines()]
     return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]
 
@@ -68,9 +73,14 @@ class WithThePolicyAloneTest(unittest.TestCase):
     def test_every_command_has_a_case(self):
         commands = commands_of(self.cluster.terrace)
         self.assertIn(("apps", "secret", "set"), commands)
-        run = [tuple(word for word in case.line.split() if not word.startswith("-chdir="))
-               for case in permissions_cases.CASES if isinstance(case, permissions_cases.Case)]
-        missing = [" ".join(command) for command in commands if not any(words[:len(command)] == command for words in run)]
+        run = [
+            tuple(word for word in case.line.split() if not word.startswith("-chdir="))
+            for case in permissions_cases.CASES
+            if isinstance(case, permissions_cases.Case)
+        ]
+        missing = [
+            " ".join(command) for command in commands if not any(words[: len(command)] == command for words in run)
+        ]
         self.assertEqual(missing, [], "add a line to CASES in permissions_cases.py")
 
     def test_no_call_of_any_command_is_denied(self):
@@ -91,9 +101,22 @@ class WithThePolicyAloneTest(unittest.TestCase):
                     self.assertIn(case.prints, " ".join(output.replace("│", " ").split()))
         asked = {operation for _, _, operation in self.moto.calls()}
         self.assertGreater(len(asked), 100)
-        for one in ("ec2:CreateVpc", "autoscaling:DeleteAutoScalingGroup", "rds:CreateDBInstance", "iam:PutRolePolicy", "elasticloadbalancing:CreateLoadBalancer",
-                    "cloudtrail:CreateTrail", "ec2:ImportKeyPair", "ec2:DeleteKeyPair", "ssm:PutParameter", "ssm:DeleteParameter",
-                    "autoscaling:TerminateInstanceInAutoScalingGroup", "s3:PUT object", "s3:GET object", "ssm:GetParameters"):
+        for one in (
+            "ec2:CreateVpc",
+            "autoscaling:DeleteAutoScalingGroup",
+            "rds:CreateDBInstance",
+            "iam:PutRolePolicy",
+            "elasticloadbalancing:CreateLoadBalancer",
+            "cloudtrail:CreateTrail",
+            "ec2:ImportKeyPair",
+            "ec2:DeleteKeyPair",
+            "ssm:PutParameter",
+            "ssm:DeleteParameter",
+            "autoscaling:TerminateInstanceInAutoScalingGroup",
+            "s3:PUT object",
+            "s3:GET object",
+            "ssm:GetParameters",
+        ):
             self.assertIn(one, asked)
         # This proves that a denial is detected, so the comparison above can fail.
         before = scene.denied()
@@ -117,27 +140,50 @@ class WithThePolicyAloneTest(unittest.TestCase):
         role = arn("iam", "role/harbor-worker", "")
         self.assertTrue(allows(self.policy, "iam:PassRole", role, iam_PassedToService="ec2.amazonaws.com"))
         self.assertFalse(allows(self.policy, "iam:PassRole", role))
-        self.assertFalse(allows(self.policy, "iam:PassRole", arn("iam", "role/admin", ""), iam_PassedToService="ec2.amazonaws.com"))
-        for action in ("ec2:RunInstances", "ec2:CreateTags", "ec2:CreateNetworkInterface", "ec2:DescribeAccountAttributes",
-                       "ec2:DescribeNetworkInterfaceAttribute", "elasticfilesystem:TagResource"):
+        self.assertFalse(
+            allows(self.policy, "iam:PassRole", arn("iam", "role/admin", ""), iam_PassedToService="ec2.amazonaws.com")
+        )
+        for action in (
+            "ec2:RunInstances",
+            "ec2:CreateTags",
+            "ec2:CreateNetworkInterface",
+            "ec2:DescribeAccountAttributes",
+            "ec2:DescribeNetworkInterfaceAttribute",
+            "elasticfilesystem:TagResource",
+        ):
             self.assertTrue(allows(self.policy, action, "*"), action)
         for service in ("autoscaling", "elasticloadbalancing", "rds", "elasticfilesystem"):
             linked = arn("iam", f"role/aws-service-role/{service}.amazonaws.com/AWSServiceRole", "")
-            self.assertTrue(allows(self.policy, "iam:CreateServiceLinkedRole", linked, iam_AWSServiceName=f"{service}.amazonaws.com"))
-        for action, service in (("Decrypt", "s3"), ("GenerateDataKey", "s3"), ("Encrypt", "ssm"), ("CreateGrant", "rds")):
-            self.assertTrue(allows(self.policy, f"kms:{action}", "*", kms_ViaService=f"{service}.{world.REGION}.amazonaws.com"))
+            self.assertTrue(
+                allows(
+                    self.policy, "iam:CreateServiceLinkedRole", linked, iam_AWSServiceName=f"{service}.amazonaws.com"
+                )
+            )
+        for action, service in (
+            ("Decrypt", "s3"),
+            ("GenerateDataKey", "s3"),
+            ("Encrypt", "ssm"),
+            ("CreateGrant", "rds"),
+        ):
+            self.assertTrue(
+                allows(self.policy, f"kms:{action}", "*", kms_ViaService=f"{service}.{world.REGION}.amazonaws.com")
+            )
             self.assertFalse(allows(self.policy, f"kms:{action}", "*"))
         self.assertTrue(allows(self.policy, "secretsmanager:CreateSecret", arn("secretsmanager", "secret:rds!db-1")))
         self.assertFalse(allows(self.policy, "secretsmanager:CreateSecret", arn("secretsmanager", "secret:mine")))
 
     def test_nothing_of_another_cluster_is_within_reach(self):
-        for action, resource in (("s3:GetObject", "arn:aws:s3:::123456789012-other-config/keypairs/other"),
-                                 ("s3:DeleteBucket", "arn:aws:s3:::123456789012-harbour-logs"),
-                                 ("iam:PutRolePolicy", arn("iam", "role/other-worker", "")),
-                                 ("rds:DeleteDBInstance", arn("rds", "db:other-postgres")),
-                                 ("ssm:GetParameter", arn("ssm", "parameter/other/etcd/ca")),
-                                 ("autoscaling:DeleteAutoScalingGroup",
-                                  arn("autoscaling", "autoScalingGroup:8-4:autoScalingGroupName/other-worker"))):
+        for action, resource in (
+            ("s3:GetObject", "arn:aws:s3:::123456789012-other-config/keypairs/other"),
+            ("s3:DeleteBucket", "arn:aws:s3:::123456789012-harbour-logs"),
+            ("iam:PutRolePolicy", arn("iam", "role/other-worker", "")),
+            ("rds:DeleteDBInstance", arn("rds", "db:other-postgres")),
+            ("ssm:GetParameter", arn("ssm", "parameter/other/etcd/ca")),
+            (
+                "autoscaling:DeleteAutoScalingGroup",
+                arn("autoscaling", "autoScalingGroup:8-4:autoScalingGroupName/other-worker"),
+            ),
+        ):
             self.assertFalse(allows(self.policy, action, resource), action)
 
 
@@ -147,8 +193,9 @@ class CommandTest(unittest.TestCase):
     def setUp(self):
         self.cluster = cluster.Cluster("http://127.0.0.1:9", ACCOUNT, cluster.TWELVE)
         self.addCleanup(self.cluster.close)
-        self.cluster.terrace.environment = {name: value for name, value in self.cluster.terrace.environment.items()
-                                            if not name.startswith("AWS_")}
+        self.cluster.terrace.environment = {
+            name: value for name, value in self.cluster.terrace.environment.items() if not name.startswith("AWS_")
+        }
 
     def permissions(self, *arguments):
         return self.cluster.terrace("permissions", *arguments)
@@ -172,7 +219,9 @@ class CommandTest(unittest.TestCase):
         self.assertNotIn("ec2:CreateVpc", actions_of(json.loads(self.permissions("-only", "efs"))))
 
     def test_a_policy_that_is_too_large_says_so_beside_it_and_is_split(self):
-        self.assertRegex(self.permissions("all"), r"\nThis policy has \d+ characters, and the limit for a managed policy is 6144")
+        self.assertRegex(
+            self.permissions("all"), r"\nThis policy has \d+ characters, and the limit for a managed policy is 6144"
+        )
         [whole] = documents_in(self.permissions("all").partition("\nThis policy")[0])
         self.assertGreater(size(whole), LIMIT)
         parts = documents_in(self.permissions("-split", "all"))
@@ -192,7 +241,9 @@ class CommandTest(unittest.TestCase):
     def test_a_type_that_terrace_does_not_have_is_an_error(self):
         (self.cluster.directory / "stacks" / "vpc" / "more.tf").write_text('resource "aws_vpn_gateway" "this" {}\n')
         said = " ".join(self.cluster.terrace("permissions", "vpc", expect=1).replace("│", " ").split())
-        self.assertIn("stacks/vpc/aws_vpn_gateway.this uses aws_vpn_gateway, which is not a built-in resource type", said)
+        self.assertIn(
+            "stacks/vpc/aws_vpn_gateway.this uses aws_vpn_gateway, which is not a built-in resource type", said
+        )
 
     def test_without_an_account_every_account_fits(self):
         values = self.cluster.directory / "cluster.tfvars"
@@ -202,8 +253,10 @@ class CommandTest(unittest.TestCase):
     def test_names_in_other_partitions(self):
         values = self.cluster.directory / "cluster.tfvars"
         text = values.read_text()
-        for region, partition, ec2 in (("cn-north-1", "aws-cn", {"ec2.amazonaws.com", "ec2.amazonaws.com.cn"}),
-                                       ("us-gov-west-1", "aws-us-gov", {"ec2.amazonaws.com"})):
+        for region, partition, ec2 in (
+            ("cn-north-1", "aws-cn", {"ec2.amazonaws.com", "ec2.amazonaws.com.cn"}),
+            ("us-gov-west-1", "aws-us-gov", {"ec2.amazonaws.com"}),
+        ):
             values.write_text(text.replace(world.REGION, region))
             printed = self.permissions("-split", "all")
             self.assertEqual(set(re.findall(r'"arn:([a-z-]+):', printed)), {partition})

@@ -5,6 +5,7 @@ fixtures/released/RELEASE.json.gz holds every request that the release sent whil
 that it wrote. The requests are replayed on an emulator with the same random seed, so every object gets its old id.
 
 To record them: released_test.py --record PROGRAM RELEASE"""
+
 import base64
 import gzip
 import http.client
@@ -63,7 +64,13 @@ def record(program, release):
             file.write(VALUES)
 
         def run(*arguments):
-            subprocess.run([program, *arguments], cwd=directory, env=world.environment(proxy.endpoint), check=True, stdin=subprocess.DEVNULL)
+            subprocess.run(
+                [program, *arguments],
+                cwd=directory,
+                env=world.environment(proxy.endpoint),
+                check=True,
+                stdin=subprocess.DEVNULL,
+            )
 
         run("up", "-auto-approve", "all")
         run("session", "lock")
@@ -86,7 +93,7 @@ class Released(unittest.TestCase):
         seed(moto)
         connection = http.client.HTTPConnection(moto.host, moto.port)
         self.addCleanup(connection.close)
-        for method, path, headers, body in recorded["sent"][:then["requests"]]:
+        for method, path, headers, body in recorded["sent"][: then["requests"]]:
             connection.request(method, path, base64.b64decode(body), headers)
             connection.getresponse().read()
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
@@ -113,8 +120,11 @@ class Released(unittest.TestCase):
         groups = world.session(terrace.environment["AWS_ENDPOINT_URL"])("autoscaling")
 
         def worker_versions() -> tuple[str, list[str]]:
-            group, = groups.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])["AutoScalingGroups"]
-            return group["LaunchTemplate"]["Version"], [each["LaunchTemplate"]["Version"] for each in group["Instances"]]
+            (group,) = groups.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])["AutoScalingGroups"]
+            return group["LaunchTemplate"]["Version"], [
+                each["LaunchTemplate"]["Version"] for each in group["Instances"]
+            ]
+
         terrace("upgrade", "-auto-approve")
         terrace("up", "-auto-approve", "all")
         terrace("plan", "-detailed-exitcode", "all")

@@ -1,5 +1,6 @@
 """`terrace roll` of workers launches a new node before it terminates an old one, and rolls back if the first new node
 fails."""
+
 import json
 import time
 import unittest
@@ -19,7 +20,9 @@ class Roll(cluster.AppliedCase):
         self.first = self.nodes()
 
     def group(self):
-        return self.autoscaling.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])["AutoScalingGroups"][0]
+        return self.autoscaling.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])[
+            "AutoScalingGroups"
+        ][0]
 
     def nodes(self):
         return {instance["InstanceId"] for instance in self.group()["Instances"]}
@@ -33,8 +36,11 @@ class Roll(cluster.AppliedCase):
 
     def configure(self, word):
         """Pushes another configuration, at least a second after the last launch."""
-        launched = max(instance["LaunchTime"] for reservation in self.ec2.describe_instances(InstanceIds=list(self.nodes()))["Reservations"]
-                       for instance in reservation["Instances"])
+        launched = max(
+            instance["LaunchTime"]
+            for reservation in self.ec2.describe_instances(InstanceIds=list(self.nodes()))["Reservations"]
+            for instance in reservation["Instances"]
+        )
         until("a second has passed since the last launch", lambda: time.time() > launched.timestamp() + 1)
         cluster.node_file(self.cluster.directory, "worker", "etc/motd", word)
         self.terrace("config", "push", "-auto-approve", "worker")
@@ -47,9 +53,13 @@ class Roll(cluster.AppliedCase):
         before = self.configuration()
         self.configure("second")
         sizes = []
-        self.proxy.before = lambda _, request: sizes.append(self.size()) if request.operation == "TerminateInstanceInAutoScalingGroup" else None
+        self.proxy.before = lambda _, request: (
+            sizes.append(self.size()) if request.operation == "TerminateInstanceInAutoScalingGroup" else None
+        )
         events = [json.loads(line) for line in self.terrace("roll", "-auto-approve", "-json", "worker").splitlines()]
-        self.assertEqual([event["type"] for event in events if event["type"] != "wait"], ["plan", "add", "replace", "done"])
+        self.assertEqual(
+            [event["type"] for event in events if event["type"] != "wait"], ["plan", "add", "replace", "done"]
+        )
         self.assertEqual(sizes, [(2, 2)], "there were two nodes when the old one went")
         self.assertEqual((len(self.nodes()), self.nodes() & self.first, self.size()), (1, set(), (1, 2)))
 
@@ -57,7 +67,11 @@ class Roll(cluster.AppliedCase):
         self.terrace("roll", "-auto-approve", "-back", "worker")
         self.assertEqual((len(self.nodes()), self.nodes() & second, self.configuration()), (1, set(), before))
         self.assertIn("There is nothing to roll back to", self.terrace("roll", "-back", "worker", expect=1))
-        self.assertIn("module.nodes.aws_s3_object.node_config", self.terrace("plan", "-detailed-exitcode", "worker", expect=2), "the files ask for the second")
+        self.assertIn(
+            "module.nodes.aws_s3_object.node_config",
+            self.terrace("plan", "-detailed-exitcode", "worker", expect=2),
+            "the files ask for the second",
+        )
 
     def test_it_goes_back_where_the_first_new_node_does_not_register(self):
         self.register(*self.first)
@@ -70,10 +84,20 @@ class Roll(cluster.AppliedCase):
 
     def test_it_waits_for_the_tasks_of_a_node_that_went(self):
         def report(**running):
-            apps = [{"name": name, "state": "running", "services": [{"name": "web", "tasks": 2, "running": count}]} for name, count in running.items()]
-            self.s3.put_object(Bucket=BUCKET, Key="etcd/apps/status.json", Body=json.dumps({"time": "2026-01-01T00:00:00Z", "applications": apps}))
+            apps = [
+                {"name": name, "state": "running", "services": [{"name": "web", "tasks": 2, "running": count}]}
+                for name, count in running.items()
+            ]
+            self.s3.put_object(
+                Bucket=BUCKET,
+                Key="etcd/apps/status.json",
+                Body=json.dumps({"time": "2026-01-01T00:00:00Z", "applications": apps}),
+            )
+
         report(shop=2, broken=1)
-        self.proxy.before = lambda _, request: report(shop=1, broken=1) if request.operation == "TerminateInstanceInAutoScalingGroup" else None
+        self.proxy.before = lambda _, request: (
+            report(shop=1, broken=1) if request.operation == "TerminateInstanceInAutoScalingGroup" else None
+        )
         output = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=1).split())
         self.assertIn("tasks of shop have not started again", output)
 
@@ -81,9 +105,15 @@ class Roll(cluster.AppliedCase):
         """The swarm leader drains the node some seconds later. A stale report means that no leader runs, so the roll
         does not wait."""
         for age, expect in (0, 1), (600, 0):
-            report = {"time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age)), "applications": [], "instances": list(self.nodes())}
+            report = {
+                "time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age)),
+                "applications": [],
+                "instances": list(self.nodes()),
+            }
             self.s3.put_object(Bucket=BUCKET, Key="etcd/apps/status.json", Body=json.dumps(report))
-            output = " ".join(self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=expect).split())
+            output = " ".join(
+                self.terrace("roll", "-auto-approve", "-all", "-timeout=2s", "worker", expect=expect).split()
+            )
             self.assertEqual("still runs tasks" in output, expect == 1, output)
 
     def test_a_group_without_room_gets_some_for_the_time(self):

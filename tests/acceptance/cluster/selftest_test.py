@@ -1,5 +1,6 @@
 """Failures of `terrace selftest`, on an emulator whose instances do not boot, next to a cluster that it must not touch.
 tests/lab/selftest_labs.py runs it with real nodes."""
+
 import json
 import signal
 import subprocess
@@ -38,10 +39,12 @@ class Selftest(cluster.AppliedCase):
     def test_clean_removes_what_an_interrupt_or_a_kill_left(self) -> None:
         for how in (signal.SIGINT, signal.SIGKILL):
             with self.subTest(how=how), self.terrace.start("selftest", "-auto-approve") as selftest:
+
                 def stop(_: int, request: world.Request, how: int = how, process: subprocess.Popen = selftest) -> None:
                     if request.operation == "CreateLaunchTemplate":
                         self.proxy.after = None
                         process.send_signal(how)
+
                 self.proxy.after = stop
                 output = selftest.stdout.read()
                 self.assertEqual(selftest.wait(), 1 if how == signal.SIGINT else -how, output)
@@ -53,7 +56,9 @@ class Selftest(cluster.AppliedCase):
 
     def test_nothing_is_created_without_approval_or_in_an_account_that_cannot_launch(self) -> None:
         output = self.terrace("selftest", expect=1)
-        self.assertRegex(output, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created")
+        self.assertRegex(
+            output, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created"
+        )
         self.assert_nothing_is_left()
         self.moto.new_account(pending_verification=True)
         lines = self.terrace("selftest", "-auto-approve", "-json", expect=1).splitlines()
@@ -74,6 +79,7 @@ class Selftest(cluster.AppliedCase):
                 (self.folder / "cluster").mkdir(parents=True)
                 for path, text in files.items():
                     path.write_text(text)
+
         self.proxy.after = write_folder
         self.assertIn("was not cleaned up", self.terrace("selftest", "-auto-approve", expect=1))
         self.assertEqual({path: path.read_text() for path in files if path.exists()}, files)

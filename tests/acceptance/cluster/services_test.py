@@ -1,5 +1,6 @@
 """The stacks of shared services: load balancers that admiral depends on, the registry's certificate, and databases,
 in new directories and in those of d128274."""
+
 import gzip
 import io
 import json
@@ -19,8 +20,9 @@ SECOND_RELEASE = "d128274"
 
 def write_as_second_release(directory: pathlib.Path) -> None:
     """Replaces the platform's files in a new directory, and its record of them. The values stay."""
-    archive = subprocess.run(["git", "archive", SECOND_RELEASE, "platform"], cwd=world.ROOT,
-                             capture_output=True, check=True)
+    archive = subprocess.run(
+        ["git", "archive", SECOND_RELEASE, "platform"], cwd=world.ROOT, capture_output=True, check=True
+    )
     record = {}
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
         for member in files:
@@ -97,8 +99,12 @@ class Services(unittest.TestCase):
             hosts = re.findall(r"tls/ca-bundle.pem /etc/docker/certs.d/([^/]+)/", configuration)
             self.assertEqual(hosts, ["dockerhub.harbor.internal", "dockerhub.example.com"])
         for host in hosts:
-            subprocess.run(["openssl", "verify", "-CAfile", bundle, "-verify_hostname", host, "certs/site.pem"],
-                           cwd=self.cluster.directory, check=True, capture_output=True)
+            subprocess.run(
+                ["openssl", "verify", "-CAfile", bundle, "-verify_hostname", host, "certs/site.pem"],
+                cwd=self.cluster.directory,
+                check=True,
+                capture_output=True,
+            )
 
         # A named load balancer that was never created blocks nothing.
         self.name_balancers("dockerhub", "ci")
@@ -125,8 +131,11 @@ class Services(unittest.TestCase):
         terrace = world.Terrace(self.cluster.directory, world.environment(proxy.endpoint))
         terrace("up", "-auto-approve", "-var=rds_backup_days=1", "-var=rds_postgres_version=16", "rds")
         names = ("Engine", "EngineVersion", "BackupRetentionPeriod", "EngineLifecycleSupport")
-        sent = {tuple(each.parameters[name][0] for name in names)
-                for each in proxy.requests if each.operation == "CreateDBInstance"}
+        sent = {
+            tuple(each.parameters[name][0] for name in names)
+            for each in proxy.requests
+            if each.operation == "CreateDBInstance"
+        }
         off = "open-source-rds-extended-support-disabled"
         self.assertEqual(sent, {("postgres", "16", "1", off), ("mysql", "8.4", "1", off)})
 

@@ -1,5 +1,6 @@
 """`terrace backend` with several operators, several copies and failures. An older state never replaces a newer one, and
 a failed command changes nothing."""
+
 import json
 import pathlib
 import shutil
@@ -26,7 +27,9 @@ class SharedStatesTest(unittest.TestCase):
         """Copies the directory for another operator."""
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
         self.addCleanup(folder.cleanup)
-        other = shutil.copytree(self.cluster.directory, pathlib.Path(folder.name, "harbor"), ignore=shutil.ignore_patterns(*without))
+        other = shutil.copytree(
+            self.cluster.directory, pathlib.Path(folder.name, "harbor"), ignore=shutil.ignore_patterns(*without)
+        )
         return world.Terrace(other, self.first.environment)
 
     def stored(self, stack="vpc"):
@@ -48,14 +51,19 @@ class SharedStatesTest(unittest.TestCase):
         self.change(self.first)
         newest = self.stored()
         output = second("backend", "s3", "-auto-approve")
-        self.assertRegex(output, rf"vpc +\d+ objects, not copied: the state there is newer \(serial {newest['serial']}, this one has \d+\)")
+        self.assertRegex(
+            output,
+            rf"vpc +\d+ objects, not copied: the state there is newer \(serial {newest['serial']}, this one has \d+\)",
+        )
         self.assertEqual(self.stored(), newest)
         self.assertFalse(pathlib.Path(second.directory, "stacks/vpc/terraform.tfstate").exists())
         self.assertTrue(pathlib.Path(second.directory, "stacks/vpc/terraform.tfstate.backup").exists())
         self.first("plan", "-detailed-exitcode", "-only", "vpc")
         # This operator has the new files, but still has the old states next to them.
         third = self.copy(".terraform")
-        (third_state := pathlib.Path(third.directory, "stacks/vpc/terraform.tfstate")).write_text(json.dumps({**newest, "serial": 1, "resources": []}))
+        (third_state := pathlib.Path(third.directory, "stacks/vpc/terraform.tfstate")).write_text(
+            json.dumps({**newest, "serial": 1, "resources": []})
+        )
         self.assertIn("terrace init", third("plan", "-only", "vpc", expect=1))
         third("init", "-force-copy")
         self.assertFalse(third_state.exists())
@@ -78,7 +86,9 @@ class SharedStatesTest(unittest.TestCase):
         self.first("backend", "s3", "-auto-approve")
         clone = self.copy("*.tfstate", "*.tfstate.*", ".terraform")
         clone("backend", "local", "-auto-approve")
-        self.assertEqual(json.loads(pathlib.Path(clone.directory, "stacks/vpc/terraform.tfstate").read_text()), self.stored())
+        self.assertEqual(
+            json.loads(pathlib.Path(clone.directory, "stacks/vpc/terraform.tfstate").read_text()), self.stored()
+        )
         clone("plan", "-detailed-exitcode", "-only", "vpc")
         # The clone's state is now newer than the bucket's.
         self.change(clone)
@@ -89,10 +99,15 @@ class SharedStatesTest(unittest.TestCase):
         self.first("backend", "s3", "-auto-approve")
         proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(proxy.close)
-        terrace = world.Terrace(self.first.directory, {**self.first.environment, "AWS_ENDPOINT_URL": proxy.endpoint, "AWS_MAX_ATTEMPTS": "1"})
+        terrace = world.Terrace(
+            self.first.directory,
+            {**self.first.environment, "AWS_ENDPOINT_URL": proxy.endpoint, "AWS_MAX_ATTEMPTS": "1"},
+        )
         texts = self.texts(terrace.directory)
         rejected = (403, b"<Error><Code>AccessDenied</Code><Message>no</Message></Error>")
-        proxy.before = lambda _, request: rejected if request.method == "GET" and "vpc/terraform.tfstate" in request.path else None
+        proxy.before = lambda _, request: (
+            rejected if request.method == "GET" and "vpc/terraform.tfstate" in request.path else None
+        )
         terrace("backend", "local", "-auto-approve", expect=1)
         self.assertEqual(self.texts(terrace.directory), texts)
         proxy.before = None
@@ -106,7 +121,9 @@ class SharedStatesTest(unittest.TestCase):
         self.first("backend", "s3", "-auto-approve")
         config = pathlib.Path(self.cluster.folder.name, "aws")
         config.write_text("[work]\naws_access_key_id = AKIAIOSFODNN7EXAMPLE\naws_secret_access_key = x\n")
-        kept = {k: v for k, v in self.first.environment.items() if k not in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")}
+        kept = {
+            k: v for k, v in self.first.environment.items() if k not in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+        }
         terrace = world.Terrace(self.first.directory, {**kept, "AWS_SHARED_CREDENTIALS_FILE": str(config)})
         with open(self.cluster.directory / "cluster.tfvars", "a") as values:
             values.write('profile = "work"\n')

@@ -1,5 +1,6 @@
 """Terraform's commands in and around a cluster directory. Each works across the stacks, or names the command that does.
 The last lines report the failure and its cause."""
+
 import json
 import subprocess
 import unittest
@@ -39,11 +40,20 @@ class StacksTest(unittest.TestCase):
     def test_git_leaves_out_what_holds_secrets(self):
         names = ["stacks/vpc/tfplan", "a.tfplan", "a.plan", "core", "a.pem.tmp123", "stacks/vpc/terraform.tfstate"]
         subprocess.run(["git", "init", "-q"], cwd=self.directory, check=True)
-        self.assertEqual(subprocess.check_output(["git", "check-ignore", *names, "cluster.tfvars"], cwd=self.directory, text=True).split(), names)
+        self.assertEqual(
+            subprocess.check_output(
+                ["git", "check-ignore", *names, "cluster.tfvars"], cwd=self.directory, text=True
+            ).split(),
+            names,
+        )
 
     def test_small_slips_say_what_to_type(self):
-        for words, code, reported in (("etcd stauts", 127, 'Did you mean "status"?'), ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
-                                  ("plan -var worker", 1, "Invalid -var option"), ("-help", 0, "-no-color")):
+        for words, code, reported in (
+            ("etcd stauts", 127, 'Did you mean "status"?'),
+            ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
+            ("plan -var worker", 1, "Invalid -var option"),
+            ("-help", 0, "-no-color"),
+        ):
             self.assertIn(reported, self.terrace(*words.split(), expect=code))
 
     def test_validate_looks_at_every_stack(self):
@@ -60,9 +70,11 @@ class StacksTest(unittest.TestCase):
 
     def test_a_fault_in_a_shared_module_is_shown_once(self):
         module = self.directory / "modules/node-group/main.tf"  # etcd and the workers share it
-        module.write_text(module.read_text() + 'locals {\n  broken = nowhere.at.all[\n}\n')
+        module.write_text(module.read_text() + "locals {\n  broken = nowhere.at.all[\n}\n")
         output = self.terrace("validate", expect=1)
-        self.assertEqual(output.count("Error: "), len(json.loads(self.terrace("validate", "-json", expect=1))["diagnostics"]))
+        self.assertEqual(
+            output.count("Error: "), len(json.loads(self.terrace("validate", "-json", expect=1))["diagnostics"])
+        )
         self.assertEqual(output.count("modules/node-group/main.tf line"), 1, output)
 
     def test_commands_across_stacks_and_those_that_name_one(self):
@@ -75,11 +87,23 @@ class StacksTest(unittest.TestCase):
         vpc = self.terrace("vpc-id").strip()
         self.assertEqual(self.terrace("state", "list", f"-id={vpc}"), "vpc: aws_vpc.this\n")
         self.assertEqual(self.terrace("output", "-raw", "vpc", "vpc_id"), vpc)
-        for words in (["console"], ["providers"], ["modules"], ["import", "aws_vpc.this", "vpc-1"], ["taint", "aws_vpc.this"], ["state", "show", "aws_vpc.this"],
-                      ["state", "pull"], ["force-unlock", "1"]):
+        for words in (
+            ["console"],
+            ["providers"],
+            ["modules"],
+            ["import", "aws_vpc.this", "vpc-1"],
+            ["taint", "aws_vpc.this"],
+            ["state", "show", "aws_vpc.this"],
+            ["state", "pull"],
+            ["force-unlock", "1"],
+        ):
             with self.subTest(words=words):
                 output = " ".join(self.terrace(*words, expect=1).split())
-                self.assertRegex(output, rf"terrace -chdir=stacks/\w+ {words[0]}( -var-file=\S+)?{''.join(' ' + word for word in words[1:])}")
+                self.assertRegex(
+                    output,
+                    rf"terrace -chdir=stacks/\w+ {words[0]}( "
+                    rf"-var-file=\S+)?{''.join(' ' + word for word in words[1:])}",
+                )
                 self.terrace(*words, "-help")
         self.assertIn("aws_vpc.this", self.terrace("-chdir=stacks/vpc", "state", "show", "aws_vpc.this"))
 
@@ -98,19 +122,30 @@ class StacksTest(unittest.TestCase):
             self.assertIn("Total of all stacks", self.within("stacks/vpc")("plan", *names))
 
     def test_the_last_lines_say_what_failed_and_why(self):
-        self.add('resource "terraform_data" "no" {\n  lifecycle {\n    precondition {\n      condition     = var.region == ""\n'
-                 '      error_message = "Not in this region."\n    }\n  }\n}\n', "stacks/worker/more.tf")
+        self.add(
+            'resource "terraform_data" "no" {\n  lifecycle {\n    precondition {\n'
+            '      condition     = var.region == ""\n'
+            '      error_message = "Not in this region."\n    }\n  }\n}\n',
+            "stacks/worker/more.tf",
+        )
         lines = self.terrace("plan", "all", expect=1).splitlines()
-        self.assertEqual(lines[-2:], ["1 of 5 stacks could not be planned:", "  worker  Resource precondition failed: Not in this region."])
+        self.assertEqual(
+            lines[-2:],
+            ["1 of 5 stacks could not be planned:", "  worker  Resource precondition failed: Not in this region."],
+        )
 
     def test_what_needs_a_failed_stack_is_skipped(self):
         proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(proxy.close)
-        rejected = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
+        rejected = (
+            403,
+            b"<Response><Errors><Error><Code>UnauthorizedOperation</Code>"
+            b"<Message>no</Message></Error></Errors></Response>",
+        )
         proxy.before = lambda _, request: rejected if request.operation == "DescribeAvailabilityZones" else None
         terrace = world.Terrace(self.directory, {**self.terrace.environment, "AWS_ENDPOINT_URL": proxy.endpoint})
         output = terrace("plan", "all", expect=1)
-        last = output[output.rindex("could not be planned:"):]
+        last = output[output.rindex("could not be planned:") :]
         self.assertRegex(last, r"(?m)^  vpc +.*UnauthorizedOperation")
         self.assertEqual([line.split()[1:] for line in last.splitlines()[2:]], [["depends", "on", "vpc"]] * 2, last)
         self.assertNotIn("launch_template", output)  # nothing is planned from unknown outputs
@@ -121,7 +156,11 @@ class StacksTest(unittest.TestCase):
         self.addCleanup(self.terrace, "down", "-auto-approve", "-only", "vpc")
         proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(proxy.close)
-        rejected = (403, b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>")
+        rejected = (
+            403,
+            b"<Response><Errors><Error><Code>UnauthorizedOperation</Code>"
+            b"<Message>no</Message></Error></Errors></Response>",
+        )
         proxy.before = lambda _, request: rejected if request.operation == "DescribeVpcs" else None
         terrace = world.Terrace(self.directory, {**self.terrace.environment, "AWS_ENDPOINT_URL": proxy.endpoint})
         output = terrace("plan", "vpc", expect=1)
@@ -139,14 +178,23 @@ class StacksTest(unittest.TestCase):
         output = self.terrace("status", expect=1)
         self.assertRegex(output, r"(?m)^vpc +- +cannot be read$")
         self.assertRegex(output, r"(?m)^s3 +- +never created$")
-        self.assertEqual({each["name"]: each["status"] for each in json.loads(self.quiet("status", "-json"))["stacks"]}["vpc"], "cannot be read")
+        self.assertEqual(
+            {each["name"]: each["status"] for each in json.loads(self.quiet("status", "-json"))["stacks"]}["vpc"],
+            "cannot be read",
+        )
         self.assertNotIn("never created", self.terrace("vpc-id", expect=1))
         self.assertIn("vpc", self.terrace("state", "list", expect=1).splitlines()[-1])
 
     def quiet(self, *arguments):
         """Returns only the standard output."""
-        return subprocess.run([self.terrace.program, *arguments], cwd=self.directory, env=self.terrace.environment, text=True,
-                              capture_output=True, timeout=60).stdout
+        return subprocess.run(
+            [self.terrace.program, *arguments],
+            cwd=self.directory,
+            env=self.terrace.environment,
+            text=True,
+            capture_output=True,
+            timeout=60,
+        ).stdout
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
 """`terrace upgrade` of directories that the first release wrote. That release's files come from git."""
+
 import io
 import pathlib
 import subprocess
@@ -14,7 +15,9 @@ FIRST = "83f99f6"
 
 def write_as_first_release(directory):
     """Writes the directory as `terrace new harbor` of that release did."""
-    archive = subprocess.run(["git", "archive", FIRST, "platform"], cwd=world.ROOT, capture_output=True, check=True).stdout
+    archive = subprocess.run(
+        ["git", "archive", FIRST, "platform"], cwd=world.ROOT, capture_output=True, check=True
+    ).stdout
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         for member in files:
             if member.isfile():
@@ -22,14 +25,19 @@ def write_as_first_release(directory):
                 text = files.extractfile(member).read().decode()
                 if path.parts[0] == "cluster":
                     path = path.relative_to("cluster")
-                    text = (text.replace("@CLUSTER_NAME@", "harbor").replace("@REGION@", world.REGION)
-                            .replace('"@ALLOW_SSH_CIDR@"', '["198.51.100.7/32"]'))
+                    text = (
+                        text.replace("@CLUSTER_NAME@", "harbor")
+                        .replace("@REGION@", world.REGION)
+                        .replace('"@ALLOW_SSH_CIDR@"', '["198.51.100.7/32"]')
+                    )
                 pathlib.Path(directory, path).parent.mkdir(parents=True, exist_ok=True)
                 pathlib.Path(directory, path).write_text(text)
 
 
 def contents(directory):
-    return {path.relative_to(directory): path.read_bytes() for path in pathlib.Path(directory).rglob("*") if path.is_file()}
+    return {
+        path.relative_to(directory): path.read_bytes() for path in pathlib.Path(directory).rglob("*") if path.is_file()
+    }
 
 
 class Upgrade(unittest.TestCase):
@@ -50,13 +58,14 @@ class Upgrade(unittest.TestCase):
 
     def test_an_untouched_directory_becomes_as_a_new_one(self):
         before = contents(self.directory)
-        self.assertIn("+variable \"image_days\" {", self.terrace("upgrade", "-dry-run"))
+        self.assertIn('+variable "image_days" {', self.terrace("upgrade", "-dry-run"))
         self.assertIn("Nothing was changed", self.terrace("upgrade", expect=1))  # there is no input
         self.assertEqual(contents(self.directory), before)
 
         self.terrace("upgrade", "-auto-approve")
-        world.Terrace(self.folder, world.environment("http://127.0.0.1:9"))("new", "other/harbor", "-region", world.REGION,
-                                                                            "-allow-ssh-cidr", "198.51.100.7/32")
+        world.Terrace(self.folder, world.environment("http://127.0.0.1:9"))(
+            "new", "other/harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32"
+        )
         upgraded, new = contents(self.directory), contents(self.folder / "other" / "harbor")
         values = pathlib.Path("cluster.tfvars")
         # An existing cluster keeps its names and TLS versions, and still runs no containers.
@@ -79,11 +88,16 @@ class Upgrade(unittest.TestCase):
 
     def test_edits_stay_and_conflicts_are_named(self):
         self.change("stacks/vpc/main.tf", "  enable_dns_support   = true\n", "  enable_dns_support   = true # ours\n")
-        self.change("stacks/worker/variables.tf", "the applications'.\"\n  type = object({\n    root   = optional(number, 12)",
-                    "the applications'.\"\n  type = object({\n    root   = optional(number, 20)")
-        self.change("cluster.tfvars", '# etcd_disk_gib      = { root = 12,', 'etcd_disk_gib      = { root = 30,')
+        self.change(
+            "stacks/worker/variables.tf",
+            "the applications'.\"\n  type = object({\n    root   = optional(number, 12)",
+            "the applications'.\"\n  type = object({\n    root   = optional(number, 20)",
+        )
+        self.change("cluster.tfvars", "# etcd_disk_gib      = { root = 12,", "etcd_disk_gib      = { root = 30,")
         windows = self.directory / "stacks" / "iam" / "main.tf"
-        windows.write_bytes(windows.read_bytes().replace(b"  name = \"node\"\n", b"  name = \"node\" # ours\n").replace(b"\n", b"\r\n"))
+        windows.write_bytes(
+            windows.read_bytes().replace(b'  name = "node"\n', b'  name = "node" # ours\n').replace(b"\n", b"\r\n")
+        )
         (self.directory / "stacks" / "vpc" / "own.tf").write_text("# own\n")
         for path in sorted((self.directory / "stacks" / "rds").iterdir()):
             path.unlink()
@@ -91,28 +105,48 @@ class Upgrade(unittest.TestCase):
 
         output = self.terrace("upgrade", "-auto-approve", expect=1)
         self.assertIn("Some files have conflicts", output)
-        self.assertIn("  stacks/worker/variables.tf\n", output[output.index("Some files have conflicts"):].replace("│ ", ""))
+        self.assertIn(
+            "  stacks/worker/variables.tf\n", output[output.index("Some files have conflicts") :].replace("│ ", "")
+        )
         self.assertIn("enable_dns_support   = true # ours\n", (self.directory / "stacks/vpc/main.tf").read_text())
         self.assertIn("etcd_disk_gib      = { root = 30,", (self.directory / "cluster.tfvars").read_text())
         self.assertEqual((self.directory / "stacks/vpc/own.tf").read_text(), "# own\n")
         self.assertFalse((self.directory / "stacks/rds").exists())
-        self.assertIn(b"  name = \"node\" # ours\r\n", windows.read_bytes())
+        self.assertIn(b'  name = "node" # ours\r\n', windows.read_bytes())
         self.assertIn(b"StringLikeIfExists", windows.read_bytes())
         self.assertEqual(windows.read_bytes().count(b"\n"), windows.read_bytes().count(b"\r\n"))
 
         marked = self.directory / "stacks/worker/variables.tf"
-        self.assertIn("<<<<<<< yours\n    root   = optional(number, 20)\n=======\n    root   = optional(number, 16)\n>>>>>>> terrace upgrade\n",
-                      marked.read_text())
-        self.assertIn("stacks/worker/variables.tf still has lines that begin with <<<<<<<", " ".join(self.terrace("upgrade", expect=1).split()))
+        self.assertIn(
+            "<<<<<<< yours\n    root   = optional(number, 20)\n=======\n    root   = optional(number, 16)\n"
+            ">>>>>>> terrace upgrade\n",
+            marked.read_text(),
+        )
+        self.assertIn(
+            "stacks/worker/variables.tf still has lines that begin with <<<<<<<",
+            " ".join(self.terrace("upgrade", expect=1).split()),
+        )
         lines = marked.read_text().splitlines(keepends=True)
-        marked.write_text("".join(line for line in lines if not line.startswith(("<<<<<<<", "=======", ">>>>>>>")) and "16)" not in line))
+        marked.write_text(
+            "".join(
+                line for line in lines if not line.startswith(("<<<<<<<", "=======", ">>>>>>>")) and "16)" not in line
+            )
+        )
         self.assertIn("are up to date", self.terrace("upgrade"))
 
     def test_edits_follow_blocks_into_other_files(self):
         main = "modules/node-group/main.tf"
         self.change(main, '"everything outward"\n', '"everything outward" # ours\n')
         text = (self.directory / main).read_text()
-        self.change(main, text[text.index('resource "aws_vpc_security_group_ingress_rule" "ssh"'):text.index('resource "aws_vpc_security_group_egress_rule"')], "")
+        self.change(
+            main,
+            text[
+                text.index('resource "aws_vpc_security_group_ingress_rule" "ssh"') : text.index(
+                    'resource "aws_vpc_security_group_egress_rule"'
+                )
+            ],
+            "",
+        )
         edited = (self.directory / main).read_text()
         self.terrace("upgrade", "-auto-approve")
         after = contents(self.directory)
@@ -147,8 +181,10 @@ class Upgrade(unittest.TestCase):
         destroyed = {line.split(": ")[1] for line in lines if "Destroying..." in line}
         # The image is no longer a resource. The rule for etcd's peers names a group, and is created before the old rule
         # is deleted.
-        rule, = {address for address in destroyed if "terraform_data.image" not in address}
-        self.assertRegex(rule, r'^module.nodes.aws_vpc_security_group_ingress_rule.vpc\["etcd peers"\] \(deposed object [0-9a-f]+\)$')
+        (rule,) = {address for address in destroyed if "terraform_data.image" not in address}
+        self.assertRegex(
+            rule, r'^module.nodes.aws_vpc_security_group_ingress_rule.vpc\["etcd peers"\] \(deposed object [0-9a-f]+\)$'
+        )
         self.terrace("plan", "-detailed-exitcode", *five, "route53", endpoint=moto.endpoint)
 
 

@@ -1,4 +1,5 @@
 """`terrace apps` and the applications controller, on a node with real etcd and a mock Docker Engine."""
+
 import json
 import os
 import re
@@ -42,7 +43,7 @@ class Applications(unittest.TestCase):
         cls.addClassCleanup(cls.folder.cleanup)
         cls.account = nodes.Account(cls.moto)
         cls.account.make_group("etcd", 1)
-        (instance, address), = cls.account.instances("etcd").items()
+        ((instance, address),) = cls.account.instances("etcd").items()
         cls.node = nodes.Node(cls.account, "etcd", instance, address, cls.folder.name, containers="10.240.0.0/13")
         cls.addClassCleanup(cls.node.close)
         cls.engine = apps_engine.Engine(cls.node.root, address)
@@ -67,8 +68,17 @@ class Applications(unittest.TestCase):
     def apps(self, *words, code=0, **more):
         """Runs `terrace apps WORDS...`, checks its exit code, and returns its output."""
         terrace = self.cluster.terrace
-        run = subprocess.run([terrace.program, "apps", *map(str, words)], cwd=terrace.directory, env=terrace.environment, text=True,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False, **{"input": "", **more})
+        run = subprocess.run(
+            [terrace.program, "apps", *map(str, words)],
+            cwd=terrace.directory,
+            env=terrace.environment,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=60,
+            check=False,
+            **{"input": "", **more},
+        )
         self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.output()[-3000:]}")
         return run.stdout
 
@@ -88,7 +98,7 @@ class Applications(unittest.TestCase):
     def test_the_life_of_an_application(self):
         self.until_published()
         folder = self.app("shop", SHOP, page__html="<h1>1</h1>", password__txt=PASSWORD, __env="IMAGE=nginx:1\n")
-        self.assertIn('terrace apps secret set shop token', self.fails(1, "deploy", folder))
+        self.assertIn("terrace apps secret set shop token", self.fails(1, "deploy", folder))
         self.apps("secret", "set", "shop", "token", input="first\n")
         self.apps("login", "registry.example.com", "ada", input=PASSWORD + "\n")
         out = self.apps("deploy", folder)
@@ -98,7 +108,9 @@ class Applications(unittest.TestCase):
         self.assertEqual((web["image"], web["environment"]), ("nginx:1", {"REGION": world.REGION, "COST": "5$"}))
         self.assertEqual([each["text"] for each in stack["configs"].values()], ["<h1>1</h1>"])
         self.assertIn("registry.example.com", stack["logins"]["auths"])
-        secrets = {each["Spec"]["Name"].split("_")[1]: each["Spec"]["Data"] for each in self.engine.objects["secrets"].values()}
+        secrets = {
+            each["Spec"]["Name"].split("_")[1]: each["Spec"]["Data"] for each in self.engine.objects["secrets"].values()
+        }
         self.assertEqual(secrets, {"password": "dGhlLXZlcnktc2VjcmV0LXBhc3N3b3Jk", "token": "Zmlyc3Q="})
 
         # Secrets are only in SSM: not in the bucket, on the node's disk or in its log.
@@ -113,7 +125,10 @@ class Applications(unittest.TestCase):
         # A changed secret is deployed at once. A bad version is rolled back as a whole.
         first = self.state("shop")["version"]
         self.apps("secret", "set", "shop", "token", input="second\n")
-        nodes.until("the new secret is in use", lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())})
+        nodes.until(
+            "the new secret is in use",
+            lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())},
+        )
         nodes.until("it runs again", lambda: self.state("shop")["state"] == "running")
         self.app("shop", SHOP, page__html="<h1>2</h1>", __env="IMAGE=bad:2\n")
         output = self.fails(1, "deploy", folder)
@@ -175,7 +190,9 @@ class Applications(unittest.TestCase):
         for compose, message in cases.items():
             self.assertIn(message, self.fails(1, "deploy", self.app("wrong", compose)))
         self.assertIn("It needs a compose.yaml", self.fails(1, "deploy", "stacks"))
-        self.assertIn('Invalid name "My_App"', self.fails(1, "deploy", self.app("My_App", "services: {web: {image: a}}")))
+        self.assertIn(
+            'Invalid name "My_App"', self.fails(1, "deploy", self.app("My_App", "services: {web: {image: a}}"))
+        )
         self.assertIn("There is no application none", self.fails(1, "status", "none"))
         self.assertIsNone(self.account.object("etcd/apps/wanted/wrong.json"))
         values = self.cluster.directory / "cluster.tfvars"

@@ -1,5 +1,6 @@
 """A lab's nodes form a swarm of real Docker Engines. An application keeps responding while the swarm's leader loses
 power. The other cases are in tests/lab/swarms.py, which ./terrace-dev lab-test runs."""
+
 import pathlib
 import tempfile
 
@@ -10,12 +11,17 @@ import swarm
 class Containers(lab.LabCase):
     def test_an_application_answers_while_the_leader_is_away(self):
         with tempfile.TemporaryDirectory(prefix="lab-") as folder:
-            image = swarm.save_image(pathlib.Path(folder, "web.tar"), "web:1", ["httpd"], {"etc/answer": b"version 1\n"})
+            image = swarm.save_image(
+                pathlib.Path(folder, "web.tar"), "web:1", ["httpd"], {"etc/answer": b"version 1\n"}
+            )
             one = swarm.Swarm("-size=3", "-workers=1", f"-preload={image}")
         self.addCleanup(one.close)
         # `lab up` has already waited for this.
         states = one.containers()
-        self.assertEqual(sorted((each["manager"], each["node"] != "") for each in states.values()), [(False, True)] + [(True, True)] * 3)
+        self.assertEqual(
+            sorted((each["manager"], each["node"] != "") for each in states.values()),
+            [(False, True)] + [(True, True)] * 3,
+        )
         for node in states:
             self.assertEqual(one.docker(node, "images", "--format={{.Repository}}:{{.Tag}}"), "web:1\n")
         before = one.identity()

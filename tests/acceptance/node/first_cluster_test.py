@@ -1,4 +1,5 @@
 """The README's first cluster in the most restricted account. tests/lab/health_labs.py covers the other accounts."""
+
 import first_cluster
 import lab
 

@@ -1,5 +1,6 @@
 """The two scripts with which the starter application ci builds images, run in a chroot with a mock of kaniko.
 tests/lab/swarm_apps.py runs them with kaniko and a registry."""
+
 import base64
 import faulthandler
 import json
@@ -39,10 +40,30 @@ class ImageBuilds(unittest.TestCase):
 
     def start(self, *words):
         """Starts a script as in a container: when its first process ends, the others end too."""
-        script = ('mount --bind /dev/null "$0/dev/null"; mkdir -p "$0/proc"; mount -t proc proc "$0/proc"; ip link set lo up; '
-                  'ip route add default via 127.0.0.7 dev lo; exec chroot "$0" /bin/sh "$@"')
-        process = subprocess.Popen(["unshare", "--map-root-user", "--mount", "--net", "--pid", "--kill-child", "sh", "-ec", script, self.root, *words],
-                                   env={"PATH": "/usr/sbin:/usr/bin:/bin", "DOCKER_CONFIG": "/kaniko"}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        script = (
+            'mount --bind /dev/null "$0/dev/null"; mkdir -p "$0/proc"; mount -t proc proc "$0/proc"; ip link set lo '
+            "up; "
+            'ip route add default via 127.0.0.7 dev lo; exec chroot "$0" /bin/sh "$@"'
+        )
+        process = subprocess.Popen(
+            [
+                "unshare",
+                "--map-root-user",
+                "--mount",
+                "--net",
+                "--pid",
+                "--kill-child",
+                "sh",
+                "-ec",
+                script,
+                self.root,
+                *words,
+            ],
+            env={"PATH": "/usr/sbin:/usr/bin:/bin", "DOCKER_CONFIG": "/kaniko"},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         self.enterContext(process)
         self.addCleanup(process.kill)
         return process
@@ -75,11 +96,18 @@ class ImageBuilds(unittest.TestCase):
 
     def test_an_aborted_job_stops_its_build(self):
         job, builder = self.running()
-        subprocess.run(["kill", pathlib.Path(f"/proc/{job.pid}/task/{job.pid}/children").read_text().strip()], check=True)
+        subprocess.run(
+            ["kill", pathlib.Path(f"/proc/{job.pid}/task/{job.pid}/children").read_text().strip()], check=True
+        )
         self.assertEqual((job.wait(), builder.wait(timeout=120)), (1, 0))
 
     def test_wrong_arguments(self):
-        for words, output in ([], "invalid image name"), (["--help"], "invalid image name"), (["a;b"], "invalid image name"), (["a:1", "/tmp"], "/tmp/Dockerfile is missing"):
+        for words, output in (
+            ([], "invalid image name"),
+            (["--help"], "invalid image name"),
+            (["a;b"], "invalid image name"),
+            (["a:1", "/tmp"], "/tmp/Dockerfile is missing"),
+        ):
             job = self.start("/build-image", *words)
             self.assertIn(output, job.communicate()[0])
             self.assertEqual(job.returncode, 1)

@@ -1,5 +1,6 @@
 """The platform's node policies are enough for the agent: an etcd node and a worker run with only their roles' policies,
 and AWS denies no request."""
+
 import datetime
 import json
 import os
@@ -22,9 +23,16 @@ class NodePoliciesTest(unittest.TestCase):
         self.addCleanup(self.folder.cleanup)
         iam = self.account.client("iam")
         for role, document in self.policies().items():
-            trust = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}]}
+            trust = {
+                "Version": "2012-10-17",
+                "Statement": [
+                    {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}
+                ],
+            }
             iam.create_role(RoleName=f"{nodes.CLUSTER}-{role}", AssumeRolePolicyDocument=json.dumps(trust))
-            iam.put_role_policy(RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node", PolicyDocument=json.dumps(document))
+            iam.put_role_policy(
+                RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node", PolicyDocument=json.dumps(document)
+            )
 
     def policies(self):
         """Returns the policies that `terrace up iam` creates, by role."""
@@ -34,25 +42,45 @@ class NodePoliciesTest(unittest.TestCase):
         self.addCleanup(made.close)
         made.terrace("up", "-auto-approve", "iam")
         iam = world.session(moto.endpoint)("iam")
-        return {role: iam.get_role_policy(RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node")["PolicyDocument"] for role in ("etcd", "worker")}
+        return {
+            role: iam.get_role_policy(RoleName=f"{nodes.CLUSTER}-{role}", PolicyName="node")["PolicyDocument"]
+            for role in ("etcd", "worker")
+        }
 
     def tag_image(self, role, image):
-        self.account.autoscaling.create_or_update_tags(Tags=[{
-            "ResourceId": f"{nodes.CLUSTER}-{role}", "ResourceType": "auto-scaling-group", "Key": "LaunchImage",
-            "Value": image, "PropagateAtLaunch": False}])
+        self.account.autoscaling.create_or_update_tags(
+            Tags=[
+                {
+                    "ResourceId": f"{nodes.CLUSTER}-{role}",
+                    "ResourceType": "auto-scaling-group",
+                    "Key": "LaunchImage",
+                    "Value": image,
+                    "PropagateAtLaunch": False,
+                }
+            ]
+        )
 
     def start(self, role, command, image=None):
         """Starts a node with the credentials of the role's instance profile."""
         self.account.make_group(role, 1)
         if image:
             self.tag_image(role, image)
-        (instance, address), = self.account.instances(role).items()
+        ((instance, address),) = self.account.instances(role).items()
         node = nodes.Node(self.account, role, instance, address, self.folder.name)
         self.addCleanup(node.close)
-        key = self.account.client("sts").assume_role(RoleArn=f"arn:aws:iam::{world.ACCOUNT}:role/{nodes.CLUSTER}-{role}", RoleSessionName=instance)["Credentials"]
-        node.metadata.documents["/latest/meta-data/iam/security-credentials/node"] = json.dumps({
-            "Code": "Success", "Type": "AWS-HMAC", "AccessKeyId": key["AccessKeyId"], "SecretAccessKey": key["SecretAccessKey"], "Token": key["SessionToken"],
-            "Expiration": "2099-01-01T00:00:00Z"})
+        key = self.account.client("sts").assume_role(
+            RoleArn=f"arn:aws:iam::{world.ACCOUNT}:role/{nodes.CLUSTER}-{role}", RoleSessionName=instance
+        )["Credentials"]
+        node.metadata.documents["/latest/meta-data/iam/security-credentials/node"] = json.dumps(
+            {
+                "Code": "Success",
+                "Type": "AWS-HMAC",
+                "AccessKeyId": key["AccessKeyId"],
+                "SecretAccessKey": key["SecretAccessKey"],
+                "Token": key["SessionToken"],
+                "Expiration": "2099-01-01T00:00:00Z",
+            }
+        )
         node.start(command, path=os.environ["PATH"])
         return node
 
@@ -66,8 +94,12 @@ class NodePoliciesTest(unittest.TestCase):
         worker = self.start("worker", "run")
         nodes.until("the worker reaches etcd", worker.healthy)
         self.assertTrue(self.account.object("etcd/initial-cluster"))
-        metrics = dict(nodes.until("the images were read", lambda: re.findall(
-            r"(?m)^terraced_image_(\S+) (\S+)$", etcd.page("/metrics")[1])))
+        metrics = dict(
+            nodes.until(
+                "the images were read",
+                lambda: re.findall(r"(?m)^terraced_image_(\S+) (\S+)$", etcd.page("/metrics")[1]),
+            )
+        )
         age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(image["CreationDate"])
         self.assertAlmostEqual(float(metrics.pop('age_seconds{group="etcd"}')), age.total_seconds(), delta=600)
         self.assertEqual(metrics, {'available{group="etcd"}': "1", 'available{group="admiral"}': "0"})

@@ -1,5 +1,6 @@
 """After an interrupted replacement, the next refresh finds that the deposed objects, the current one or all are
 gone."""
+
 import copy
 import itertools
 import json
@@ -9,7 +10,9 @@ import unittest
 
 import world
 
-FILE = 'resource "local_file" "it" {\n filename = "new"\n content = "x"\n lifecycle { create_before_destroy = true }\n}\n'
+FILE = (
+    'resource "local_file" "it" {\n filename = "new"\n content = "x"\n lifecycle { create_before_destroy = true }\n}\n'
+)
 RUNS = (
     [("apply", "-auto-approve")],
     [("apply", "-auto-approve", "-refresh-only")],
@@ -43,8 +46,11 @@ class Deposed(unittest.TestCase):
                     (folder / name).write_text("x")
                 for command in commands:
                     terrace(*command)
-                stored = {one["attributes"]["filename"]
-                          for resource in json.loads(path.read_text())["resources"] for one in resource["instances"]}
+                stored = {
+                    one["attributes"]["filename"]
+                    for resource in json.loads(path.read_text())["resources"]
+                    for one in resource["instances"]
+                }
                 self.assertEqual(stored, {file.name for file in folder.iterdir()} & {"new", "0000000a", "0000000b"})
 
 

@@ -1,4 +1,5 @@
 """Terraform's flags, commands and variables that scripts, wrappers and hooks rely on."""
+
 import json
 import os
 import pathlib
@@ -24,14 +25,33 @@ class FlagsTest(unittest.TestCase):
         path.write_text(text)
 
     def piped(self, text, *arguments):
-        return subprocess.run([self.terrace.program, *arguments], cwd=self.directory, env=self.terrace.environment, input=text, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
+        return subprocess.run(
+            [self.terrace.program, *arguments],
+            cwd=self.directory,
+            env=self.terrace.environment,
+            input=text,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=60,
+        )
 
     def test_flags_that_concern_nothing_here_are_taken(self):
         self.write('resource "terraform_data" "a" {}\n')
-        for words in (["init", "-plugin-dir=plugins"], ["init", "-ignore-remote-version"], ["init", "-test-directory=tests"], ["get", "-test-directory=tests"],
-                      ["validate", "-no-tests"], ["validate", "."], ["graph", "-type=plan"], ["graph", "-draw-cycles"], ["console", "-plan"],
-                      ["providers", "lock", "-platform=linux_amd64", "-platform=darwin_arm64"], ["state", "list"], ["modules"]):
+        for words in (
+            ["init", "-plugin-dir=plugins"],
+            ["init", "-ignore-remote-version"],
+            ["init", "-test-directory=tests"],
+            ["get", "-test-directory=tests"],
+            ["validate", "-no-tests"],
+            ["validate", "."],
+            ["graph", "-type=plan"],
+            ["graph", "-draw-cycles"],
+            ["console", "-plan"],
+            ["providers", "lock", "-platform=linux_amd64", "-platform=darwin_arm64"],
+            ["state", "list"],
+            ["modules"],
+        ):
             with self.subTest(words=words):
                 if words[0] == "state":
                     self.terrace("apply", "-auto-approve")
@@ -47,7 +67,9 @@ class FlagsTest(unittest.TestCase):
 
     def test_the_first_line_of_the_version_is_terraforms(self):
         name, version = re.match(r"(\S+) v(\d+\.\d+\.\d+)", self.terrace("--version")).groups()
-        self.assertEqual((name, version), ("Terraform", json.loads(self.terrace("version", "-json"))["terraform_version"]))
+        self.assertEqual(
+            (name, version), ("Terraform", json.loads(self.terrace("version", "-json"))["terraform_version"])
+        )
 
     def test_arguments_in_the_environment_belong_to_their_subcommand(self):
         self.write('resource "terraform_data" "a" {}\n')
@@ -59,11 +81,15 @@ class FlagsTest(unittest.TestCase):
         self.terrace("plan", "-destroy", expect=2)
 
     def test_variables_without_a_value_are_asked_for(self):
-        self.write('variable "region" {\n  description = "Where to build"\n}\nvariable "names" {\n  type = list(string)\n}\n'
-                   'output "all" {\n  value = "${var.region} ${join(",", var.names)}"\n}\n')
+        self.write(
+            'variable "region" {\n  description = "Where to build"\n}\nvariable "names" {\n  type = list(string)\n}\n'
+            'output "all" {\n  value = "${var.region} ${join(",", var.names)}"\n}\n'
+        )
         done = self.piped('["x", "y"]\neu-west-1\nyes\n', "apply")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertLess(done.stdout.index("var.names\n"), done.stdout.index("var.region\n  Where to build\n\n  Enter a value: "))
+        self.assertLess(
+            done.stdout.index("var.names\n"), done.stdout.index("var.region\n  Where to build\n\n  Enter a value: ")
+        )
         self.assertEqual(self.terrace("output", "-raw", "all"), "eu-west-1 x,y")
         for words, variables in ((["-input=false"], {}), ([], {"TF_INPUT": "0"}), (["-json"], {})):
             terrace = world.Terrace(self.directory, {**self.terrace.environment, **variables})
@@ -72,9 +98,16 @@ class FlagsTest(unittest.TestCase):
             self.assertNotIn("Enter a value", output)
 
     def test_a_secret_is_asked_for_without_an_echo(self):
-        self.write('variable "password" {\n  sensitive = true\n}\noutput "length" {\n  value = nonsensitive(length(var.password))\n}\n')
-        pid, terminal = world.at_terminal(self.directory, self.terrace.program, ["terrace", "apply", "-auto-approve"],
-                                          {**self.terrace.environment, "TERM": "xterm"})
+        self.write(
+            'variable "password" {\n  sensitive = true\n}\noutput "length" {\n'
+            "  value = nonsensitive(length(var.password))\n}\n"
+        )
+        pid, terminal = world.at_terminal(
+            self.directory,
+            self.terrace.program,
+            ["terrace", "apply", "-auto-approve"],
+            {**self.terrace.environment, "TERM": "xterm"},
+        )
         seen = b""
         while select.select([terminal], [], [], 30)[0]:
             try:
@@ -88,12 +121,17 @@ class FlagsTest(unittest.TestCase):
         self.assertEqual(self.terrace("output", "-raw", "length"), "7")
 
     def test_blocks_are_written_for_what_is_imported(self):
-        self.write('import {\n  to = terraform_data.found\n  id = "0a1b2c3d"\n}\nresource "terraform_data" "other" {}\n')
+        self.write(
+            'import {\n  to = terraform_data.found\n  id = "0a1b2c3d"\n}\nresource "terraform_data" "other" {}\n'
+        )
         for path in ("found.tf", "elsewhere/found.txt"):
             (self.directory / "elsewhere").mkdir(exist_ok=True)
             self.assertIn("1 to import, 1 to add", self.terrace("plan", f"-generate-config-out={path}"))
-            self.assertIn('# __generated__ by terrace from "0a1b2c3d"\nresource "terraform_data" "found" {\n  input            = null\n',
-                          (self.directory / path).read_text())
+            self.assertIn(
+                '# __generated__ by terrace from "0a1b2c3d"\nresource "terraform_data" "found" {\n'
+                "  input            = null\n",
+                (self.directory / path).read_text(),
+            )
             self.assertIn("already exists", self.terrace("plan", f"-generate-config-out={path}", expect=1))
             if path == "found.tf":
                 self.terrace("plan")
@@ -104,9 +142,14 @@ class FlagsTest(unittest.TestCase):
         self.assertFalse((self.directory / "wrong.tf").exists())
 
     def test_only_instances_of_the_configuration_are_imported(self):
-        self.write('resource "terraform_data" "n" {\n  for_each = toset(["a"])\n}\nresource "terraform_data" "c" {\n  count = 1\n}\nresource "terraform_data" "s" {}\n')
+        self.write(
+            'resource "terraform_data" "n" {\n  for_each = toset(["a"])\n}\nresource "terraform_data" "c" {\n'
+            '  count = 1\n}\nresource "terraform_data" "s" {}\n'
+        )
         for address in ('terraform_data.n["b"]', "terraform_data.n", "terraform_data.c[1]", "terraform_data.s[0]"):
-            self.assertIn("Configuration for import target does not exist", self.terrace("import", address, "x", expect=1))
+            self.assertIn(
+                "Configuration for import target does not exist", self.terrace("import", address, "x", expect=1)
+            )
         for address in ('terraform_data.n["a"]', "terraform_data.c[0]", "terraform_data.s"):
             self.terrace("import", address, "x")
         self.assertIn("No changes", self.terrace("plan"))
@@ -125,14 +168,19 @@ class FlagsTest(unittest.TestCase):
             self.assertIn("No configuration files", self.terrace("plan", expect=1))
             self.assertIn("1 to destroy", self.terrace("plan", "-destroy"))
             output = self.terrace(*words)
-            self.assertIn("Destroy complete! Resources: 1 destroyed." if words[0] == "destroy" else "0 added, 0 changed, 1 destroyed.", output)
+            self.assertIn(
+                "Destroy complete! Resources: 1 destroyed."
+                if words[0] == "destroy"
+                else "0 added, 0 changed, 1 destroyed.",
+                output,
+            )
             (self.directory / "kept").rename(self.directory / "main.tf")
 
     def test_a_plan_is_for_its_workspace(self):
         self.write('resource "terraform_data" "a" {}\n')
         self.terrace("plan", "-out=tfplan")
         self.terrace("workspace", "new", "dev")
-        self.assertIn("\"default\" workspace", self.terrace("apply", "tfplan", expect=1))
+        self.assertIn('"default" workspace', self.terrace("apply", "tfplan", expect=1))
         self.terrace("workspace", "select", "default")
         self.terrace("apply", "tfplan")
 
@@ -146,7 +194,10 @@ class FlagsTest(unittest.TestCase):
 
     def test_shells_are_told_how_a_line_goes_on(self):
         def after(line, **more):
-            return world.Terrace(self.directory, {**self.terrace.environment, "COMP_LINE": line, **more})("terrace").split()
+            return world.Terrace(self.directory, {**self.terrace.environment, "COMP_LINE": line, **more})(
+                "terrace"
+            ).split()
+
         self.assertEqual(after("terrace pla"), ["plan"])
         self.assertEqual(after("terrace state p"), ["pull", "push"])
         self.assertIn("-detailed-exitcode", after("terrace plan -d"))
@@ -166,8 +217,13 @@ class FlagsTest(unittest.TestCase):
         terrace("-install-autocomplete")
         self.assertIn("Already installed", terrace("-install-autocomplete"))
         self.assertTrue((home / ".bashrc").is_symlink())
-        shown = subprocess.run(["bash", "--norc", "-c", "shopt -s expand_aliases; . ~/.bashrc; complete -p terrace"], env=terrace.environment, text=True,
-                               capture_output=True, check=True).stdout
+        shown = subprocess.run(
+            ["bash", "--norc", "-c", "shopt -s expand_aliases; . ~/.bashrc; complete -p terrace"],
+            env=terrace.environment,
+            text=True,
+            capture_output=True,
+            check=True,
+        ).stdout
         self.assertIn(self.terrace.program, shown)
         # A new user's zsh has not loaded the completion system.
         self.assertIn("$+functions[compdef]", (home / ".zshrc").read_text())
@@ -186,7 +242,10 @@ class FlagsTest(unittest.TestCase):
         self.assertIn("No outputs found", self.terrace("output", "-raw", "none"))  # exit code 0
         self.assertIn("+a = 1", self.piped("a=1\n", "fmt", "-diff", "-").stdout)
         self.assertIn("You didn't use the -out option", self.terrace("plan", "-destroy"))
-        self.assertNotIn("-out option", world.Terrace(self.directory, {**self.terrace.environment, "TF_IN_AUTOMATION": "1"})("plan", "-destroy"))
+        self.assertNotIn(
+            "-out option",
+            world.Terrace(self.directory, {**self.terrace.environment, "TF_IN_AUTOMATION": "1"})("plan", "-destroy"),
+        )
         self.assertIn("5s", self.terrace("plan", "-lock-timeout=5", expect=1))
         self.assertIn('Did you mean "list"?', self.terrace("state", "lst", expect=127))
         self.assertIn("-no-color", self.terrace("-help"))
@@ -194,7 +253,10 @@ class FlagsTest(unittest.TestCase):
         self.assertEqual([p["name"] for p in functions["substr"]["parameters"]], ["str", "offset", "length"])
         self.write('module "m" {\n  source = "./m"\n}\n', "more.tf")
         self.write("", "m/main.tf")
-        self.assertEqual(json.loads(self.terrace("modules", "-json")), {"format_version": "1.0", "modules": [{"key": "m", "source": "./m", "version": ""}]})
+        self.assertEqual(
+            json.loads(self.terrace("modules", "-json")),
+            {"format_version": "1.0", "modules": [{"key": "m", "source": "./m", "version": ""}]},
+        )
 
 
 if __name__ == "__main__":

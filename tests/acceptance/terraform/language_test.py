@@ -1,5 +1,6 @@
 """Features that Terraform and OpenTofu have added since 1.10, tested with an external provider that records each call
 (plugins_provider.py)."""
+
 import json
 import signal
 import unittest
@@ -37,12 +38,15 @@ class LanguageCase(plugins_test.PluginCase):
         """Returns the text of all plans and states on disk."""
         plan = self.folder / "run/saved"
         return "".join(path.read_text() for path in self.folder.glob("run/*.tfstate*")) + (
-            zlib.decompress(plan.read_bytes().split(b"\n", 1)[1]).decode() if plan.exists() else "")
+            zlib.decompress(plan.read_bytes().split(b"\n", 1)[1]).decode() if plan.exists() else ""
+        )
 
     def actions(self, *arguments):
         self.run_in("plan", "-out=saved", *arguments)
         changes = json.loads(self.run_in("show", "-json", "saved")).get("resource_changes", [])
-        return {each["address"].removeprefix("terraform_data."): " ".join(each["change"]["actions"]) for each in changes}
+        return {
+            each["address"].removeprefix("terraform_data."): " ".join(each["change"]["actions"]) for each in changes
+        }
 
     def existing(self, name):
         (self.folder / f"things/{name}-id.json").write_text(json.dumps({"name": name, "size": 1}))
@@ -62,7 +66,11 @@ class Ephemeral(LanguageCase):
         self.run_in("plan", "-detailed-exitcode")
 
     def test_variables_and_write_only_arguments_are_not_saved(self):
-        self.write('variable "p" {\n ephemeral = true\n default = "other"\n}\n' + thing("a", "token = var.p") + thing("b", 'token = lower("PLAIN-B")'))
+        self.write(
+            'variable "p" {\n ephemeral = true\n default = "other"\n}\n'
+            + thing("a", "token = var.p")
+            + thing("b", 'token = lower("PLAIN-B")')
+        )
         self.run_in("plan", "-out=saved", "-var=p=hunter-1")
         self.assertNotRegex(self.stored() + self.run_in("show", "-json", "saved"), "hunter|plain-b")
         self.assertIn("the plan file does not hold its value", self.run_in("apply", "saved", expect=1))
@@ -71,34 +79,54 @@ class Ephemeral(LanguageCase):
         self.run_in("plan", "-detailed-exitcode", "-var=p=hunter-3")
 
     def test_a_provider_gets_the_values_of_the_apply(self):
-        self.write(LEASE % "a" + thing("a", "provider = example.leased") + 'provider "example" {\n alias = "leased"\n folder = "../things"\n'
-                   ' key = "${terraform.applying}/${ephemeral.example_lease.a.token}"\n}\n')
+        self.write(
+            LEASE % "a"
+            + thing("a", "provider = example.leased")
+            + 'provider "example" {\n alias = "leased"\n folder = "../things"\n'
+            ' key = "${terraform.applying}/${ephemeral.example_lease.a.token}"\n}\n'
+        )
         for arguments in [], ["-destroy"]:
             self.apply(*arguments)
             (_, token), *rest = self.calls()[-3:]
             self.assertEqual(rest, [["apply", "a", "None", f"true/{token}"], ["close", token]])
 
     def test_waits_for_what_it_needs(self):
-        self.write(thing("a") + LEASE % "${example_thing.a.id}" + thing("b", "count = 2", "token = ephemeral.example_lease.a.token"))
+        self.write(
+            thing("a")
+            + LEASE % "${example_thing.a.id}"
+            + thing("b", "count = 2", "token = ephemeral.example_lease.a.token")
+        )
         self.apply()
         self.assertEqual([call[0] for call in self.calls()], ["apply", "open", "apply", "apply", "close"])
 
     def test_is_renewed_and_closed_after_errors(self):
-        self.write(LEASE % "short" + thing("a", "token = ephemeral.example_lease.a.token", 'behavior = "outlasting"') + thing("b", 'behavior = "half"'))
+        self.write(
+            LEASE % "short"
+            + thing("a", "token = ephemeral.example_lease.a.token", 'behavior = "outlasting"')
+            + thing("b", 'behavior = "half"')
+        )
         self.assertIn("ephemeral.example_lease.a: Renewing complete", self.apply(expect=1))
         self.assertEqual(self.calls()[-1][0], "close")
 
     def test_built_in(self):
-        self.write('ephemeral "random_password" "a" {\n length = 23\n special = false\n count = 2\n}\n' + thing("a", "token = ephemeral.random_password.a[1].result"))
+        self.write(
+            'ephemeral "random_password" "a" {\n length = 23\n special = false\n count = 2\n}\n'
+            + thing("a", "token = ephemeral.random_password.a[1].result")
+        )
         self.apply()
         self.assertRegex(self.calls()[0][2], "^[A-Za-z0-9]{23}$")
 
     def test_refusals(self):
-        for text, message in [(LEASE % "a" + thing("a", "color = ephemeral.example_lease.a.token"), "Invalid use of ephemeral value"),
-                              (LEASE % "a" + 'output "o" { value = ephemeral.example_lease.a.token }', "Ephemeral value not allowed"),
-                              (LEASE % "refused" + thing("a", "token = ephemeral.example_lease.a.token"), "No lease for you"),
-                              (thing("a", "token = ephemeral.example_lease.b.token"), 'An ephemeral resource "example_lease" "b" has not been declared'),
-                              ('ephemeral "example_lese" "a" {}', 'Did you mean "example_lease"?')]:
+        for text, message in [
+            (LEASE % "a" + thing("a", "color = ephemeral.example_lease.a.token"), "Invalid use of ephemeral value"),
+            (LEASE % "a" + 'output "o" { value = ephemeral.example_lease.a.token }', "Ephemeral value not allowed"),
+            (LEASE % "refused" + thing("a", "token = ephemeral.example_lease.a.token"), "No lease for you"),
+            (
+                thing("a", "token = ephemeral.example_lease.b.token"),
+                'An ephemeral resource "example_lease" "b" has not been declared',
+            ),
+            ('ephemeral "example_lese" "a" {}', 'Did you mean "example_lease"?'),
+        ]:
             self.write(text)
             self.assertIn(message, self.apply(expect=1))
         self.assertEqual(self.things(), {})
@@ -106,21 +134,36 @@ class Ephemeral(LanguageCase):
 
 class Providers(LanguageCase):
     def test_functions(self):
-        self.write(data("a", 'input = "x"') + 'output "o" { value = provider::example::shout("${terraform_data.a.output}y") }\n')
+        self.write(
+            data("a", 'input = "x"')
+            + 'output "o" { value = provider::example::shout("${terraform_data.a.output}y") }\n'
+        )
         self.assertIn('o = "XY"', self.apply())
-        for call, message in [('shout("")', 'Invalid value for "text" parameter: nothing to shout'), ("whisper(1)", "Unknown provider function")]:
+        for call, message in [
+            ('shout("")', 'Invalid value for "text" parameter: nothing to shout'),
+            ("whisper(1)", "Unknown provider function"),
+        ]:
             self.write('output "o" { value = provider::example::%s }\n' % call)
             self.assertIn(message, self.run_in("validate", expect=1))
 
     def test_import_by_identity_in_a_module(self):
         self.existing("a")
-        self.module('variable "identity" {}\nimport {\n to = example_thing.a\n identity = var.identity\n}\n' + thing("a"))
-        for identity, message, code in [("{}", '"uuid" is missing', 1), ('{ uuid = "a-id", x = 1 }', '"x" is not expected', 1), ('"a-id"', "must be an object", 1),
-                                        ('{ uuid = "b" }', "non-existent", 1), ('{ uuid = "a-id" }', "1 imported, 0 added, 0 changed", 0)]:
+        self.module(
+            'variable "identity" {}\nimport {\n to = example_thing.a\n identity = var.identity\n}\n' + thing("a")
+        )
+        for identity, message, code in [
+            ("{}", '"uuid" is missing', 1),
+            ('{ uuid = "a-id", x = 1 }', '"x" is not expected', 1),
+            ('"a-id"', "must be an object", 1),
+            ('{ uuid = "b" }', "non-existent", 1),
+            ('{ uuid = "a-id" }', "1 imported, 0 added, 0 changed", 0),
+        ]:
             self.write('module "m" {\n source = "./m"\n for_each = { k = %s }\n identity = each.value\n}\n' % identity)
             self.assertIn(message, self.apply(expect=code))
         address = 'module.m["k"].example_thing.a'
-        self.assertEqual(json.loads(self.run_in("state", "show", "-json", address))["resource"]["identity"], {"uuid": "a-id"})
+        self.assertEqual(
+            json.loads(self.run_in("state", "show", "-json", address))["resource"]["identity"], {"uuid": "a-id"}
+        )
         for command in ["show"], ["state", "show", address]:
             self.assertIn('id = "a-id"', self.run_in(*command))
 
@@ -139,6 +182,7 @@ class Lifecycle(LanguageCase):
     def test_destroy_false_destroys_nothing(self):
         def write(count, color):
             self.write(thing("a", f"count = {count}", f'color = "{color}"', "lifecycle { destroy = false }"))
+
         write(2, "red")
         self.apply()
         write(1, "blue")
@@ -150,7 +194,10 @@ class Lifecycle(LanguageCase):
 
     def test_prevent_destroy_from_a_variable(self):
         self.module('variable "keep" {}\n' + data("a", "lifecycle { prevent_destroy = var.keep }"))
-        self.write('variable "keep" { default = true }\nvariable "n" { default = 2 }\nmodule "m" {\n source = "./m"\n count = var.n\n keep = var.keep\n}\n')
+        self.write(
+            'variable "keep" { default = true }\nvariable "n" { default = 2 }\nmodule "m" {\n source = "./m"\n'
+            " count = var.n\n keep = var.keep\n}\n"
+        )
         self.apply()
         for way in "-destroy", "-var=n=1", "-replace=module.m[0].terraform_data.a":
             self.assertIn("Instance cannot be destroyed", self.run_in("plan", way, expect=1))
@@ -160,8 +207,13 @@ class Lifecycle(LanguageCase):
 
 class Options(LanguageCase):
     def test_exclude(self):
-        self.write(data("a") + data("b", "count = 2", "input = terraform_data.a.id") + data("c", "input = terraform_data.b[0].id") + data("d")
-                   + 'output "c" { value = terraform_data.c.id }\n')
+        self.write(
+            data("a")
+            + data("b", "count = 2", "input = terraform_data.a.id")
+            + data("c", "input = terraform_data.b[0].id")
+            + data("d")
+            + 'output "c" { value = terraform_data.c.id }\n'
+        )
         self.assertEqual(set(self.actions("-exclude=terraform_data.b")), {"a", "d"})
         self.assertEqual(set(self.actions("-exclude=terraform_data.b[1]")), {"a", "b[0]", "d"})
         self.run_in("apply", "saved")
@@ -190,15 +242,28 @@ class Options(LanguageCase):
         self.assertIn("Failed to open", self.apply("-json-into=no/such/file", expect=1))
         self.run_in("plan", "-json-into=lines")
         self.assertIn("terraform_data.a will be created", self.apply("-json-into=lines"))
-        self.assertEqual([json.loads(line)["type"] for line in (self.folder / "run/lines").read_text().splitlines()],
-                         ["version", "planned_change", "change_summary", "apply_start", "apply_complete", "change_summary", "outputs"])
+        self.assertEqual(
+            [json.loads(line)["type"] for line in (self.folder / "run/lines").read_text().splitlines()],
+            [
+                "version",
+                "planned_change",
+                "change_summary",
+                "apply_start",
+                "apply_complete",
+                "change_summary",
+                "outputs",
+            ],
+        )
         self.assertEqual(self.apply("-destroy", "-json-into=/dev/full").count("The file is incomplete"), 1)
 
     def test_variables_of_a_test_file(self):
         self.write('variable "v" { default = "none" }\noutput "o" { value = var.v }\n')
         check = 'run "%s" {\n assert {\n condition = output.o == "%s"\n error_message = "no"\n }\n}\n'
-        (self.folder / "run/a.tftest.hcl").write_text('variable "given" { type = number }\nvariables {\n v = "${run.one.o}-${var.w}"\n w = var.given + 1\n}\n'
-                                                     + check % ("one", "none") + check % ("two", "none-3"))
+        (self.folder / "run/a.tftest.hcl").write_text(
+            'variable "given" { type = number }\nvariables {\n v = "${run.one.o}-${var.w}"\n w = var.given + 1\n}\n'
+            + check % ("one", "none")
+            + check % ("two", "none-3")
+        )
         self.assertIn("2 passed", self.run_in("test", "-var=given=2"))
 
     def test_a_long_chain_keeps_its_order_in_a_small_state(self):
@@ -212,7 +277,10 @@ class Options(LanguageCase):
 
 class Sleeps(LanguageCase):
     def test_an_interrupt_ends_them(self):
-        for argument, command, word, left in ("create", "apply", "Creating", ""), ("destroy", "destroy", "Destroying", "time_sleep.a"):
+        for argument, command, word, left in (
+            ("create", "apply", "Creating", ""),
+            ("destroy", "destroy", "Destroying", "time_sleep.a"),
+        ):
             self.write(data("b") + f'resource "time_sleep" "a" {{\n  {argument}_duration = "1h"\n}}\n')
             self.apply(*([] if left else ["-target=terraform_data.b"]))
             process = self.start(command, "-auto-approve")

@@ -5,6 +5,7 @@ CASE".
 
 usage: module_tests_test.py            compare
        module_tests_test.py record     rewrite recorded.txt with the terraform on PATH"""
+
 import json
 import os
 import pathlib
@@ -40,7 +41,11 @@ def lines_of(output):
             place = f"{one['range']['filename']}:{one['range']['start']['line']}" if "range" in one else ""
             yield f"{one['severity']}: {one['summary']} ({place}): {one['detail']}"
         elif line["type"] in ("test_abstract", "test_summary", "test_file") or run.get("progress") == "complete":
-            yield line["@message"] + " " + line.get("test_run", line.get("test_file", line.get("test_summary", {}))).get("status", "")
+            yield (
+                line["@message"]
+                + " "
+                + line.get("test_run", line.get("test_file", line.get("test_summary", {}))).get("status", "")
+            )
 
 
 def printed(program, environment):
@@ -50,8 +55,16 @@ def printed(program, environment):
         found = {}
         for directory in sorted(pathlib.Path(folder).iterdir()):
             if program == "terraform":
-                subprocess.run([program, "init"], cwd=directory, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-            output = subprocess.run([program, "test", "-json"], cwd=directory, env=environment, stdout=subprocess.PIPE, text=True).stdout
+                subprocess.run(
+                    [program, "init"],
+                    cwd=directory,
+                    env=environment,
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                )
+            output = subprocess.run(
+                [program, "test", "-json"], cwd=directory, env=environment, stdout=subprocess.PIPE, text=True
+            ).stdout
             lines = [line.strip().replace("\n", " ") + "\n" for line in lines_of(output)]
             # Errors of a file that can't be read come in any order.
             found[directory.name] = "".join(lines if "test_file" in output else sorted(lines))
@@ -86,25 +99,38 @@ class ModuleTestsTest(unittest.TestCase):
 
     def test_the_text_and_the_report(self):
         text = self.run_tests("assertions", "-junit-xml=report.xml", "-filter=a.tftest.hcl", "-verbose", expect=1)
-        for line in ['  run "first"... pass', '  run "planned"... fail', '  run "skipped"... skip', "a.tftest.hcl... tearing down",
-                     "Failure! 3 passed, 2 failed, 1 skipped.", '    input  = "x"', 'Name is', "Wrong."]:
+        for line in [
+            '  run "first"... pass',
+            '  run "planned"... fail',
+            '  run "skipped"... skip',
+            "a.tftest.hcl... tearing down",
+            "Failure! 3 passed, 2 failed, 1 skipped.",
+            '    input  = "x"',
+            "Name is",
+            "Wrong.",
+        ]:
             (self.assertNotIn if line == "Name is" else self.assertIn)(line, text)
-        suite, = xml.etree.ElementTree.parse(self.folder / "assertions/report.xml").getroot()
-        self.assertEqual({name: suite.get(name) for name in ("name", "tests", "failures", "errors", "skipped")},
-                         {"name": "a.tftest.hcl", "tests": "6", "failures": "1", "errors": "1", "skipped": "1"})
+        (suite,) = xml.etree.ElementTree.parse(self.folder / "assertions/report.xml").getroot()
+        self.assertEqual(
+            {name: suite.get(name) for name in ("name", "tests", "failures", "errors", "skipped")},
+            {"name": "a.tftest.hcl", "tests": "6", "failures": "1", "errors": "1", "skipped": "1"},
+        )
         self.assertEqual(suite.find("testcase/failure").get("message"), "1 of 2 assertions failed: Wrong.")
         self.assertIn("n must be positive.", suite.find("testcase/error").text)
         self.assertIn("Unknown test file", self.run_tests("assertions", "-filter=other.tftest.hcl"))
 
     def test_mocked_providers_make_nothing(self):
-        self.write("mocks", main_tf="""
+        self.write(
+            "mocks",
+            main_tf="""
             resource "aws_s3_bucket" "b" { bucket = "b" }
             resource "random_pet" "real" {}
             resource "random_pet" "fake" { provider = random.fake }
             provider "random" { alias = "fake" }
             data "aws_caller_identity" "me" {}
             output "all" { value = [aws_s3_bucket.b.arn, data.aws_caller_identity.me.account_id, random_pet.fake.id] }
-            """.replace("            ", ""), a_tftest_hcl="""
+            """.replace("            ", ""),
+            a_tftest_hcl="""
             mock_provider "aws" {
               mock_data "aws_caller_identity" {
                 defaults = { account_id = "123456789012" }
@@ -126,11 +152,14 @@ class ModuleTestsTest(unittest.TestCase):
                 error_message = random_pet.real.id
               }
             }
-            """.replace("            ", ""))
+            """.replace("            ", ""),
+        )
         self.assertIn("Success! 1 passed, 0 failed.", self.run_tests("mocks"))
 
     def test_what_a_killed_test_made_goes_with_the_next(self):
-        self.write("killed", main_tf="""
+        self.write(
+            "killed",
+            main_tf="""
             resource "local_file" "a" {
               filename = "made.txt"
               content  = "x"
@@ -139,7 +168,9 @@ class ModuleTestsTest(unittest.TestCase):
               input = local_file.a.id
               provisioner "local-exec" { command = "test -e killed || { touch killed; kill -9 $PPID; }" }
             }
-            """.replace("            ", ""), a_tftest_hcl='run "a" {}')
+            """.replace("            ", ""),
+            a_tftest_hcl='run "a" {}',
+        )
         self.run_tests("killed", expect=-9)
         self.assertTrue((self.folder / "killed/made.txt").exists())
         self.assertIn("Success! 1 passed", self.run_tests("killed"))
@@ -150,6 +181,8 @@ class ModuleTestsTest(unittest.TestCase):
 if __name__ == "__main__":
     if sys.argv[1:] == ["record"]:
         stock = dict(os.environ, CHECKPOINT_DISABLE="1", TF_CLI_CONFIG_FILE=os.devnull)
-        (GOLDEN / "recorded.txt").write_text("".join(f">>> {case}\n{lines}" for case, lines in printed("terraform", stock).items()))
+        (GOLDEN / "recorded.txt").write_text(
+            "".join(f">>> {case}\n{lines}" for case, lines in printed("terraform", stock).items())
+        )
     else:
         unittest.main()

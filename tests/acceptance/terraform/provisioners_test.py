@@ -1,4 +1,5 @@
 """The provisioners file and remote-exec, against an SSH server that this test starts."""
+
 import asyncio
 import os
 import pathlib
@@ -14,7 +15,9 @@ import world
 
 async def run_command(process):
     """Runs the client's command in the local shell."""
-    shell = await asyncio.create_subprocess_shell(process.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    shell = await asyncio.create_subprocess_shell(
+        process.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+    )
     stdout, stderr = await shell.communicate(await process.stdin.read())
     process.stdout.write(stdout)  # before the exit, which closes the channel
     process.stderr.write(stderr)
@@ -30,6 +33,7 @@ class Files(asyncssh.SFTPServer):
 
 class Machine(asyncssh.SSHServer):
     """Accepts the user `core` with the test's key or password, and forwards connections like a bastion."""
+
     passed_on = []
 
     def begin_auth(self, username):
@@ -60,8 +64,17 @@ class ProvisionersTest(unittest.TestCase):
         threading.Thread(target=cls.loop.run_forever, daemon=True).start()
 
         async def listen():
-            return await asyncssh.create_server(Machine, "127.0.0.1", 0, server_host_keys=[host], authorized_client_keys=authorized,
-                                                process_factory=run_command, sftp_factory=Files, encoding=None)
+            return await asyncssh.create_server(
+                Machine,
+                "127.0.0.1",
+                0,
+                server_host_keys=[host],
+                authorized_client_keys=authorized,
+                process_factory=run_command,
+                sftp_factory=Files,
+                encoding=None,
+            )
+
         cls.server = asyncio.run_coroutine_threadsafe(listen(), cls.loop).result()
         cls.port = cls.server.sockets[0].getsockname()[1]
 
@@ -78,12 +91,19 @@ class ProvisionersTest(unittest.TestCase):
         self.there.mkdir()
 
     def terrace(self, *arguments, expect=0):
-        shown = world.Terrace(self.directory, {"PATH": os.environ["PATH"], "HOME": str(self.folder), "TMPDIR": str(self.directory / "tmp"),
-                                               "NO_COLOR": "1"})(*arguments, expect=expect)
+        shown = world.Terrace(
+            self.directory,
+            {
+                "PATH": os.environ["PATH"],
+                "HOME": str(self.folder),
+                "TMPDIR": str(self.directory / "tmp"),
+                "NO_COLOR": "1",
+            },
+        )(*arguments, expect=expect)
         self.assertEqual(list((self.directory / "tmp").iterdir()), [], "keys are left")
         return shown
 
-    def configure(self, provisioners, login="private_key = file(\"../key\")"):
+    def configure(self, provisioners, login='private_key = file("../key")'):
         (self.directory / "main.tf").write_text(f"""
 resource "terraform_data" "machine" {{
   input = "127.0.0.1"
@@ -102,7 +122,9 @@ resource "terraform_data" "machine" {{
     def test_files_and_scripts(self):
         (self.directory / "conf/inner").mkdir(parents=True)
         (self.directory / "conf/inner/a b.txt").write_text("x")
-        (self.directory / "script.sh").write_text("#!/bin/sh\r\n".replace("\r", "") + f"echo from a file >>{self.there}/log\n")
+        (self.directory / "script.sh").write_text(
+            "#!/bin/sh\r\n".replace("\r", "") + f"echo from a file >>{self.there}/log\n"
+        )
         self.configure(f"""
   provisioner "file" {{
     content     = "it's ${{self.output}}\\n"
@@ -139,7 +161,8 @@ resource "terraform_data" "machine" {{
 
     def test_a_password_and_a_bastion(self):
         Machine.passed_on.clear()
-        self.configure(f"""
+        self.configure(
+            f"""
   provisioner "remote-exec" {{
     connection {{
       password         = "open sesame"
@@ -151,19 +174,29 @@ resource "terraform_data" "machine" {{
     }}
     inline = ["touch {self.there}/done"]
   }}
-""", login="")
+""",
+            login="",
+        )
         self.assertNotIn("sesame", self.terrace("apply", "-auto-approve"))
         self.assertTrue((self.there / "done").exists())
         self.assertIn(("127.0.0.1", self.port), Machine.passed_on)
 
     def test_what_goes_wrong(self):
         for provisioner, login, words in [
-                ('inline = ["echo before; exit 7"]', None, "Process exited with status 7|exit status 7"),
-                ('script = "none.sh"', None, "failed to open script 'none.sh'"),
-                ('inline = ["true"]', 'host_key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIII"\n timeout = "1s"', "timeout - last error"),
-                ('inline = ["true"]', 'type = "winrm"', "only ssh")]:
+            ('inline = ["echo before; exit 7"]', None, "Process exited with status 7|exit status 7"),
+            ('script = "none.sh"', None, "failed to open script 'none.sh'"),
+            (
+                'inline = ["true"]',
+                'host_key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIIII"\n'
+                ' timeout = "1s"',
+                "timeout - last error",
+            ),
+            ('inline = ["true"]', 'type = "winrm"', "only ssh"),
+        ]:
             with self.subTest(words):
-                self.configure(f'  provisioner "remote-exec" {{\n    {provisioner}\n  }}\n', *([login] if login else []))
+                self.configure(
+                    f'  provisioner "remote-exec" {{\n    {provisioner}\n  }}\n', *([login] if login else [])
+                )
                 if login and "timeout" in login:
                     text = (self.directory / "main.tf").read_text().replace('    timeout     = "20s"\n', "")
                     (self.directory / "main.tf").write_text(text)

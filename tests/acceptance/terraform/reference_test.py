@@ -1,4 +1,5 @@
 """The generated pages in docs/ match the program, and shells complete its commands."""
+
 import os
 import pathlib
 import subprocess
@@ -11,7 +12,9 @@ REFERENCE = world.ROOT / "tools" / "reference"
 
 
 def reference(what, *more):
-    return subprocess.run([REFERENCE, what, os.environ["TERRACE"], *more], capture_output=True, text=True, check=True).stdout
+    return subprocess.run(
+        [REFERENCE, what, os.environ["TERRACE"], *more], capture_output=True, text=True, check=True
+    ).stdout
 
 
 class Reference(unittest.TestCase):
@@ -20,7 +23,9 @@ class Reference(unittest.TestCase):
     def test_pages_are_those_of_the_program(self):
         for what, page in (("commands", "commands.md"), ("types", "resource-types.md")):
             with self.subTest(page):
-                self.assertMultiLineEqual((world.ROOT / "docs" / page).read_text(), reference(what), "write it again: ./terrace-dev reference")
+                self.assertMultiLineEqual(
+                    (world.ROOT / "docs" / page).read_text(), reference(what), "write it again: ./terrace-dev reference"
+                )
 
     def test_bash_completes_commands_options_and_stacks(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -28,8 +33,13 @@ class Reference(unittest.TestCase):
             pathlib.Path(folder, "stacks", "vpc").mkdir(parents=True)
 
             def completed(*words):
-                script = f"source terrace.bash; COMP_WORDS=({' '.join(words)} ''); COMP_CWORD={len(words) - 1}; _terrace 2>/dev/null; echo ${{COMPREPLY[@]}}"
-                return subprocess.run(["bash", "-c", script], cwd=folder, capture_output=True, text=True, check=True).stdout.split()
+                script = (
+                    f"source terrace.bash; COMP_WORDS=({' '.join(words)} ''); COMP_CWORD={len(words) - 1}; "
+                    "_terrace 2>/dev/null; echo ${COMPREPLY[@]}"
+                )
+                return subprocess.run(
+                    ["bash", "-c", script], cwd=folder, capture_output=True, text=True, check=True
+                ).stdout.split()
 
             self.assertEqual(["state", "status"], completed("terrace", "stat"))
             self.assertEqual(["mv"], completed("terrace", "state", "m"))

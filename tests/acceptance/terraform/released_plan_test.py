@@ -2,6 +2,7 @@
 
 fixtures/released/plans/RELEASE/ holds the plan file and its state.
 To record them: released_plan_test.py --record PROGRAM RELEASE"""
+
 import json
 import pathlib
 import shutil
@@ -52,9 +53,17 @@ class ReleasedPlanTest(unittest.TestCase):
                 state = pathlib.Path(shutil.copyfile(release / "state.json", pathlib.Path(folder, "terraform.tfstate")))
                 terrace = world.Terrace(folder, world.environment("http://127.0.0.1:9"))
                 changes = json.loads(terrace("show", "-json", str(release / "saved")))["resource_changes"]
-                self.assertEqual({each["name"]: each["change"]["actions"] for each in changes},
-                                 {"same": ["no-op"], "updated": ["update"], "replaced": ["delete", "create"], "gone": ["delete"],
-                                  "new": ["create"], "last": ["create"]})
+                self.assertEqual(
+                    {each["name"]: each["change"]["actions"] for each in changes},
+                    {
+                        "same": ["no-op"],
+                        "updated": ["update"],
+                        "replaced": ["delete", "create"],
+                        "gone": ["delete"],
+                        "new": ["create"],
+                        "last": ["create"],
+                    },
+                )
                 self.assertEqual({each["provider_name"] for each in changes}, {"terraform.io/builtin/terraform"})
                 self.assertIn("3 added, 1 changed, 2 destroyed", terrace("apply", str(release / "saved")))
                 self.assertEqual(terrace("output", "-raw", "word"), "new")

@@ -1,4 +1,5 @@
 """Manual changes of a state: moves that Terraform accepts or rejects, other providers, pushes and other files."""
+
 import json
 import pathlib
 import tempfile
@@ -6,7 +7,7 @@ import unittest
 
 import world
 
-MAIN = '''
+MAIN = """
 resource "terraform_data" "one" {}
 resource "terraform_data" "b" {
   count = 3
@@ -21,9 +22,17 @@ module "n" {
 module "s" {
   source = "./m"
 }
-'''
-ADDRESSES = ["terraform_data.b[0]", "terraform_data.b[1]", "terraform_data.b[2]", "terraform_data.k[0]", "terraform_data.one",
-             'module.n["x"].terraform_data.i', 'module.n["y"].terraform_data.i', "module.s.terraform_data.i"]
+"""
+ADDRESSES = [
+    "terraform_data.b[0]",
+    "terraform_data.b[1]",
+    "terraform_data.b[2]",
+    "terraform_data.k[0]",
+    "terraform_data.one",
+    'module.n["x"].terraform_data.i',
+    'module.n["y"].terraform_data.i',
+    "module.s.terraform_data.i",
+]
 
 
 class StateTest(unittest.TestCase):
@@ -50,18 +59,26 @@ class StateTest(unittest.TestCase):
     def test_moves_that_terraform_makes(self):
         ids = self.ids()
         for source, target, gone, new in (
-                ("terraform_data.b", "terraform_data.bb", "terraform_data.b[2]", "terraform_data.bb[2]"),
-                ("terraform_data.k", "terraform_data.kk", "terraform_data.k[0]", "terraform_data.kk[0]"),
-                ("terraform_data.one", "terraform_data.two[0]", "terraform_data.one", "terraform_data.two[0]"),
-                ("terraform_data.b[1]", 'terraform_data.bb["z"]', "terraform_data.b[1]", 'terraform_data.bb["z"]'),
-                ("terraform_data.b[0]", "terraform_data.bb", "terraform_data.b[0]", "terraform_data.bb"),
-                ('module.n["x"]', "module.q", 'module.n["x"].terraform_data.i', "module.q.terraform_data.i"),
-                ("module.s", 'module.q["a"].module.z', "module.s.terraform_data.i", 'module.q["a"].module.z.terraform_data.i'),
-                ("module.s", "module.s.module.z", "module.s.terraform_data.i", "module.s.module.z.terraform_data.i")):
+            ("terraform_data.b", "terraform_data.bb", "terraform_data.b[2]", "terraform_data.bb[2]"),
+            ("terraform_data.k", "terraform_data.kk", "terraform_data.k[0]", "terraform_data.kk[0]"),
+            ("terraform_data.one", "terraform_data.two[0]", "terraform_data.one", "terraform_data.two[0]"),
+            ("terraform_data.b[1]", 'terraform_data.bb["z"]', "terraform_data.b[1]", 'terraform_data.bb["z"]'),
+            ("terraform_data.b[0]", "terraform_data.bb", "terraform_data.b[0]", "terraform_data.bb"),
+            ('module.n["x"]', "module.q", 'module.n["x"].terraform_data.i', "module.q.terraform_data.i"),
+            (
+                "module.s",
+                'module.q["a"].module.z',
+                "module.s.terraform_data.i",
+                'module.q["a"].module.z.terraform_data.i',
+            ),
+            ("module.s", "module.s.module.z", "module.s.terraform_data.i", "module.s.module.z.terraform_data.i"),
+        ):
             with self.subTest(source=source, target=target):
                 self.path.write_text(self.made)
                 output = self.terrace("state", "mv", source, target)
-                self.assertEqual(output, f"Move {json.dumps(source)} to {json.dumps(target)}\nSuccessfully moved 1 object(s).\n")
+                self.assertEqual(
+                    output, f"Move {json.dumps(source)} to {json.dumps(target)}\nSuccessfully moved 1 object(s).\n"
+                )
                 self.assertIn(new, self.listed())
                 self.assertNotIn(gone, self.listed())
                 self.assertEqual(self.ids(), ids)
@@ -69,13 +86,20 @@ class StateTest(unittest.TestCase):
     def test_moves_that_terraform_refuses_change_nothing(self):
         whole = "the target must also be a whole resource"
         for source, target, why in (
-                ("terraform_data.b", "terraform_data.bb[0]", whole), ("terraform_data.k", 'terraform_data.kk["a"]', whole),
-                ("terraform_data.b", "module.new", whole), ("terraform_data.b", "terraform_data.k", "already a resource"),
-                ("terraform_data.one", "module.new", "the target must also be"), ("terraform_data.one", "terraform_data.one", "already a resource"),
-                ("terraform_data.b[0]", "terraform_data.b[1]", "already a resource instance"), ("terraform_data.one", "null_resource.b", "types don't match"),
-                ("module.n", "module.q[0]", "does not match anything"), ("module.n", "module.q", "does not match anything"),
-                ('module.n["x"]', "module.s", "already a module"), ("module.s", "terraform_data.new", "must also be a module"),
-                ("terraform_data.none", "terraform_data.x", "does not match anything")):
+            ("terraform_data.b", "terraform_data.bb[0]", whole),
+            ("terraform_data.k", 'terraform_data.kk["a"]', whole),
+            ("terraform_data.b", "module.new", whole),
+            ("terraform_data.b", "terraform_data.k", "already a resource"),
+            ("terraform_data.one", "module.new", "the target must also be"),
+            ("terraform_data.one", "terraform_data.one", "already a resource"),
+            ("terraform_data.b[0]", "terraform_data.b[1]", "already a resource instance"),
+            ("terraform_data.one", "null_resource.b", "types don't match"),
+            ("module.n", "module.q[0]", "does not match anything"),
+            ("module.n", "module.q", "does not match anything"),
+            ('module.n["x"]', "module.s", "already a module"),
+            ("module.s", "terraform_data.new", "must also be a module"),
+            ("terraform_data.none", "terraform_data.x", "does not match anything"),
+        ):
             with self.subTest(source=source, target=target):
                 output = " ".join(self.terrace("state", "mv", source, target, expect=1).split())
                 self.assertIn(why, output)
@@ -88,7 +112,14 @@ class StateTest(unittest.TestCase):
         self.assertEqual(self.listed(), ADDRESSES[3:])
         self.assertEqual(self.ids() | self.ids(other), ids)
         self.terrace("state", "mv", "-state-out=other.tfstate", "module.s", "module.shop", expect=1)
-        self.terrace("state", "mv", "-state=other.tfstate", "-state-out=terraform.tfstate", "module.shop.terraform_data.b", "terraform_data.b")
+        self.terrace(
+            "state",
+            "mv",
+            "-state=other.tfstate",
+            "-state-out=terraform.tfstate",
+            "module.shop.terraform_data.b",
+            "terraform_data.b",
+        )
         self.assertEqual((self.listed(), self.ids()), (ADDRESSES, ids))
 
     def test_a_provider_is_replaced(self):
@@ -96,7 +127,9 @@ class StateTest(unittest.TestCase):
         output = self.terrace("state", "replace-provider", "-auto-approve", builtin, other)
         self.assertIn("Successfully replaced provider for 6 resources.", output)
         self.assertNotIn(builtin, self.path.read_text())
-        self.assertIn("No matching resources found.", self.terrace("state", "replace-provider", "-auto-approve", builtin, other))
+        self.assertIn(
+            "No matching resources found.", self.terrace("state", "replace-provider", "-auto-approve", builtin, other)
+        )
         self.assertIn("Cancelled", self.terrace("state", "replace-provider", other, builtin))
         self.assertIn('Invalid "from" provider', self.terrace("state", "replace-provider", "a/b/c/d", other, expect=1))
         self.terrace("state", "replace-provider", "-auto-approve", other, builtin)
@@ -105,7 +138,9 @@ class StateTest(unittest.TestCase):
     def test_a_push_keeps_the_serial_of_the_file(self):
         state = json.loads(self.made)
         for name, serial, count in (("newer.json", 40, 2), ("older.json", 7, 3)):
-            (self.directory / name).write_text(json.dumps({**state, "serial": serial, "resources": state["resources"][:count]}))
+            (self.directory / name).write_text(
+                json.dumps({**state, "serial": serial, "resources": state["resources"][:count]})
+            )
         self.terrace("state", "push", "newer.json")
         self.assertEqual(json.loads(self.path.read_text())["serial"], 40)
         self.assertIn("newer state", self.terrace("state", "push", "older.json", expect=1))

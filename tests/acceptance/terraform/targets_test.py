@@ -1,6 +1,7 @@
 """Which instances -target, -exclude and -replace reach in nested modules with for_each and count.
 
 The expected objects of -target are those of Terraform 1.11, except where a test says otherwise."""
+
 import json
 import pathlib
 import shutil
@@ -91,23 +92,28 @@ class Targets(unittest.TestCase):
 
     def test_an_exclusion_stays_in_its_instance(self):
         self.assertEqual(self.changed(CHANGE, f"-exclude={LIVE}"), NETWORK | whole(TEST))
-        self.assertEqual(self.changed(CHANGE, f"-exclude={LIVE}.module.shard[0].terraform_data.volume"),
-                         ALL - shard(LIVE, 0))
+        self.assertEqual(
+            self.changed(CHANGE, f"-exclude={LIVE}.module.shard[0].terraform_data.volume"), ALL - shard(LIVE, 0)
+        )
         self.assertEqual(self.changed("-destroy", f"-exclude={LIVE}"), MONITOR | whole(TEST))
-        self.assertEqual(self.changed("-destroy", f"-exclude={LIVE}.module.shard[0].terraform_data.index"),
-                         ALL - NETWORK - of(LIVE, "disk") - shard(LIVE, 0))
+        self.assertEqual(
+            self.changed("-destroy", f"-exclude={LIVE}.module.shard[0].terraform_data.index"),
+            ALL - NETWORK - of(LIVE, "disk") - shard(LIVE, 0),
+        )
 
     def test_a_replacement_stays_in_its_instance(self):
         self.assertEqual(self.changed(f"-replace={TEST}.module.shard[1].terraform_data.volume"), shard(TEST, 1))
 
     def test_data_waits_only_for_its_own_instance(self):
         (self.folder / "stage/data.tf").write_text(
-            'data "local_file" "own" {\n filename = "main.tf"\n depends_on = [terraform_data.disk, module.shard]\n}\n')
+            'data "local_file" "own" {\n filename = "main.tf"\n depends_on = [terraform_data.disk, module.shard]\n}\n'
+        )
         self.terrace("apply", "-auto-approve")
         volume = f"{TEST}.module.shard[1].terraform_data.volume"
         self.assertEqual(self.changed(f"-replace={volume}"), shard(TEST, 1) | {f"{TEST}.data.local_file.own"})
-        self.assertEqual(self.changed(CHANGE, f"-target={TEST}"),
-                         NETWORK | whole(TEST) | {f"{TEST}.data.local_file.own"})
+        self.assertEqual(
+            self.changed(CHANGE, f"-target={TEST}"), NETWORK | whole(TEST) | {f"{TEST}.data.local_file.own"}
+        )
         self.terrace("apply", "tfplan")
         self.assertIn(f"{LIVE}.data.local_file.own", self.terrace("state", "list"))
 
