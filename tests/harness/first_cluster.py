@@ -4,8 +4,8 @@ import re
 
 import lab
 import new_account
-import nodes
 import world
+from polling import until
 
 
 def readme_commands() -> list[str]:
@@ -38,4 +38,4 @@ class FirstClusterCase(lab.LabCase):
             self.assertIn("The cluster works", said["terrace up worker"])
             self.assertTrue(said["terrace status"].startswith("Healthy."), said["terrace status"])
         self.assertEqual(account.denied(), [])
-        nodes.until("the nodes are gone", lambda: not account.all_nodes())
+        until("the nodes are gone", lambda: not account.all_nodes())

@@ -12,7 +12,8 @@ import time
 import unittest
 
 import missing
-import nodes
+import nodes  # noqa: F401 (it puts the etcd of nodes on PATH)
+from polling import until
 
 TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
 CLIENT = pathlib.Path(__file__).with_name("lab_client.py")
@@ -78,7 +79,7 @@ class Lab:
             last.update(self.status())
             return condition(last)
         try:
-            nodes.until(what, holds, seconds)
+            until(what, holds, seconds)
         except AssertionError as error:
             told = "\n".join(f"{each['name']} {each['state']} {each['health']}" for each in last["nodes"])
             events = "\n".join(each["text"] for each in last["events"])
@@ -93,7 +94,7 @@ class Lab:
             return sorted(states) == sorted([("etcd", "well")] * etcd + [("worker", "well")] * workers) and len(leaders) == 1
         took = self.until(f"{etcd} of etcd and {workers} workers are well", well, seconds)
         names = {each["id"] for each in self.nodes().values()}
-        nodes.until("the members are the instances", lambda: {each["name"] for each in self.members()} == names, 30)
+        until("the members are the instances", lambda: {each["name"] for each in self.members()} == names, 30)
         return took
 
     def etcdctl(self, *words, node="worker-1"):
@@ -131,7 +132,7 @@ class Lab:
     def until_writes(self, seconds=60):
         """Seconds until one more write is acknowledged."""
         before, began = self.acknowledged(), time.monotonic()
-        nodes.until("a write is acknowledged", lambda: self.acknowledged() > before, seconds)
+        until("a write is acknowledged", lambda: self.acknowledged() > before, seconds)
         return time.monotonic() - began
 
     def end_client(self):
@@ -198,7 +199,7 @@ class LabCase(unittest.TestCase):
 
     def nothing_is_lost(self, lab):
         before = lab.acknowledged()
-        nodes.until("some more writes", lambda: lab.acknowledged() > before + 20)
+        until("some more writes", lambda: lab.acknowledged() > before + 20)
         written, operations = lab.end_client()
         lost = set(written) - lab.stored()
         self.assertFalse(lost, f"{len(lost)} of {len(written)} acknowledged writes are lost")

@@ -12,7 +12,7 @@ import sys
 import tarfile
 
 import lab
-import nodes
+from polling import until
 
 COMPOSE = {
     "version": "3.8",
@@ -164,7 +164,7 @@ class Swarm(lab.Lab):
                 self.run("exec", f"-node={worker}", "sh", "-c", f"tar -C {image} -c . | docker import - web:{version}")
 
     def until_answers(self, version):
-        nodes.until(
+        until(
             "it answers on each worker",
             lambda: all(self.get(worker) == f"version {version}\n" for worker in self.nodes("worker")),
             120,

@@ -21,6 +21,7 @@ import keys_test
 import menu_test
 import nodes
 import world
+from polling import until
 
 COMPOSE = """
 services:
@@ -99,7 +100,7 @@ class Scene:
         node.start(path=f"{engine.path}:{os.environ['PATH']}")
         s3, bucket = self.client("s3"), f"{world.ACCOUNT}-harbor-cloudinit"
         for key in ("etcd/status.json", "etcd/apps/status.json"):
-            nodes.until(key, lambda key=key: s3.list_objects_v2(Bucket=bucket, Prefix=key)["KeyCount"], 90)
+            until(key, lambda key=key: s3.list_objects_v2(Bucket=bucket, Prefix=key)["KeyCount"], 90)
 
     def stop_etcd_node(self) -> None:
         self.running.close()
@@ -147,7 +148,7 @@ def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, st
                     page = answer.read().decode()
                 return page if worker in page else ""
 
-            page = nodes.until("the page shows the nodes", complete_page)
+            page = until("the page shows the nodes", complete_page)
         finally:
             process.send_signal(signal.SIGINT)
         return process.wait(60), page

@@ -12,6 +12,7 @@ import apps_engine
 import cluster
 import nodes
 import world
+from polling import until
 
 PASSWORD = "the-very-secret-password"
 
@@ -54,7 +55,7 @@ class Applications(unittest.TestCase):
 
     def until_published(self):
         """Waits for the controller's first status. Only rejected commands work without it."""
-        nodes.until("the keeper publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
+        until("the keeper publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
 
     def app(self, name, compose, **files):
         """Writes a folder with a Compose file and other files, and returns its path."""
@@ -79,7 +80,7 @@ class Applications(unittest.TestCase):
             check=False,
             **{"input": "", **more},
         )
-        self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.output()[-3000:]}")
+        self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.said()[-3000:]}")
         return run.stdout
 
     def fails(self, code, *words, **more):
@@ -118,18 +119,18 @@ class Applications(unittest.TestCase):
             content = self.account.s3.get_object(Bucket=self.account.bucket, Key=key)["Body"].read()
             self.assertNotIn(PASSWORD.encode(), content, key)
             self.assertNotIn(b"dGhlLXZlcnktc2VjcmV0", content, key)
-        self.assertNotIn(PASSWORD, self.node.output())
+        self.assertNotIn(PASSWORD, self.node.said())
         self.assertEqual(list((self.node.root / "run/terrace/apps").iterdir()), [])
         self.assertNotIn("first", self.apps("secret", "list", "shop"))
 
         # A changed secret is deployed at once. A bad version is rolled back as a whole.
         first = self.state("shop")["version"]
         self.apps("secret", "set", "shop", "token", input="second\n")
-        nodes.until(
+        until(
             "the new secret is in use",
             lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())},
         )
-        nodes.until("it runs again", lambda: self.state("shop")["state"] == "running")
+        until("it runs again", lambda: self.state("shop")["state"] == "running")
         self.app("shop", SHOP, page__html="<h1>2</h1>", __env="IMAGE=bad:2\n")
         output = self.fails(1, "deploy", folder)
         self.assertIn("No such image: bad:2", output)
@@ -162,14 +163,14 @@ class Applications(unittest.TestCase):
         folder = self.app("alone", "services: {web: {image: a}}\n")
         command = self.cluster.terrace.start("apps", "deploy", str(folder))
         with command:
-            nodes.until("it was asked for", lambda: self.account.object("etcd/apps/wanted/alone.json"))
+            until("it was asked for", lambda: self.account.object("etcd/apps/wanted/alone.json"))
             command.kill()
         # The command was killed before it notified the controller, which finds the request by its poll once a minute.
-        nodes.until("it runs", lambda: (self.state("alone") or {}).get("state") == "running", 180)
+        until("it runs", lambda: (self.state("alone") or {}).get("state") == "running", 180)
 
         # After all managers are lost, everything is deployed to the new swarm.
         self.engine.lose_swarm()
-        nodes.until("it is deployed again", lambda: "alone" in self.engine.stacks)
+        until("it is deployed again", lambda: "alone" in self.engine.stacks)
         with self.engine.lock:  # Docker does not respond
             out = self.fails(2, "deploy", "-timeout=1s", self.app("alone", "services: {web: {image: b}}\n"))
             self.assertIn("The change continues in the cluster", out)
@@ -178,7 +179,7 @@ class Applications(unittest.TestCase):
             code, out = self.interrupt(command)
         self.assertEqual(code, 2, out)
         self.assertIn("Interrupted. The change continues in the cluster", out)
-        nodes.until("the new version runs", lambda: self.engine.stacks["alone"]["services"]["web"]["image"] == "b")
+        until("the new version runs", lambda: self.engine.stacks["alone"]["services"]["web"]["image"] == "b")
 
     def test_says_what_is_wrong_before_anything_is_sent(self):
         cases = {

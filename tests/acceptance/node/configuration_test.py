@@ -11,6 +11,7 @@ import unittest
 
 import nodes
 import world
+from polling import until
 
 CONFIGURATION = "worker/ignition.json"
 
@@ -164,9 +165,9 @@ class Bootstrap(OneNode):
         self.configure([{"path": "/etc/terrace/hooks.d/10-wait", "contents": inline(
             f"until [ -e {self.node.root}/go ]; do sleep 0.1; done; touch {self.node.root}/went\n")}])
         self.node.start("run")
-        nodes.until("it answers", lambda: self.node.page("/health")[0])
+        until("it answers", lambda: self.node.page("/health")[0])
         self.path("/go").touch()
-        nodes.until("the hook has run", self.path("/went").exists)
+        until("the hook has run", self.path("/went").exists)
 
     def test_what_could_not_be_written_is_written_later(self):
         self.path("/etc/b").mkdir()  # in the way of a file, as a full disk is
@@ -175,9 +176,9 @@ class Bootstrap(OneNode):
         self.assertEqual(done.returncode, 1)
         self.assertIn("/etc/b: Is a directory", done.stderr)
         self.node.start("run")
-        nodes.until("the node says so", lambda: "Is a directory" in self.node.page("/health")[1])
+        until("the node says so", lambda: "Is a directory" in self.node.page("/health")[1])
         self.path("/etc/b").rmdir()
-        nodes.until("it is written", lambda: self.path("/etc/b").is_file())
+        until("it is written", lambda: self.path("/etc/b").is_file())
 
     def test_a_configuration_that_no_agent_can_run_with_is_replaced_by_the_next(self):
         settings = lambda window: {"path": "/etc/terrace/node.json", "contents": inline(json.dumps(  # noqa: E731
@@ -189,7 +190,7 @@ class Bootstrap(OneNode):
         self.assertEqual(self.node.process.wait(60), 1)
         self.assertIn("is not a valid reboot window", self.node.said())
         self.node.start("run")  # as systemd does
-        nodes.until("it runs", lambda: self.node.page("/health")[0])
+        until("it runs", lambda: self.node.page("/health")[0])
 
     def test_a_node_without_any_says_so(self):
         done = self.bootstrap()
@@ -203,10 +204,10 @@ class Bootstrap(OneNode):
     def test_a_running_node_takes_it_up_when_the_operator_says_so(self):
         self.configure([{"path": "/etc/a", "contents": inline("one\n")}])
         self.node.start("run")
-        nodes.until("the first is taken up on boot", lambda: self.path("/etc/a").exists())
+        until("the first is taken up on boot", lambda: self.path("/etc/a").exists())
         version = self.configure([{"path": "/etc/a", "contents": inline("two\n")}])
         self.account.s3.put_object(Bucket=self.account.bucket, Key="worker/apply.json", Body=json.dumps({"version": version}).encode())
-        nodes.until("the second is taken up at once", lambda: self.path("/etc/a").read_text() == "two\n")
+        until("the second is taken up at once", lambda: self.path("/etc/a").read_text() == "two\n")
         self.assertIn(f"the operator requested configuration {version}", self.node.said())
 
 
@@ -224,10 +225,10 @@ class Applications(OneNode):
         for words in (["add", "."], ["commit", "-qm", text]):
             self.git("-C", "repository", *words)
 
-    def sync(self, apps, until, path=os.environ["PATH"]):
+    def sync(self, apps, condition, path=os.environ["PATH"]):
         self.path("/etc/terrace/node.json").write_text(json.dumps({"apps": apps, "apps_branch": "main"}))
         self.node.start("sync", path=path)
-        nodes.until("the applications are there", until)
+        until("the applications are there", condition)
         self.assertEqual(self.node.end(), 0)
 
     def current(self):

@@ -11,8 +11,8 @@ import unittest
 
 import lab
 import lab_secrets
-import nodes
 from lab import not_linearizable
+from polling import until
 
 
 class Cases(lab.LabCase):
@@ -48,7 +48,7 @@ class Cases(lab.LabCase):
         # Nothing of it shows outside, and kill -9 of its own process leaves no process behind.
         self.assertEqual(sorted(os.listdir("/sys/class/net")), interfaces)
         os.kill(one.hub(), signal.SIGKILL)
-        nodes.until("the lab has ended", lambda: "No lab is running" in subprocess.run(
+        until("the lab has ended", lambda: "No lab is running" in subprocess.run(
             [lab.TERRACE, "lab", "status", f"-dir={one.directory}"], env=lab.environment(), capture_output=True, text=True).stderr, 30)
         mine = [path for path in set(pathlib.Path("/proc").glob("[0-9]*")) - before if str(one.directory) in self.words_of(path)]
         self.assertEqual(mine, [])
@@ -64,7 +64,7 @@ class Cases(lab.LabCase):
     def no_secret_shows(self, one):
         """In user-data, environments, arguments, journals, world-readable files, or the bucket."""
         kept = pathlib.Path(one.nodes("worker")["worker-1"]["disk"], "var/lib/terrace/apps/deploy-key")
-        nodes.until("the worker has its deploy key", kept.exists)
+        until("the worker has its deploy key", kept.exists)
         self.assertIn(lab_secrets.DEPLOY_KEY, kept.read_text())
         secrets, shown = lab_secrets.secrets(one), lab_secrets.shown(one)
         self.assertGreater(len(secrets), 20)

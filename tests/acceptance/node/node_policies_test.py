@@ -12,6 +12,7 @@ import nodes
 import world
 
 import cluster
+from polling import until
 
 
 class NodePoliciesTest(unittest.TestCase):
@@ -89,13 +90,13 @@ class NodePoliciesTest(unittest.TestCase):
         self.account.make_group("admiral", 0)
         self.tag_image("admiral", "ami-0123456789abcdef0")  # withdrawn
         etcd = self.start("etcd", "etcd", image["ImageId"])
-        nodes.until("the node votes", lambda: nodes.voters(etcd) == {etcd.instance}, 90)
-        nodes.until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
+        until("the node votes", lambda: nodes.voters(etcd) == {etcd.instance}, 90)
+        until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
         worker = self.start("worker", "run")
-        nodes.until("the worker reaches etcd", worker.healthy)
+        until("the worker reaches etcd", worker.healthy)
         self.assertTrue(self.account.object("etcd/initial-cluster"))
         metrics = dict(
-            nodes.until(
+            until(
                 "the images were read",
                 lambda: re.findall(r"(?m)^terraced_image_(\S+) (\S+)$", etcd.page("/metrics")[1]),
             )
@@ -103,7 +104,7 @@ class NodePoliciesTest(unittest.TestCase):
         age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(image["CreationDate"])
         self.assertAlmostEqual(float(metrics.pop('age_seconds{group="etcd"}')), age.total_seconds(), delta=600)
         self.assertEqual(metrics, {'available{group="etcd"}': "1", 'available{group="admiral"}': "0"})
-        self.assertEqual(self.moto.rules()["refused"], {}, worker.output() + etcd.output())
+        self.assertEqual(self.moto.rules()["refused"], {}, worker.said() + etcd.said())
 
 
 if __name__ == "__main__":

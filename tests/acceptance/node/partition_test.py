@@ -12,6 +12,7 @@ import unittest
 import missing
 import nodes
 import world
+from polling import until
 
 BLOCK, HUB = "10.77.0.0/24", "10.77.0.2"  # AWS keeps the first addresses of a subnet: no instance has them
 SERVER = """
@@ -90,7 +91,7 @@ class Partition(unittest.TestCase):
     def all_vote(self):
         names = set(self.nodes)
         try:
-            nodes.until(f"{names} are the voters, seen by each",
+            until(f"{names} are the voters, seen by each",
                         lambda: all(nodes.voters(node) == names for node in self.nodes.values()), 90)
         except AssertionError as error:
             raise AssertionError(f"{error}\n" + "\n".join(node.said()[-4000:] for node in self.nodes.values())) from None
@@ -107,19 +108,19 @@ class Partition(unittest.TestCase):
     def test_a_leader_without_its_cable_is_replaced_and_comes_back_with_every_write(self):
         self.written = []
         first, *_ = self.nodes.values()
-        nodes.until("a write before", lambda: self.acknowledged(first, "before"))
+        until("a write before", lambda: self.acknowledged(first, "before"))
         members = nodes.Etcd(first).members()
         leader_id = nodes.Etcd(first).call("maintenance/status")["leader"]
         leader = next(self.nodes[name] for name, member in members.items() if member["ID"] == leader_id)
         others = [node for node in self.nodes.values() if node is not leader]
 
         leader.cut()
-        nodes.until("the others acknowledge a write", lambda: self.acknowledged(others[0], "leader-cut"), 30)
+        until("the others acknowledge a write", lambda: self.acknowledged(others[0], "leader-cut"), 30)
         self.assertNotEqual(nodes.Etcd(others[0]).call("maintenance/status")["leader"], leader_id)
 
         # One of three alone acknowledges nothing.
         others[1].cut()
-        nodes.until("the last one has no leader",
+        until("the last one has no leader",
                     lambda: nodes.Etcd(others[0]).call("maintenance/status").get("leader", "0") == "0", 30)
         self.assertFalse(self.acknowledged(others[0], "alone"))
 
