@@ -1,4 +1,4 @@
-# terrace_embed(TARGET FUNCTION ROOT FILE...): puts files into the binary. TARGET gets a generated source that defines
+# terrace_embed(TARGET FUNCTION ROOT FILE...): creates the object library TARGET, which holds the files. It defines
 # std::span<const terrace::EmbeddedFile> FUNCTION(): each FILE with its path relative to ROOT, in the order given.
 function(terrace_embed target function root)
   string(REPLACE "::" ";" parts ${function})
@@ -17,7 +17,7 @@ function(terrace_embed target function root)
     string(APPEND table "    {\"${path}\", {${symbol}, static_cast<std::size_t>(${symbol}_end - ${symbol})}},\n")
     math(EXPR index "${index} + 1")
   endforeach()
-  set(source ${CMAKE_CURRENT_BINARY_DIR}/embedded_${target}_${name}.cpp)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/embedded_${target}.cpp)
   file(CONFIGURE OUTPUT ${source} @ONLY CONTENT "// Made by cmake/embed.cmake.
 #include \"base/embedded.h\"
 asm(\".section .rodata\\n\"
@@ -32,5 +32,6 @@ std::span<const terrace::EmbeddedFile> @name@() {
 }  // namespace @namespace@
 ")
   set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS "${ARGN}")
-  target_sources(${target} PRIVATE ${source})
+  add_library(${target} OBJECT ${source})
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src)
 endfunction()

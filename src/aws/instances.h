@@ -2,7 +2,7 @@
 #pragma once
 
 #include "aws/client.h"
-#include "lang/instances.h"
+#include "base/json_instances.h"
 
 extern template class terrace::Result<nlohmann::json, terrace::aws::ApiError>;
 extern template class terrace::Result<terrace::aws::Credentials, terrace::aws::CredentialsError>;

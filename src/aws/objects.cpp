@@ -24,14 +24,17 @@ Json request(std::string bucket, std::string key, Json more = Json::object()) {
 
 }  // namespace
 
-Task<ApiResult> call_s3(Backend& backend, std::string operation, Json params, bool every_page) {
-  return backend.young().call(backend.client(), "s3", std::move(operation), std::move(params), "", every_page);
+Task<ApiResult> call_s3(S3Caller s3, std::string operation, Json params, bool every_page) {
+  if (s3.young != nullptr)
+    return s3.young->call(s3.client, "s3", std::move(operation), std::move(params), "", every_page);
+  if (every_page) return s3.client.call_all("s3", std::move(operation), std::move(params));
+  return s3.client.call("s3", std::move(operation), std::move(params));
 }
 
-Task<Result<std::optional<StoredObject>, ApiError>> read_object(Backend& backend, std::string bucket, std::string key,
+Task<Result<std::optional<StoredObject>, ApiError>> read_object(S3Caller s3, std::string bucket, std::string key,
                                                                 Json more) {
   Json params = request(std::move(bucket), std::move(key), std::move(more));
-  ApiResult answer = co_await call_s3(backend, "GetObject", std::move(params));
+  ApiResult answer = co_await call_s3(s3, "GetObject", std::move(params));
   std::optional<StoredObject> found;
   if (!answer) {
     if (!is_absent(answer.error())) co_return Failure<ApiError>{answer.error()};
@@ -45,8 +48,8 @@ Task<Result<std::optional<StoredObject>, ApiError>> read_object(Backend& backend
   co_return found;
 }
 
-Task<Result<std::optional<StoredObject>, ApiError>> read_object(Backend& backend, std::string bucket, std::string key) {
-  return read_object(backend, std::move(bucket), std::move(key), Json::object());
+Task<Result<std::optional<StoredObject>, ApiError>> read_object(S3Caller s3, std::string bucket, std::string key) {
+  return read_object(s3, std::move(bucket), std::move(key), Json::object());
 }
 
 Json if_absent() {
@@ -55,11 +58,11 @@ Json if_absent() {
   return more;
 }
 
-Task<Result<std::optional<std::string>, ApiError>> write_object(Backend& backend, std::string bucket, std::string key,
+Task<Result<std::optional<std::string>, ApiError>> write_object(S3Caller s3, std::string bucket, std::string key,
                                                                 std::string body, Json more) {
   Json params = request(std::move(bucket), std::move(key), std::move(more));
   params["Body"] = bytes_value(body);
-  ApiResult answer = co_await call_s3(backend, "PutObject", std::move(params));
+  ApiResult answer = co_await call_s3(s3, "PutObject", std::move(params));
   std::optional<std::string> etag;
   if (answer) {
     etag = text_at(*answer, "ETag");
@@ -69,18 +72,17 @@ Task<Result<std::optional<std::string>, ApiError>> write_object(Backend& backend
   co_return etag;
 }
 
-Task<Result<std::optional<std::string>, ApiError>> write_secret_object(Backend& backend, std::string bucket,
-                                                                       std::string key, std::string body,
-                                                                       std::string content_type) {
+Task<Result<std::optional<std::string>, ApiError>> write_secret_object(S3Caller s3, std::string bucket, std::string key,
+                                                                       std::string body, std::string content_type) {
   Json more = Json::object();
   more["ContentType"] = std::move(content_type);
   more["ServerSideEncryption"] = "aws:kms";
   Task<Result<std::optional<std::string>, ApiError>> writing =
-      write_object(backend, std::move(bucket), std::move(key), std::move(body), std::move(more));
+      write_object(s3, std::move(bucket), std::move(key), std::move(body), std::move(more));
   co_return co_await writing;
 }
 
-Task<Status<ApiError>> delete_objects(Backend& backend, std::string bucket, std::vector<std::string> keys) {
+Task<Status<ApiError>> delete_objects(S3Caller s3, std::string bucket, std::vector<std::string> keys) {
   constexpr std::size_t kAtOnce = 1000;
   for (std::size_t at = 0; at < keys.size(); at += kAtOnce) {
     Json objects = Json::array();
@@ -89,7 +91,7 @@ Task<Status<ApiError>> delete_objects(Backend& backend, std::string bucket, std:
     Json params = Json::object();
     params["Bucket"] = bucket;
     params["Delete"] = Json::object({{"Objects", std::move(objects)}, {"Quiet", true}});
-    ApiResult done = co_await call_s3(backend, "DeleteObjects", std::move(params));
+    ApiResult done = co_await call_s3(s3, "DeleteObjects", std::move(params));
     if (!done) co_return Failure<ApiError>{done.error()};
     const Json errors = done->value("Errors", Json::array());
     if (errors.empty()) continue;
@@ -104,11 +106,11 @@ Task<Status<ApiError>> delete_objects(Backend& backend, std::string bucket, std:
   co_return Status<ApiError>{};
 }
 
-Task<Result<bool, ApiError>> remove_object(Backend& backend, std::string bucket, std::string key) {
+Task<Result<bool, ApiError>> remove_object(S3Caller s3, std::string bucket, std::string key) {
   Json params = Json::object();
   params["Bucket"] = bucket;
   params["Prefix"] = key;
-  ApiResult listed = co_await call_s3(backend, "ListObjectVersions", std::move(params), true);
+  ApiResult listed = co_await call_s3(s3, "ListObjectVersions", std::move(params), true);
   if (!listed) {
     if (is_absent(listed.error())) co_return false;
     co_return Failure<ApiError>{listed.error()};
@@ -122,7 +124,7 @@ Task<Result<bool, ApiError>> remove_object(Backend& backend, std::string bucket,
       // "null" is the version of what was written before the bucket had any.
       std::string id = text_at(version, "VersionId");
       if (!id.empty()) one["VersionId"] = id;
-      ApiResult done = co_await call_s3(backend, "DeleteObject", std::move(one));
+      ApiResult done = co_await call_s3(s3, "DeleteObject", std::move(one));
       if (!done && !is_absent(done.error())) co_return Failure<ApiError>{done.error()};
       removed = true;
     }
@@ -130,12 +132,11 @@ Task<Result<bool, ApiError>> remove_object(Backend& backend, std::string bucket,
   co_return removed;
 }
 
-Task<Result<std::vector<std::string>, ApiError>> list_objects(Backend& backend, std::string bucket,
-                                                              std::string prefix) {
+Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::string bucket, std::string prefix) {
   Json params = Json::object();
   params["Bucket"] = std::move(bucket);
   params["Prefix"] = std::move(prefix);
-  ApiResult listed = co_await call_s3(backend, "ListObjectsV2", std::move(params), true);
+  ApiResult listed = co_await call_s3(s3, "ListObjectsV2", std::move(params), true);
   std::vector<std::string> keys;
   if (!listed) {
     if (!is_absent(listed.error())) co_return Failure<ApiError>{listed.error()};

@@ -1,4 +1,4 @@
-// Templates that nearly every source uses. Precompiled headers read this: they are compiled once, in instances.cpp.
+// Templates that nearly every source uses. They are compiled once, in instances.cpp: see cmake/compile_time.cmake.
 #pragma once
 
 #include <coroutine>

@@ -2,13 +2,40 @@
 """Recomputes the include edges between the folders of src/ and fails on one that points the wrong way.
 
 CMakeLists.txt says, with terrace_library, which folders the files of each folder may include; what those may include is allowed too.
-docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
+Inside node and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
 import pathlib
 import re
 import sys
 import unittest
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
+# From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
+SUBFOLDERS = {
+    "node": ["runtime", "boot", "etcd", "swarm", "apps", ""],
+    "cli": ["", "views", "run", "commands", "commands/apps", "commands/lab", "commands/cluster"],
+}
+NOT_IN_AGENT = {"aws_provider", "diag", "hcl", "lang", "schema"}
+
+
+def layer_of(path):
+    """Returns the library that a path from src/ belongs to."""
+    return "aws_provider" if path.startswith(("aws/provider/", "aws/types/")) else path.split("/")[0]
+
+
+def subfolder_of(path):
+    return "/".join(path.split("/")[1:-1])
+
+
+def subfolder_violation(path, target):
+    """Returns the reason why `path` may not include `target` of the same library, or None."""
+    order, own, other = SUBFOLDERS.get(layer_of(path)), subfolder_of(path), subfolder_of(target)
+    if order is None:
+        return None
+    if own not in order or other not in order:
+        return f'src/{path} includes "{target}": add the new sub-folder to SUBFOLDERS and docs/architecture.md'
+    if order.index(other) > order.index(own):
+        return f'src/{path} includes "{target}", which is in a sub-folder above its own'
+    return None
 
 
 def layers(cmake):
@@ -44,9 +71,9 @@ def violations(files, allowed):
     """files: {path relative to src: text}. Gives one sentence for each include that the layers do not allow."""
     found = []
     for path, text in sorted(files.items()):
-        folder = path.split("/")[0] if "/" in path else None
+        folder = layer_of(path) if "/" in path else None
         for target in INCLUDE.findall(text):
-            into = target.split("/")[0]
+            into = layer_of(target)
             if folder is None:
                 continue
             if "/" not in target:
@@ -55,6 +82,8 @@ def violations(files, allowed):
                 found.append(f"src/{path}: the folder {folder} is in no layer; add it to CMakeLists.txt and docs/architecture.md")
             elif into not in reachable(folder, allowed):
                 found.append(f'src/{path} includes "{target}", but {folder} may not look at {into}')
+            elif into == folder and (reason := subfolder_violation(path, target)):
+                found.append(reason)
     return found
 
 
@@ -71,6 +100,21 @@ class SelfTest(unittest.TestCase):
     def test_a_folder_without_a_layer_is_found(self):
         self.assertEqual(len(violations({"misc/x.h": '#include "base/task.h"\n'}, self.ALLOWED)), 1)
 
+    def test_sub_folders_have_an_order(self):
+        def count(path, target):
+            return len(violations({path: f'#include "{target}"\n'}, {"node": []}))
+
+        self.assertEqual(count("node/apps/step.cpp", "node/runtime/store.h"), 0)
+        self.assertEqual(count("node/program.cpp", "node/apps/step.h"), 0)
+        self.assertEqual(count("node/runtime/store.h", "node/etcd/agent.h"), 1)
+        self.assertEqual(count("node/apps/step.cpp", "node/program.h"), 1)
+        self.assertEqual(count("node/misc/x.cpp", "node/runtime/store.h"), 1)
+
+    def test_the_client_of_aws_does_not_include_the_provider(self):
+        allowed = {"aws": [], "aws_provider": ["aws"]}
+        self.assertEqual(len(violations({"aws/objects.h": '#include "aws/provider/backend.h"\n'}, allowed)), 1)
+        self.assertEqual(violations({"aws/types/s3/s3.h": '#include "aws/objects.h"\n'}, allowed), [])
+
     def test_the_page_shows_every_layer(self):
         self.assertEqual(list(drawn("base  text\nlang  values  <- base\nplan  graphs  <- lang\n", self.ALLOWED)), [])
         self.assertEqual(len(list(drawn("base  text\nlang  values  <- base\nplan  graphs  <- base\n", self.ALLOWED))), 1)
@@ -86,6 +130,7 @@ def main():
     files = {str(p.relative_to(root)): p.read_text() for p in root.rglob("*") if p.suffix in (".h", ".cpp")}
     result = unittest.TextTestRunner(stream=sys.stdout).run(unittest.defaultTestLoader.loadTestsFromTestCase(SelfTest))
     found = violations(files, allowed) + list(drawn((source / "docs/architecture.md").read_text(), allowed))
+    found += [f"CMakeLists.txt: the agent links {name}" for name in sorted(reachable("node", allowed) & NOT_IN_AGENT)]
     print("\n".join(found) if found else f"{len(files)} files keep to the layers")
     sys.exit(1 if found or not files or not result.wasSuccessful() else 0)
 

@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/batch.h"
+#include "aws/objects.h"
 #include "aws/session.h"
 
 namespace terrace::aws {
@@ -45,6 +46,7 @@ class Backend {
   Client& client() { return connection_->session->client(); }
   Batches& batches() { return connection_->batches; }
   YoungObjects& young() { return connection_->young; }
+  operator S3Caller() { return {client(), &young()}; }
   Network& network() { return connection_->session->network(); }
   Random& random() { return random_; }
   // A file of the configuration's; relative names start from the directory of its root module.

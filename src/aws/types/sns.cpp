@@ -1,6 +1,8 @@
 // aws_sns_topic, aws_sns_topic_subscription
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/types/settings.h"
 

@@ -11,6 +11,12 @@ import world
 
 USER = "1000"
 HOME = "/home/other"
+UPDATED_BY_THE_SYSTEM = {"libarchive13", "libcurl4", "libssl3", "zlib1g"}
+# Debian 13 and Ubuntu 24.04 have packages of these names, or packages that provide them.
+STABLE_NAMES = UPDATED_BY_THE_SYSTEM | {
+    *("ca-certificates", "libc6", "libcrypt1", "libgcc-s1", "libmpfr6", "libncursesw6", "libnghttp2-14"),
+    *("libpugixml1v5", "libstdc++6", "libtinfo6"),
+}
 
 
 def with_dependencies(packages):
@@ -85,12 +91,15 @@ class PackageTest(unittest.TestCase):
     def test_the_deb_with_the_packages_that_it_names(self):
         [package] = self.folder.glob("*.deb")
         depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], capture_output=True, text=True, check=True).stdout
+        names = set(re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
+        self.assertLessEqual(UPDATED_BY_THE_SYSTEM, names)
+        self.assertLessEqual(names, STABLE_NAMES)
         root = self.folder / "debian"
-        make_root(root, re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
+        make_root(root, names)
         subprocess.run(["dpkg", f"--root={root}", "--install", package], check=True, capture_output=True)
         self.makes_a_network(root, "/usr/bin/terrace")
         for file in ("man/man1/terrace-plan.1.gz", "bash-completion/completions/terrace", "zsh/vendor-completions/_terrace",
-                     "fish/vendor_completions.d/terrace.fish", "doc/terrace/copyright", "doc/terrace/licences/libre2-dev"):
+                     "fish/vendor_completions.d/terrace.fish", "doc/terrace/copyright", "doc/terrace/licences/libre2-9"):
             self.assertTrue((root / "usr/share" / file).exists(), file)
 
     def test_the_archive_with_the_c_library_alone(self):

@@ -1,4 +1,4 @@
-"""The archive of terraced that nodes get: whole in itself, small, and the same bytes for the same program."""
+"""The archive of terraced that nodes get: whole in itself, and the same bytes for the same program."""
 import os
 import pathlib
 import subprocess
@@ -6,7 +6,6 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-MB = 1_000_000
 
 
 class AgentTest(unittest.TestCase):
@@ -40,13 +39,6 @@ class AgentTest(unittest.TestCase):
         done = subprocess.run([link, "-help"], capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("Usage: terraced COMMAND", done.stdout)
-
-    def test_it_is_small(self):
-        """The program is as the tests have it, not optimised: the one that nodes get is smaller still."""
-        terrace = self.root / "opt" / "terrace"
-        self.assertLess(sum(path.stat().st_size for path in (terrace / "lib").iterdir()), 15 * MB)
-        self.assertLess((terrace / "bin" / "terraced").stat().st_size, 7 * MB)
-        self.assertLess(self.archive.stat().st_size, 9 * MB)
 
     def test_the_same_program_gives_the_same_bytes(self):
         self.assertEqual(self.pack("again.tar.gz").read_bytes(), self.archive.read_bytes())

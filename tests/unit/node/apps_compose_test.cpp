@@ -31,7 +31,7 @@ Result<Composition, AppProblem> read(AppFiles files) {
 Result<Composition, AppProblem> read(const std::string& compose) {
   return read(AppFiles{{"compose.yaml", compose}});
 }
-Json service(const std::string& body) {
+Json rendered_service(const std::string& body) {
   const Result<Composition, AppProblem> read_one = read("services:\n  web:\n    image: nginx:1.27\n" + body);
   return read_one.ok() ? read_one->document["services"]["web"] : Json(read_one.error().summary);
 }
@@ -119,7 +119,7 @@ TEST(AppsVariables, ComeFromEnvFiles) {
 }
 
 TEST(AppsCompose, GivesNumbersAndBooleansWhereComposeHasThem) {
-  const Json web = service(
+  const Json web = rendered_service(
       "    tty: yes\n    user: 1000\n    command: [sleep, 10]\n    environment: {A: on, B: 1.10, C: 0440}\n"
       "    ports: [80, \"${PORT:-8080}:80\", {target: \"80\", published: \"8000\", mode: host}]\n"
       "    configs: [{source: a, mode: 0440}]\n"
@@ -137,13 +137,14 @@ TEST(AppsCompose, GivesNumbersAndBooleansWhereComposeHasThem) {
 }
 
 TEST(AppsCompose, PutsRightWhatOnlyComposeKnows) {
-  EXPECT_EQ(service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
-  EXPECT_EQ(service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
+  EXPECT_EQ(rendered_service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
+  EXPECT_EQ(rendered_service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
             Json({{"condition", "on-failure"}, {"max_attempts", 3}}));
-  EXPECT_EQ(service("    restart: unless-stopped\n")["deploy"]["restart_policy"], Json({{"condition", "any"}}));
-  EXPECT_EQ(service("    mem_limit: 512m\n")["deploy"]["resources"]["limits"]["memory"], "512m");
-  EXPECT_FALSE(service("    container_name: x\n    depends_on: [db]\n").contains("depends_on"));
-  const Json limited = service("    scale: 3\n    pids_limit: 50\n")["deploy"];
+  EXPECT_EQ(rendered_service("    restart: unless-stopped\n")["deploy"]["restart_policy"],
+            Json({{"condition", "any"}}));
+  EXPECT_EQ(rendered_service("    mem_limit: 512m\n")["deploy"]["resources"]["limits"]["memory"], "512m");
+  EXPECT_FALSE(rendered_service("    container_name: x\n    depends_on: [db]\n").contains("depends_on"));
+  const Json limited = rendered_service("    scale: 3\n    pids_limit: 50\n")["deploy"];
   EXPECT_EQ(limited["replicas"], 3);
   EXPECT_EQ(limited["resources"]["limits"]["pids"], 50);
   const Result<Composition, AppProblem> host = read("services:\n  web:\n    image: a\n    network_mode: host\n");

@@ -81,10 +81,10 @@ TEST(AppsRender, KeepsToDockersLimitOfNames) {
 
 // ---- What Docker says ----
 
-constexpr Duration kNow = std::chrono::seconds(1'700'000'000);
+constexpr Duration kStepTime = std::chrono::seconds(1'700'000'000);
 
 std::string ago(int seconds) {
-  return rfc3339(kNow - std::chrono::seconds(seconds));
+  return rfc3339(kStepTime - std::chrono::seconds(seconds));
 }
 
 Json service(uint64_t replicas, const std::string& update = "", const std::string& restart = "any") {
@@ -120,7 +120,7 @@ Json task(int slot, const std::string& state, const std::string& desired = "runn
 ServiceView seen(const Json& service, const std::vector<Json>& tasks) {
   const DockerView docker{
       Json::array({service}), Json(tasks), {{{"ID", "n1"}, {"Description", {{"Hostname", "worker-1"}}}}}};
-  const auto applications = applications_in(docker, kNow);
+  const auto applications = applications_in(docker, kStepTime);
   return applications.at("shop").at(0);
 }
 
@@ -187,7 +187,7 @@ TEST(AppsTasks, AnInstanceThatIsDrainedOrIdleHasNoTasks) {
 TEST(AppsTasks, StacksOfOthersAreTheirs) {
   Json theirs = service(1);
   theirs["Spec"]["Labels"].erase("terrace.deploy");
-  EXPECT_THAT(applications_in({Json::array({theirs}), Json::array(), Json::array()}, kNow), IsEmpty());
+  EXPECT_THAT(applications_in({Json::array({theirs}), Json::array(), Json::array()}, kStepTime), IsEmpty());
 }
 
 // ---- The keeper's steps ----

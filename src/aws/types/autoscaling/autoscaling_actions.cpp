@@ -2,6 +2,8 @@
 // aws_autoscaling_lifecycle_hook. Each has its name once in its group and is written by a Put that makes or overwrites.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "aws/provider/unset.h"
 #include "aws/types/common.h"
 

@@ -1,4 +1,6 @@
 // aws_cloudwatch_metric_alarm
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/types/s3/s3.h"
 

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/provider/unset.h"
 #include "aws/types/dynamodb/dynamodb.h"

@@ -1,4 +1,6 @@
 // aws_ebs_volume, aws_volume_attachment
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/types/ec2/volumes.h"
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/types/found.h"
 #include "base/encoding.h"

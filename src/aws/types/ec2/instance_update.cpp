@@ -1,5 +1,7 @@
 // How instances are changed in place. What AWS changes only on a stopped instance is changed between a stop and a
 // start.
+#include <fmt/format.h>
+
 #include "aws/provider/unset.h"
 #include "aws/types/ec2/instance.h"
 #include "base/encoding.h"

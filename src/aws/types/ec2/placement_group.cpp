@@ -1,4 +1,6 @@
 // aws_placement_group
+#include <fmt/format.h>
+
 #include "aws/provider/unset.h"
 #include "aws/types/common.h"
 

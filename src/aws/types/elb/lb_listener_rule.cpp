@@ -1,6 +1,8 @@
 // aws_lb_listener_rule
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "aws/provider/table.h"
 #include "aws/types/elb/lb.h"
 #include "aws/types/elb/lb_actions.h"

@@ -1,4 +1,6 @@
 // aws_s3_bucket
+#include <fmt/format.h>
+
 #include "aws/provider/unset.h"
 #include "aws/types/common.h"
 #include "aws/types/s3/s3.h"

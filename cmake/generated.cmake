@@ -1,0 +1,46 @@
+# Generated sources, and the data that the programs carry.
+
+# The list of resource types and data sources.
+file(GLOB_RECURSE type_sources CONFIGURE_DEPENDS src/aws/types/*.cpp src/aws/provider/*.cpp)
+add_custom_command(OUTPUT each_type.cpp
+  COMMAND ${PROJECT_SOURCE_DIR}/tools/list-types ${PROJECT_SOURCE_DIR}/src/aws each_type.cpp
+  DEPENDS ${type_sources} tools/list-types VERBATIM)
+target_sources(aws_provider PRIVATE ${PROJECT_BINARY_DIR}/each_type.cpp)
+
+# AWS's API models, compressed. A program that uses the client links aws_models, which has all of them, or agent_models.
+file(GLOB model_files CONFIGURE_DEPENDS src/aws/model/*.json)
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/models)
+foreach(file ${model_files})
+  cmake_path(GET file STEM name)
+  set(model ${PROJECT_BINARY_DIR}/models/${name}.gz)
+  add_custom_command(OUTPUT ${model} COMMAND gzip -9 -n -c ${file} > ${model} DEPENDS ${file} VERBATIM)
+  list(APPEND models ${model})
+endforeach()
+terrace_embed(aws_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/models ${models})
+
+# agent_models has only the operations that the agent's sources name, because a loaded model is large.
+set(agent_services autoscaling cloudwatch ec2 s3 ssm sts partitions)
+list(TRANSFORM agent_services REPLACE "(.+)" "${PROJECT_BINARY_DIR}/agent_models/\\1.gz" OUTPUT_VARIABLE agent_models)
+add_custom_command(OUTPUT ${agent_models}
+  COMMAND ${PROJECT_SOURCE_DIR}/tools/agent-models agent_models ${agent_services}
+  DEPENDS tools/agent-models ${model_files} $<TARGET_PROPERTY:node,SOURCES> $<TARGET_PROPERTY:aws,SOURCES> VERBATIM)
+terrace_embed(agent_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/agent_models ${agent_models})
+
+file(GLOB_RECURSE platform_files CONFIGURE_DEPENDS platform/*)
+list(FILTER platform_files EXCLUDE REGEX "/\\.terraform|\\.tfstate") # left by a run inside platform/
+list(FILTER platform_files EXCLUDE REGEX "/platform/shared/[^/]*$") # these come in through the links to them
+terrace_embed(platform_files terrace::cluster::platform_files ${PROJECT_SOURCE_DIR}/platform ${platform_files})
+target_link_libraries(cluster PRIVATE platform_files)
+
+file(GLOB released CONFIGURE_DEPENDS src/cluster/released/*.gz)
+terrace_embed(released_platforms terrace::cluster::released_platforms
+  ${PROJECT_SOURCE_DIR}/src/cluster/released ${released})
+target_link_libraries(cluster PRIVATE released_platforms)
+
+file(GLOB page_files CONFIGURE_DEPENDS src/cli/views/pages/*)
+terrace_embed(page_files terrace::cli::page_files ${PROJECT_SOURCE_DIR}/src/cli/views/pages ${page_files})
+target_link_libraries(cli PRIVATE page_files)
+
+file(GLOB emulator_files CONFIGURE_DEPENDS emulator/*.py)
+terrace_embed(emulator_files terrace::lab::emulator_files ${PROJECT_SOURCE_DIR}/emulator ${emulator_files})
+target_link_libraries(lab PRIVATE emulator_files)
