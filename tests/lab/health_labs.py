@@ -1,5 +1,6 @@
 """`terrace status -check` with real nodes: it notices each fault that the lab can cause within two minutes, and is
 healthy again afterwards. ./terrace-dev lab-test runs these cases."""
+
 import json
 import subprocess
 import time
@@ -27,8 +28,13 @@ class Noticing(lab.LabCase):
         self.until_healthy()
 
     def start(self, verb: str, *words: str) -> subprocess.Popen:
-        return subprocess.Popen([lab.TERRACE, "lab", verb, f"-dir={self.lab.directory}", *words], text=True,
-                                env=lab.environment(), stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
+        return subprocess.Popen(
+            [lab.TERRACE, "lab", verb, f"-dir={self.lab.directory}", *words],
+            text=True,
+            env=lab.environment(),
+            stdout=subprocess.PIPE,
+            stdin=subprocess.DEVNULL,
+        )
 
     def check(self) -> tuple[int, set[str]]:
         """The exit code of `status -check`, and the codes of its problems."""
@@ -52,8 +58,9 @@ class Noticing(lab.LabCase):
     def notices(self, fault: str, expected: str, repair: str = "") -> None:
         """`expected` are the problems of which one must be reported. Without `repair` the cluster heals itself."""
         causing = self.start(*fault.split())
-        noticed = self.until(f"{fault} is noticed", lambda code, found: code == 2 and found & set(expected.split()),
-                             NOTICE_SECONDS)
+        noticed = self.until(
+            f"{fault} is noticed", lambda code, found: code == 2 and found & set(expected.split()), NOTICE_SECONDS
+        )
         output = causing.communicate(timeout=600)[0]
         self.assertEqual(causing.returncode, 0, output)
         if repair:

@@ -1,4 +1,5 @@
 """`terrace selftest` with real nodes, in a new account. ./terrace-dev lab-test runs these cases."""
+
 import re
 
 import lab
@@ -21,14 +22,17 @@ class Selftest(lab.LabCase):
 
     def test_every_check_passes_with_the_printed_policy(self) -> None:
         self.start()
-        self.account.aws("service-quotas request-service-quota-increase --service-code ec2 --quota-code L-1216C47A "
-                         "--desired-value 6")
+        self.account.aws(
+            "service-quotas request-service-quota-increase --service-code ec2 --quota-code L-1216C47A --desired-value 6"
+        )
         self.account.shell("terrace new harbor -allow-ssh-cidr=192.0.2.1/32")
         self.account.cwd /= "harbor"
         self.account.become_operator()
         outcomes = self.outcomes(self.account.shell("terrace selftest", "yes\n"))
-        self.assertEqual({name for name, outcome in outcomes.items() if outcome != "passed"},
-                         {"routing-mesh", "registry", "node-roles", "long-term"})
+        self.assertEqual(
+            {name for name, outcome in outcomes.items() if outcome != "passed"},
+            {"routing-mesh", "registry", "node-roles", "long-term"},
+        )
         self.assertEqual(self.account.denied(), [])
 
     def test_on_the_free_plan_it_leaves_out_what_the_quota_forbids_and_names_a_fault(self) -> None:
@@ -37,5 +41,7 @@ class Selftest(lab.LabCase):
         said = self.account.shell("terrace selftest -auto-approve", expect=1)
         outcomes = self.outcomes(said)
         self.assertIn("The self-test failed: load-balancer\n", said)
-        self.assertEqual([outcomes[name] for name in ("replace-etcd", "two-workers", "restore", "databases", "remove")],
-                         ["left out", "left out", "passed", "passed", "passed"])
+        self.assertEqual(
+            [outcomes[name] for name in ("replace-etcd", "two-workers", "restore", "databases", "remove")],
+            ["left out", "left out", "passed", "passed", "passed"],
+        )

@@ -3,6 +3,7 @@ labs.py runs it with the rest; `swarm_apps.py CLASS` runs one part.
 
 The lab reaches no registry, so images are made of Debian's builds of the same programs, and of kaniko as Go builds it. Debian has neither
 Jenkins nor Grafana: a web server stands in for them, which shows that their Compose files deploy and nothing about the programs."""
+
 import json
 import os
 import pathlib
@@ -45,7 +46,19 @@ class AppsCase(lab.LabCase):
 
     def web(self, version, **deploy):
         service = swarm.COMPOSE["services"]["web"]
-        return self.write_app("web", {"services": {"web": service | {"image": f"web:{version}", "stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr", **deploy}}}})
+        return self.write_app(
+            "web",
+            {
+                "services": {
+                    "web": service
+                    | {
+                        "image": f"web:{version}",
+                        "stop_signal": "SIGKILL",
+                        "deploy": {"endpoint_mode": "dnsrr", **deploy},
+                    }
+                }
+            },
+        )
 
     def supply_images(self):
         """In place of a registry, for workers that have come since."""
@@ -55,8 +68,15 @@ class AppsCase(lab.LabCase):
                 self.supplied.add(name)
 
     def in_background(self, *words):
-        command = subprocess.Popen([lab.TERRACE, "lab", "exec", f"-dir={self.swarm.directory}", "terrace", *words], env=lab.environment(), text=True,
-                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True)
+        command = subprocess.Popen(
+            [lab.TERRACE, "lab", "exec", f"-dir={self.swarm.directory}", "terrace", *words],
+            env=lab.environment(),
+            text=True,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+        )
         self.addCleanup(command.stdout.close)
         return command
 
@@ -76,12 +96,20 @@ class Starters(AppsCase):
         if program:
             path = shutil.which(program)
             shutil.copy(path, folder / "bin/program")
-            for library in re.findall(r"(/\S+) \(", subprocess.run(["ldd", path], capture_output=True, text=True).stdout):
+            for library in re.findall(
+                r"(/\S+) \(", subprocess.run(["ldd", path], capture_output=True, text=True).stdout
+            ):
                 (folder / library[1:]).parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy(library, folder / library[1:])
         archive = shutil.make_archive(str(folder), "tar", folder)
         for node in "admiral-1", "worker-1":
-            self.swarm.docker(node, "import", *(f"--change={each}" for each in [f"ENTRYPOINT {json.dumps(entry.split())}", *settings]), archive, name)
+            self.swarm.docker(
+                node,
+                "import",
+                *(f"--change={each}" for each in [f"ENTRYPOINT {json.dumps(entry.split())}", *settings]),
+                archive,
+                name,
+            )
 
     def with_input(self, text, *command):
         self.swarm.run("exec", "-node=admiral-1", "sh", "-c", 'printf %s "$0" | "$@"', text, *command)
@@ -105,10 +133,15 @@ class Starters(AppsCase):
 
     def registry(self):
         api = self.swarm.run("exec", "-node=admiral-1", "printenv", "AWS_ENDPOINT_URL").strip()
-        self.image("registry", "registry", "docker-registry", "/bin/program serve /etc/distribution/config.yml",
-                   f"ENV REGISTRY_STORAGE_S3_REGIONENDPOINT={api} REGISTRY_STORAGE_S3_FORCEPATHSTYLE=true",
-                   "ENV REGISTRY_STORAGE_REDIRECT_DISABLE=true",  # kaniko follows no redirect to a link-local address, such as the lab's S3
-                   "ENV AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=lab")  # Debian's version 2.8 gets no role's keys by IMDSv2
+        self.image(
+            "registry",
+            "registry",
+            "docker-registry",
+            "/bin/program serve /etc/distribution/config.yml",
+            f"ENV REGISTRY_STORAGE_S3_REGIONENDPOINT={api} REGISTRY_STORAGE_S3_FORCEPATHSTYLE=true",
+            "ENV REGISTRY_STORAGE_REDIRECT_DISABLE=true",  # kaniko follows no redirect to a link-local address, such as the lab's S3
+            "ENV AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=lab",
+        )  # Debian's version 2.8 gets no role's keys by IMDSv2
         self.with_input(HTPASSWD, lab.TERRACE, "apps", "secret", "set", "registry", "htpasswd")
         self.with_input("shared", lab.TERRACE, "apps", "secret", "set", "registry", "http")
         self.deploy("registry")
@@ -121,13 +154,34 @@ class Starters(AppsCase):
             self.swarm.docker("admiral-1", *words)
         self.with_input("lovelace", lab.TERRACE, "apps", "login", "127.0.0.1:5080", "ada")
         self.with_input("open sesame", lab.TERRACE, "apps", "secret", "set", "shop", "word")
-        here = {"image": pushed, "deploy": {"endpoint_mode": "dnsrr", "placement": {"constraints": ["node.labels.role == admiral"]}}}
-        self.terrace("apps", "deploy", self.write_app("shop", {
-            "services": {"back": here | {"command": "httpd -f -h /run/secrets", "secrets": ["word"]},
-                         "front": here | {"command": "busybox sh /start", "configs": ["start"],
-                                          "ports": [{"target": 80, "published": 8081, "mode": "host"}]}},
-            "configs": {"start": {"content": "until busybox wget -qO /etc/word http://back/word; do busybox sleep 1; done; exec httpd -f -h /etc\n"}},
-            "secrets": {"word": {"external": True}}}))
+        here = {
+            "image": pushed,
+            "deploy": {"endpoint_mode": "dnsrr", "placement": {"constraints": ["node.labels.role == admiral"]}},
+        }
+        self.terrace(
+            "apps",
+            "deploy",
+            self.write_app(
+                "shop",
+                {
+                    "services": {
+                        "back": here | {"command": "httpd -f -h /run/secrets", "secrets": ["word"]},
+                        "front": here
+                        | {
+                            "command": "busybox sh /start",
+                            "configs": ["start"],
+                            "ports": [{"target": 80, "published": 8081, "mode": "host"}],
+                        },
+                    },
+                    "configs": {
+                        "start": {
+                            "content": "until busybox wget -qO /etc/word http://back/word; do busybox sleep 1; done; exec httpd -f -h /etc\n"
+                        }
+                    },
+                    "secrets": {"word": {"external": True}},
+                },
+            ),
+        )
         self.assertEqual(self.curl("--retry", "10", "--retry-all-errors", "http://127.0.0.1:8081/word"), "open sesame")
 
     def ci(self):
@@ -147,15 +201,34 @@ class Starters(AppsCase):
             """What a shell step of Jenkins does, as its user."""
             dockerfile = f"ARG REGISTRY\nFROM $REGISTRY/web:7\nRUN {json.dumps(['/bin/busybox', 'sh', '-c', step])}\n"
             jenkins = self.swarm.docker("admiral-1", "ps", "-qf", "name=ci_jenkins").strip()
-            return self.swarm.docker("admiral-1", "exec", jenkins, "sh", "-c",
-                                     'cd "$(mktemp -d /dev/shm/XXXXXX)"; printf %s "$0" >Dockerfile; build-image hello:1 2>&1; echo "ended with $?"', dockerfile)
+            return self.swarm.docker(
+                "admiral-1",
+                "exec",
+                jenkins,
+                "sh",
+                "-c",
+                'cd "$(mktemp -d /dev/shm/XXXXXX)"; printf %s "$0" >Dockerfile; build-image hello:1 2>&1; echo "ended with $?"',
+                dockerfile,
+            )
 
         self.assertRegex(job("echo left >/etc/left; echo it broke; exit 7"), r"(?s)\nit broke\n.*ended with 7\n")
         began = time.monotonic()
         self.assertIn("ended with 0\n", job("cat /etc/left /etc/answer >/etc/built; true"))
         lab.note("a job of the CI server builds an image and pushes it", None, time.monotonic() - began)
-        self.assertEqual(self.swarm.docker("admiral-1", f"--config={self.swarm.folder.name}/docker", "run", "--rm", "--network=none",
-                                           "--entrypoint=/bin/busybox", "127.0.0.1:5080/hello:1", "cat", "/etc/built").splitlines()[-1], "version 7")
+        self.assertEqual(
+            self.swarm.docker(
+                "admiral-1",
+                f"--config={self.swarm.folder.name}/docker",
+                "run",
+                "--rm",
+                "--network=none",
+                "--entrypoint=/bin/busybox",
+                "127.0.0.1:5080/hello:1",
+                "cat",
+                "/etc/built",
+            ).splitlines()[-1],
+            "version 7",
+        )
         nodes.until("the builder runs again", lambda: self.app("ci")["state"] == "running", 120)
 
     def monitoring(self):
@@ -167,9 +240,16 @@ class Starters(AppsCase):
         grafana = self.swarm.docker("admiral-1", "ps", "-qf", "name=monitoring_grafana").strip()
         # By the name of its task: a service's own address needs IPVS, which some kernels lack.
         for panel in json.loads(self.curl("http://127.0.0.1:3000/etc/grafana/dashboards/cluster.json"))["panels"]:
-            query = "http://tasks.monitoring_prometheus:9090/api/v1/query?query=" + urllib.parse.quote(panel["targets"][0]["expr"])
-            nodes.until(f"{panel['title']} has data",
-                        lambda query=query: json.loads(self.swarm.docker("admiral-1", "exec", grafana, "wget", "-qO-", query))["data"]["result"], 120)
+            query = "http://tasks.monitoring_prometheus:9090/api/v1/query?query=" + urllib.parse.quote(
+                panel["targets"][0]["expr"]
+            )
+            nodes.until(
+                f"{panel['title']} has data",
+                lambda query=query: json.loads(self.swarm.docker("admiral-1", "exec", grafana, "wget", "-qO-", query))[
+                    "data"
+                ]["result"],
+                120,
+            )
 
 
 class Disturbed(AppsCase):
@@ -177,18 +257,28 @@ class Disturbed(AppsCase):
         self.begin("-size=3", "-workers=2")
         self.swarm.load_image(1)
         self.terrace("apps", "deploy", self.web(1, mode="global"))
-        for version, (case, verb) in enumerate([("the command is killed", None), ("the keeper loses power", "kill"), ("the keeper is cut off", "cut")], 2):
+        for version, (case, verb) in enumerate(
+            [("the command is killed", None), ("the keeper loses power", "kill"), ("the keeper is cut off", "cut")], 2
+        ):
             self.swarm.until_joined(3, 300)
             self.swarm.load_image(version)
             command = self.in_background("apps", "deploy", self.web(version, mode="global"))
             wanted = command.stdout.readline().split()[-1]
-            nodes.until("one worker has it", lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")), 120)
+            nodes.until(
+                "one worker has it",
+                lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")),
+                120,
+            )
             began = time.monotonic()
             os.killpg(command.pid, signal.SIGKILL)
             command.wait()
             if verb:
                 self.swarm.run(verb, self.swarm.leader())
-            nodes.until("terrace apps says so", lambda wanted=wanted: self.app("web").items() >= {"state": "running", "version": wanted}.items(), 300)
+            nodes.until(
+                "terrace apps says so",
+                lambda wanted=wanted: self.app("web").items() >= {"state": "running", "version": wanted}.items(),
+                300,
+            )
             self.swarm.until_answers(version)
             lab.note(f"in the middle of a deploy {case}", None, time.monotonic() - began)
 
@@ -215,7 +305,11 @@ class Rolling(AppsCase):
         began = time.monotonic()
         self.assertIn("2 nodes of lab-worker replaced", self.roll())
         answered, failed = self.swarm.answers()
-        lab.note(f"roll both workers to a new image ({answered} requests since the deploy, {len(failed)} lost)", None, time.monotonic() - began)
+        lab.note(
+            f"roll both workers to a new image ({answered} requests since the deploy, {len(failed)} lost)",
+            None,
+            time.monotonic() - began,
+        )
         self.assertEqual(failed, [])
         self.assertGreater(answered, 100)
 
@@ -226,11 +320,17 @@ class FollowingTheLoad(AppsCase):
         self.set_value("worker_size", "{ min = 1, desired = 1, max = 3, automatic = true }")
         self.terrace("up", "-auto-approve", "worker")
         self.supply_images()
-        self.terrace("apps", "deploy", self.web(1, resources={"reservations": {"cpus": str(len(os.sched_getaffinity(0)) * 0.6)}}))
+        self.terrace(
+            "apps", "deploy", self.web(1, resources={"reservations": {"cpus": str(len(os.sched_getaffinity(0)) * 0.6)}})
+        )
         for tasks in 2, 1:
             began = time.monotonic()
             self.terrace("apps", "scale", "-detach", "web", f"web={tasks}")
-            while len(self.swarm.nodes("worker")) != tasks or self.supply_images() or self.app("web")["state"] != "running":
+            while (
+                len(self.swarm.nodes("worker")) != tasks
+                or self.supply_images()
+                or self.app("web")["state"] != "running"
+            ):
                 self.assertLess(time.monotonic() - began, 1000, self.terrace("apps"))
                 time.sleep(5)
             lab.note(f"the workers follow a scale to {tasks}", None, time.monotonic() - began)

@@ -2,6 +2,7 @@
 application without pause. labs.py runs it with the rest; `swarms.py Carrying.test_NAME` runs one case.
 
 A time is from the fault to the moment when every node is in one swarm in its part again and the application answers on each worker."""
+
 import time
 
 import lab
@@ -28,7 +29,9 @@ class SwarmCase(lab.LabCase):
 
     def manager(self, number=0):
         """A manager that does not lead."""
-        return sorted(name for name, each in self.swarm.containers().items() if each["manager"] and not each["leader"])[number]
+        return sorted(name for name, each in self.swarm.containers().items() if each["manager"] and not each["leader"])[
+            number
+        ]
 
     def survives(self, case, *words, hurt=(), same=True, then=lambda: None):
         """After `lab WORDS` and `then` the workers that were not `hurt` have answered each request; `same`: it is the swarm of before."""
@@ -38,8 +41,11 @@ class SwarmCase(lab.LabCase):
         then()
         if words[0] == "replace":
             replaced = sum(not word.startswith("-") for word in words[1:])
-            nodes.until("the group has replaced them",
-                        lambda: len(instances - {each["id"] for each in self.swarm.all_nodes().values()}) >= replaced, 400)
+            nodes.until(
+                "the group has replaced them",
+                lambda: len(instances - {each["id"] for each in self.swarm.all_nodes().values()}) >= replaced,
+                400,
+            )
         self.whole(case, began, hurt, same)
 
     def whole(self, case, began, hurt=(), same=True):
@@ -54,9 +60,18 @@ class SwarmCase(lab.LabCase):
             self.assertEqual(self.swarm.identity(), self.before)
 
     def restore(self):
-        self.swarm.until("the new nodes of etcd wait for the operator", lambda status: sum(
-            "restore a snapshot" in each["health"]["etcd"]["why"] for each in status["nodes"]
-            if each["role"] == "etcd" and each["health"]) >= 2, 200)
+        self.swarm.until(
+            "the new nodes of etcd wait for the operator",
+            lambda status: (
+                sum(
+                    "restore a snapshot" in each["health"]["etcd"]["why"]
+                    for each in status["nodes"]
+                    if each["role"] == "etcd" and each["health"]
+                )
+                >= 2
+            ),
+            200,
+        )
         self.swarm.run("exec", "terrace", "etcd", "restore", "-auto-approve")
 
 
@@ -95,8 +110,10 @@ class Carrying(SwarmCase):
         worker = sorted(self.swarm.nodes("worker"))[0]
         self.swarm.run("kill", "-stay", worker)
         self.swarm.run("roll", "etcd")
-        self.swarm.until("the new managers lead", lambda status: any(
-            each["health"] and each["health"]["containers"]["leader"] for each in status["nodes"]))
+        self.swarm.until(
+            "the new managers lead",
+            lambda status: any(each["health"] and each["health"]["containers"]["leader"] for each in status["nodes"]),
+        )
         began = time.monotonic()
         self.swarm.run("boot", worker)
         self.whole("a worker sleeps while all managers are replaced in turn (since it wakes)", began, hurt=[worker])
@@ -128,16 +145,29 @@ class Carrying(SwarmCase):
 class LosingMost(SwarmCase):
     def test_two_managers_are_lost(self):
         """etcd has lost its majority, too, and waits for the operator; the third manager then goes on alone."""
-        self.survives("two of three managers are lost, then terrace etcd restore", "replace", "-same-address", self.swarm.leader(),
-                      self.manager(), same=False, then=self.restore)
+        self.survives(
+            "two of three managers are lost, then terrace etcd restore",
+            "replace",
+            "-same-address",
+            self.swarm.leader(),
+            self.manager(),
+            same=False,
+            then=self.restore,
+        )
         self.assertEqual(self.swarm.identity()[0], self.before[0], "the same swarm, of a newer generation")
 
 
 class LosingAll(SwarmCase):
     def test_all_managers_lose_their_disks(self):
         """Applications are deployed again, from the bucket."""
-        self.survives("all managers lose their disks, then terrace etcd restore", "wipe", "etcd", same=False,
-                      hurt=list(self.swarm.nodes("worker")), then=self.restore)
+        self.survives(
+            "all managers lose their disks, then terrace etcd restore",
+            "wipe",
+            "etcd",
+            same=False,
+            hurt=list(self.swarm.nodes("worker")),
+            then=self.restore,
+        )
         self.assertNotEqual(self.swarm.identity()[0], self.before[0], "another swarm")
 
 

@@ -12,6 +12,7 @@ States: terrace applies the types and the platform's stacks, and Terraform and O
   -sample    compare with the recorded answers, and let only Terraform plan terrace's states
 
 Prints a line for each difference. The exit code is 1 if there is any."""
+
 from __future__ import annotations
 
 import argparse
@@ -29,12 +30,17 @@ import values
 from programs import ROOT, Program, find_referees, find_terrace
 
 
-def compare_states(programs: list[Program], work: pathlib.Path, parts: list[list[str]], both_ways: bool) -> list[tuple[int, str]]:
+def compare_states(
+    programs: list[Program], work: pathlib.Path, parts: list[list[str]], both_ways: bool
+) -> list[tuple[int, str]]:
     """All ways at the same time: Terraform mostly waits."""
     ways = (states.from_terrace, states.to_terrace) if both_ways else (states.from_terrace,)
     print("Applying and planning states", flush=True)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        running = [[pool.submit(set, way(programs, work / f"{way.__name__}-{len(kinds)}", kinds)) for way in ways] for kinds in parts]
+        running = [
+            [pool.submit(set, way(programs, work / f"{way.__name__}-{len(kinds)}", kinds)) for way in ways]
+            for kinds in parts
+        ]
     known, results = collections.defaultdict(set), []
     for kinds, runs in zip(parts, running, strict=True):
         differ = set()
@@ -46,8 +52,13 @@ def compare_states(programs: list[Program], work: pathlib.Path, parts: list[list
                 differ.add(each.owner)
                 print(*dataclasses.astuple(each), sep="\t")
         count = len(kinds or states.STACKS)
-        results.append((len(differ), f"States: {count - len(differ)} of {count} {'types' if kinds else 'stacks'} agree "
-                                     f"{'both ways' if both_ways else 'from terrace'}, with {' and '.join(each.name for each in programs[1:])}"))
+        results.append(
+            (
+                len(differ),
+                f"States: {count - len(differ)} of {count} {'types' if kinds else 'stacks'} agree "
+                f"{'both ways' if both_ways else 'from terrace'}, with {' and '.join(each.name for each in programs[1:])}",
+            )
+        )
     for reason, owners in sorted(known.items()):
         print(f"Not counted: {reason} ({', '.join(sorted(owners))})")
     return results
@@ -62,7 +73,10 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
             return [(1, f"This needs hashicorp/aws itself, but {real}.")]
         print(f"Comparing with recorded answers of hashicorp/aws {referee.AWS} only: {real}.")
         return values.compare_recorded(terrace, work / "values", kinds)
-    print(f"Comparing with hashicorp/aws {referee.AWS}, Terraform {referee.TERRAFORM} and OpenTofu {referee.TOFU}.", flush=True)
+    print(
+        f"Comparing with hashicorp/aws {referee.AWS}, Terraform {referee.TERRAFORM} and OpenTofu {referee.TOFU}.",
+        flush=True,
+    )
     programs, results = [terrace, *real], []
     if how == "sample":
         programs = programs[:2]
@@ -74,7 +88,9 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="agree", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS)
+    parser = argparse.ArgumentParser(
+        prog="agree", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS
+    )
     group = parser.add_mutually_exclusive_group()
     for name in ("record", "recorded", "sample", "states"):
         group.add_argument(f"-{name}", dest="how", action="store_const", const=name, help=argparse.SUPPRESS)

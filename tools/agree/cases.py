@@ -1,4 +1,5 @@
 """Objects of resource types with their arguments as constants, and the same objects with one argument changed."""
+
 from __future__ import annotations
 
 import copy
@@ -52,8 +53,14 @@ def escaped(value: Any) -> Any:
 def in_order(blocks: list[dict[str, Any]], objects: list[Any]) -> list[Any]:
     """The objects of a set in the order of the blocks that they were made from."""
     left, ordered = list(objects), []
-    for block in blocks[:len(objects)]:
-        scores = [sum(each.get(name) == told["constant_value"] if "constant_value" in told else bool(each.get(name)) for name, told in block.items()) for each in left]
+    for block in blocks[: len(objects)]:
+        scores = [
+            sum(
+                each.get(name) == told["constant_value"] if "constant_value" in told else bool(each.get(name))
+                for name, told in block.items()
+            )
+            for each in left
+        ]
         ordered.append(left.pop(scores.index(max(scores))))
     return ordered
 
@@ -67,15 +74,25 @@ def constants(block: dict[str, Any], expressions: dict[str, Any], values: dict[s
             if isinstance(told, dict) and "constant_value" in told:
                 result[name] = escaped(told["constant_value"])
             elif known is not None:
-                result[name] = escaped([{key: one if one != "" else None for key, one in each.items()} if isinstance(each, dict) else each for each in known]
-                                       if isinstance(known, list) else known)
+                result[name] = escaped(
+                    [
+                        {key: one if one != "" else None for key, one in each.items()}
+                        if isinstance(each, dict)
+                        else each
+                        for each in known
+                    ]
+                    if isinstance(known, list)
+                    else known
+                )
         elif name in block.get("block_types", {}):
             inner = block["block_types"][name]["block"]
             several = told if isinstance(told, list) else [told]
             found = known if isinstance(known, list) else [known]
             if block["block_types"][name]["nesting_mode"] == "set":
                 found = in_order(several, found)
-            result[name] = [constants(inner, each, found[at] if at < len(found) else {}) for at, each in enumerate(several)]
+            result[name] = [
+                constants(inner, each, found[at] if at < len(found) else {}) for at, each in enumerate(several)
+            ]
     return result
 
 
@@ -100,9 +117,13 @@ def others(name: str, kind: Any) -> list[Any]:
     return [["no such value!"], [""], []] if several else []
 
 
-def variations(block: dict[str, Any], base: dict[str, Any], path: tuple[Any, ...] = ()) -> Iterator[tuple[tuple[Any, ...], Any]]:
+def variations(
+    block: dict[str, Any], base: dict[str, Any], path: tuple[Any, ...] = ()
+) -> Iterator[tuple[tuple[Any, ...], Any]]:
     for name, attribute in block.get("attributes", {}).items():
-        if name in ("tags_all", "id" if not path else "") or not (attribute.get("required") or attribute.get("optional")):
+        if name in ("tags_all", "id" if not path else "") or not (
+            attribute.get("required") or attribute.get("optional")
+        ):
             continue
         for value in [*others(name, attribute["type"]), *([None] if name in base else [])]:
             yield (*path, name), value
@@ -137,7 +158,12 @@ def cases_of(made: list[Made], schemas: dict[str, Any]) -> list[Case]:
     for each in made:
         found.append(Case(each, "", None, each.arguments))
         for path, value in variations(schemas[each.kind]["block"], each.arguments):
-            case = Case(each, ".".join(step for step in path if isinstance(step, str)), value, changed(each.arguments, path, value))
+            case = Case(
+                each,
+                ".".join(step for step in path if isinstance(step, str)),
+                value,
+                changed(each.arguments, path, value),
+            )
             key = (each.kind, case.argument, shown(value), is_set(each.arguments, path))
             if case.arguments != each.arguments and not tried & {key, (*key[:3], each.step)}:
                 tried |= {key, (*key[:3], each.step)}

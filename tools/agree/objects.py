@@ -1,4 +1,5 @@
 """Objects of every resource type, made in an emulated AWS from the configurations of the types' tests (tests/fixtures/types)."""
+
 from __future__ import annotations
 
 import json
@@ -14,7 +15,10 @@ from programs import ROOT, WIDE, Program, diagnostics, prepare
 
 FIXTURES = ROOT / "tests" / "fixtures" / "types"
 # Where a name begins that an account can have only once. Zones may have the same name.
-NAME = re.compile(r'^(  (?:name|bucket|identifier|key_name|scheduled_action_name|alarm_name|creation_token|url) += "(?:alias/|https://|/|\*\.)?)', re.MULTILINE)
+NAME = re.compile(
+    r'^(  (?:name|bucket|identifier|key_name|scheduled_action_name|alarm_name|creation_token|url) += "(?:alias/|https://|/|\*\.)?)',
+    re.MULTILINE,
+)
 
 
 def all_kinds() -> list[str]:
@@ -37,8 +41,12 @@ def write_modules(folder: pathlib.Path, several: list[pathlib.Path]) -> None:
         blocks = re.split(r"^(?=resource )", step.read_text(), flags=re.MULTILINE)
         own = rf"\1m{zlib.crc32(name.encode()) >> 8:06x}-"
         (folder / name).mkdir()
-        (folder / name / "main.tf").write_text("".join(each if each.startswith('resource "aws_route53') else NAME.sub(own, each) for each in blocks))
-    (folder / "main.tf").write_text("".join(f'module "{name}" {{\n  source = "./{name}"\n}}\n' for name in map(module_of, several)))
+        (folder / name / "main.tf").write_text(
+            "".join(each if each.startswith('resource "aws_route53') else NAME.sub(own, each) for each in blocks)
+        )
+    (folder / "main.tf").write_text(
+        "".join(f'module "{name}" {{\n  source = "./{name}"\n}}\n' for name in map(module_of, several))
+    )
 
 
 def make(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: list[str]) -> Iterator[Made]:
@@ -49,8 +57,15 @@ def make(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds:
         print(f"agree: {error.get('address')} could not be made: {error['summary'][:300]}", file=sys.stderr)
     terrace.text(folder, "plan", "-refresh=false", "-out=it.tfplan")
     plan = terrace.json(folder, "show", "-json", "it.tfplan")
-    settled = {each["address"]: each["change"]["after"] for each in plan["resource_changes"] if each["change"]["actions"] == ["no-op"]}
-    state = {f"{each['module']}.{each['type']}.{each['name']}": each["instances"] for each in json.loads((folder / "terraform.tfstate").read_text())["resources"]}
+    settled = {
+        each["address"]: each["change"]["after"]
+        for each in plan["resource_changes"]
+        if each["change"]["actions"] == ["no-op"]
+    }
+    state = {
+        f"{each['module']}.{each['type']}.{each['name']}": each["instances"]
+        for each in json.loads((folder / "terraform.tfstate").read_text())["resources"]
+    }
     for step in several:
         kind = step.parent.name
         address = f"module.{module_of(step)}.{kind}.it"
@@ -59,5 +74,14 @@ def make(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds:
             continue
         configured = plan["configuration"]["root_module"]["module_calls"][module_of(step)]["module"]["resources"]
         expressions = next(each.get("expressions", {}) for each in configured if each["address"] == f"{kind}.it")
-        arguments = constants(schemas[kind]["block"], {name: each for name, each in expressions.items() if name not in FIXED}, settled[address])
-        yield Made(kind, step.stem, arguments, {name: each for name, each in state[address][0].items() if name != "dependencies"})
+        arguments = constants(
+            schemas[kind]["block"],
+            {name: each for name, each in expressions.items() if name not in FIXED},
+            settled[address],
+        )
+        yield Made(
+            kind,
+            step.stem,
+            arguments,
+            {name: each for name, each in state[address][0].items() if name != "dependencies"},
+        )

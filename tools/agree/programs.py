@@ -1,4 +1,5 @@
 """terrace and Terraform, asked the same: is this configuration right, and what would you do to these objects?"""
+
 from __future__ import annotations
 
 import contextlib
@@ -28,8 +29,10 @@ WIDE = "-parallelism=100"  # the provider waits a minute or more for some types
 PROVIDER = 'provider "aws" {\n  s3_use_path_style       = true\n  skip_metadata_api_check = true\n  max_retries             = 3\n}\n'
 STARTING = threading.Lock()
 # Without these, the provider writes megabytes of logs, which Terraform parses and drops.
-QUIET = {f"TF_LOG_{part}": "off" for part in ("SDK", "SDK_FRAMEWORK", "SDK_HELPER_SCHEMA", "SDK_MUX", "SDK_PROTO",
-                                              "PROVIDER_AWS", "AWS_BASE")}
+QUIET = {
+    f"TF_LOG_{part}": "off"
+    for part in ("SDK", "SDK_FRAMEWORK", "SDK_HELPER_SCHEMA", "SDK_MUX", "SDK_PROTO", "PROVIDER_AWS", "AWS_BASE")
+}
 
 
 @dataclasses.dataclass
@@ -44,20 +47,31 @@ class Program:
         """Returns fake credentials, and the emulator as the proxy for all requests, so that none leaves the machine."""
         assert self.endpoint, "programs run within emulated_aws()"
         variables: dict[str, str] = world.environment(
-            self.endpoint, HTTP_PROXY=self.endpoint, CHECKPOINT_DISABLE="1", TF_IN_AUTOMATION="1", GOGC="400",
-            TF_CLI_CONFIG_FILE=os.fspath(self.settings), TF_DATA_DIR=f".data-{self.name}",
-            TERRACE_CA_PASSPHRASE="only for this test", **QUIET)
+            self.endpoint,
+            HTTP_PROXY=self.endpoint,
+            CHECKPOINT_DISABLE="1",
+            TF_IN_AUTOMATION="1",
+            GOGC="400",
+            TF_CLI_CONFIG_FILE=os.fspath(self.settings),
+            TF_DATA_DIR=f".data-{self.name}",
+            TERRACE_CA_PASSPHRASE="only for this test",
+            **QUIET,
+        )
         if self.running_provider:
             variables["TF_REATTACH_PROVIDERS"] = self.running_provider
         return variables
 
     def run(self, folder: pathlib.Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([self.command, *arguments], cwd=folder, env=self.environment(), capture_output=True, text=True, check=False)
+        return subprocess.run(
+            [self.command, *arguments], cwd=folder, env=self.environment(), capture_output=True, text=True, check=False
+        )
 
     def text(self, folder: pathlib.Path, *arguments: str) -> str:
         done = self.run(folder, *arguments)
         if done.returncode:
-            raise RuntimeError(f"{self.command} {' '.join(arguments)}: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}")
+            raise RuntimeError(
+                f"{self.command} {' '.join(arguments)}: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}"
+            )
         return done.stdout
 
     def json(self, folder: pathlib.Path, *arguments: str) -> Any:
@@ -101,9 +115,16 @@ def shared_provider(program: Program) -> Iterator[Program]:
     """Starts hashicorp/aws once, and yields `program` attached to it. Its commands must run one at a time.
 
     Terraform would start the provider several times for each command."""
-    with (tempfile.TemporaryDirectory(prefix="provider-") as sockets,
-          subprocess.Popen([referee.provider(), "-debug"], env=program.environment() | {"PLUGIN_UNIX_SOCKET_DIR": sockets},
-                           text=True, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as provider):
+    with (
+        tempfile.TemporaryDirectory(prefix="provider-") as sockets,
+        subprocess.Popen(
+            [referee.provider(), "-debug"],
+            env=program.environment() | {"PLUGIN_UNIX_SOCKET_DIR": sockets},
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+        ) as provider,
+    ):
         try:
             line = next((line for line in provider.stdout or () if "TF_REATTACH_PROVIDERS=" in line), "")
             if not line:
@@ -132,10 +153,12 @@ def write(folder: pathlib.Path, cases: dict[int, Case]) -> list[int | None]:
     kinds: dict[str, dict[int, Case]] = {}
     for number, case in cases.items():
         kinds.setdefault(case.made.kind, {})[number] = case
+
     def add(text: str, owner: int | None = None) -> None:
         for line in text.split("\n"):
             lines.append(line)
             owners.append(owner)
+
     add('{"resource": {')
     for at, (kind, several) in enumerate(kinds.items()):
         add(f'{"," if at else ""}"{kind}": {{')
@@ -153,7 +176,13 @@ def refusals(output: str, owners: list[int | None]) -> Answers:
         named = re.search(r"\.c(\d+)$", told.get("address") or "")
         place = told.get("range") or {}
         line = place.get("start", {}).get("line", 0) - 1
-        owner = int(named.group(1)) if named else owners[line] if "cases" in place.get("filename", "") and 0 <= line < len(owners) else None
+        owner = (
+            int(named.group(1))
+            if named
+            else owners[line]
+            if "cases" in place.get("filename", "") and 0 <= line < len(owners)
+            else None
+        )
         text = " ".join(f"{told['summary']}: {told.get('detail', '')}".split())
         if owner is None:
             raise RuntimeError(f"an error that belongs to no object: {text}")
@@ -162,19 +191,40 @@ def refusals(output: str, owners: list[int | None]) -> Answers:
 
 
 def write_state(path: pathlib.Path, cases: dict[int, Case]) -> None:
-    resources = [{"mode": "managed", "type": case.made.kind, "name": f"c{number}",
-                  "provider": 'provider["registry.terraform.io/hashicorp/aws"]', "instances": [case.made.instance]}
-                 for number, case in cases.items()]
-    path.write_text(json.dumps({"version": 4, "terraform_version": "1.9.0", "serial": 1, "lineage": "agree", "outputs": {}, "resources": resources}))
+    resources = [
+        {
+            "mode": "managed",
+            "type": case.made.kind,
+            "name": f"c{number}",
+            "provider": 'provider["registry.terraform.io/hashicorp/aws"]',
+            "instances": [case.made.instance],
+        }
+        for number, case in cases.items()
+    ]
+    path.write_text(
+        json.dumps(
+            {
+                "version": 4,
+                "terraform_version": "1.9.0",
+                "serial": 1,
+                "lineage": "agree",
+                "outputs": {},
+                "resources": resources,
+            }
+        )
+    )
 
 
 def ask_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
     """Finds the value that the provider crashes on, which has no answer."""
     every = list(cases.items())
     if len(every) == 1:
-        print(f"agree: the provider crashes on {every[0][1].made.kind}.{every[0][1].argument} = {every[0][1].value!r}", file=sys.stderr)
+        print(
+            f"agree: the provider crashes on {every[0][1].made.kind}.{every[0][1].argument} = {every[0][1].value!r}",
+            file=sys.stderr,
+        )
         return {}
-    return ask(program, folder, dict(every[:len(every) // 2])) | ask(program, folder, dict(every[len(every) // 2:]))
+    return ask(program, folder, dict(every[: len(every) // 2])) | ask(program, folder, dict(every[len(every) // 2 :]))
 
 
 def ask(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
@@ -185,7 +235,9 @@ def ask(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answe
         owners = write(folder, left)
         write_state(state, left)
         plan.unlink(missing_ok=True)
-        done = program.run(folder, "plan", "-json", "-refresh=false", "-lock=false", "-input=false", f"-state={state}", f"-out={plan}")
+        done = program.run(
+            folder, "plan", "-json", "-refresh=false", "-lock=false", "-input=false", f"-state={state}", f"-out={plan}"
+        )
         if "panic:" in done.stderr:
             return answers | ask_halves(program, folder, left)
         refused = refusals(done.stdout, owners)
@@ -193,7 +245,9 @@ def ask(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answe
         if plan.exists():  # Terraform also saves what it could plan beside errors
             break
         if not refused:
-            raise RuntimeError(f"{program.command} plan: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}")
+            raise RuntimeError(
+                f"{program.command} plan: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}"
+            )
         left = {number: case for number, case in left.items() if number not in refused}
     names = {("no-op",): "nothing", ("update",): "update"}
     for each in program.json(folder, "show", "-json", str(plan)).get("resource_changes", []):

@@ -1,5 +1,6 @@
 """Answers of hashicorp/aws in tests/golden/agree, a file for each type: a line for each object that was tried, and after it one for each of its
 arguments with the answers to other values."""
+
 from __future__ import annotations
 
 import functools
@@ -27,8 +28,22 @@ def write(cases: dict[int, Case], answers: Answers) -> list[pathlib.Path]:
         lines, arguments = kinds.setdefault(case.made.kind, []), told.setdefault(case.made.kind, {})
         if not case.argument:
             lines += ended(arguments)
-            instance = dict(case.made.instance, attributes={name: value for name, value in case.made.instance["attributes"].items() if value is not None})
-            lines.append(line({"step": case.made.step, "plan": short(answers[number]), "arguments": case.made.arguments, "instance": instance}))
+            instance = dict(
+                case.made.instance,
+                attributes={
+                    name: value for name, value in case.made.instance["attributes"].items() if value is not None
+                },
+            )
+            lines.append(
+                line(
+                    {
+                        "step": case.made.step,
+                        "plan": short(answers[number]),
+                        "arguments": case.made.arguments,
+                        "instance": instance,
+                    }
+                )
+            )
         elif number in answers:
             arguments.setdefault(case.argument, {}).setdefault(short(answers[number]), []).append(shown(case.value))
     FOLDER.mkdir(parents=True, exist_ok=True)
@@ -55,7 +70,12 @@ def rows_of(name: str) -> list[list[str]]:
 
 def on_purpose() -> Callable[[Case], bool]:
     """Tells whether a difference is meant."""
-    rows = {(kind, argument, value) for kind, arguments, values, _ in rows_of("differences.tsv") for argument in arguments.split() for value in values.split(" | ")}
+    rows = {
+        (kind, argument, value)
+        for kind, arguments, values, _ in rows_of("differences.tsv")
+        for argument in arguments.split()
+        for value in values.split(" | ")
+    }
     return lambda case: (case.made.kind, case.argument, shown(case.value)) in rows
 
 
@@ -63,8 +83,16 @@ def on_purpose() -> Callable[[Case], bool]:
 def known_in_states() -> Callable[[str, str, str], str]:
     """Gives the reason for a difference of that kind, address and attribute; "" where none is known."""
     rows = rows_of("states.tsv")
-    return lambda kind, address, attribute: next((reason for kinds, owner, attributes, reason in rows if kind in kinds.split() and re.search(rf"\b{owner}\.", address)
-                                                  and any(f"{attribute}.".startswith(f"{each}.") for each in attributes.split())), "")
+    return lambda kind, address, attribute: next(
+        (
+            reason
+            for kinds, owner, attributes, reason in rows
+            if kind in kinds.split()
+            and re.search(rf"\b{owner}\.", address)
+            and any(f"{attribute}.".startswith(f"{each}.") for each in attributes.split())
+        ),
+        "",
+    )
 
 
 def key_of(case: Case) -> tuple[str, str, str, str]:

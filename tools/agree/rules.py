@@ -1,5 +1,6 @@
 """The rule for the value of every argument, also in blocks that no test object has. The provider names its rules when it is given wrong values;
 terrace must then accept each rule's bounds and choices, and refuse what is just outside."""
+
 from __future__ import annotations
 
 import json
@@ -16,14 +17,24 @@ WRONG: list[dict[str, Any]] = [{"string": "", "number": -7}, {"string": "no such
 ANY = {"string": '"any"', "number": "1", "bool": "true", "list": '["any"]', "set": '["any"]', "map": "{}"}
 INDEX = re.compile(r"\.\d+\b|\[\d+\]")
 LONGEST = 5000  # characters that are tried
-WORDS = [(r"length of \S+ to be in the range \((\d+) - (\d+)\)", r"length=\1..\2"), (r"to be in the range \((\S+) - (\S+)\)", r"range=\1..\2"),
-         (r"to be at least \((\S+)\)", r"range=\1.."), (r"to be one of \[([^\]]*)\]", r"one_of=\1"), (r"is an invalid ARN", "is=arn"),
-         (r"contains an invalid JSON", "is=json")]
+WORDS = [
+    (r"length of \S+ to be in the range \((\d+) - (\d+)\)", r"length=\1..\2"),
+    (r"to be in the range \((\S+) - (\S+)\)", r"range=\1..\2"),
+    (r"to be at least \((\S+)\)", r"range=\1.."),
+    (r"to be one of \[([^\]]*)\]", r"one_of=\1"),
+    (r"is an invalid ARN", "is=arn"),
+    (r"contains an invalid JSON", "is=json"),
+]
 
 
 def arguments(block: dict[str, Any], path: Path) -> Iterator[tuple[Path, Any]]:
     for name, each in block.get("attributes", {}).items():
-        if (each.get("optional") or each.get("required")) and each["type"] in ("string", "number", ["list", "string"], ["set", "string"]):
+        if (each.get("optional") or each.get("required")) and each["type"] in (
+            "string",
+            "number",
+            ["list", "string"],
+            ["set", "string"],
+        ):
             yield (*path, name), each["type"]
     for name, nested in block.get("block_types", {}).items():
         if name != "timeouts":
@@ -33,22 +44,33 @@ def arguments(block: dict[str, Any], path: Path) -> Iterator[tuple[Path, Any]]:
 def written(block: dict[str, Any], path: Path, values: dict[str, Any]) -> str:
     """The blocks of `path` within each other, the last one with `values`. What else is required has any value."""
     attributes = block.get("attributes", {})
-    lines = [f"{name} = {ANY[each['type'][0] if isinstance(each['type'], list) else each['type']]}" for name, each in attributes.items() if each.get("required") and (path or name not in values)]
+    lines = [
+        f"{name} = {ANY[each['type'][0] if isinstance(each['type'], list) else each['type']]}"
+        for name, each in attributes.items()
+        if each.get("required") and (path or name not in values)
+    ]
     for name, nested in block.get("block_types", {}).items():
         if path[:1] == (name,):
             lines.append(f"{name} {{\n{written(nested['block'], path[1:], values)}\n}}")
         else:
             lines += [f"{name} {{\n{written(nested['block'], (), {})}\n}}"] * nested.get("min_items", 0)
     if not path:
-        lines += [f"{name} = {json.dumps([value] if isinstance(attributes[name]['type'], list) else value)}" for name, value in values.items()]
+        lines += [
+            f"{name} = {json.dumps([value] if isinstance(attributes[name]['type'], list) else value)}"
+            for name, value in values.items()
+        ]
     return "\n".join(lines)
 
 
-def validate(program: Program, folder: pathlib.Path, schemas: dict[str, Any], tries: list[tuple[Path, dict[str, Any]]]) -> list[list[str]]:
+def validate(
+    program: Program, folder: pathlib.Path, schemas: dict[str, Any], tries: list[tuple[Path, dict[str, Any]]]
+) -> list[list[str]]:
     """What is said against each: a block and values for its arguments."""
     folder.mkdir()
     for number, ((kind, *blocks), values) in enumerate(tries):
-        (folder / f"{number}.tf").write_text(f'resource "{kind}" "r{number}" {{\n{written(schemas[kind]["block"], tuple(blocks), values)}\n}}\n')
+        (folder / f"{number}.tf").write_text(
+            f'resource "{kind}" "r{number}" {{\n{written(schemas[kind]["block"], tuple(blocks), values)}\n}}\n'
+        )
     said: list[list[str]] = [[] for _ in tries]
     for each in json.loads(program.run(folder, "validate", "-json").stdout)["diagnostics"]:
         if each["severity"] == "error":
@@ -58,23 +80,37 @@ def validate(program: Program, folder: pathlib.Path, schemas: dict[str, Any], tr
 
 def learn(real: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: list[str]) -> dict[Path, str]:
     """Rules that stand alone: where the provider says several things against a value, it may mean "or"."""
-    types = {path: each if isinstance(each, str) else "string" for kind in kinds for path, each in arguments(schemas[kind]["block"], (kind,))}
+    types = {
+        path: each if isinstance(each, str) else "string"
+        for kind in kinds
+        for path, each in arguments(schemas[kind]["block"], (kind,))
+    }
     found: dict[Path, set[str]] = {path: set() for path in types}
     groups = [[path for path in types if path[:-1] == block] for block in sorted({path[:-1] for path in types})]
     for name in ("together", "alone"):  # of arguments that exclude each other it says nothing else
-        tries = [(group[0][:-1], {path[-1]: wrong[types[path]] for path in group}) for group in groups for wrong in WRONG]
+        tries = [
+            (group[0][:-1], {path[-1]: wrong[types[path]] for path in group}) for group in groups for wrong in WRONG
+        ]
         again = set()
         for (block, values), texts in zip(tries, validate(real, folder / name, schemas, tries), strict=True):
             for text in texts:
-                words = re.findall(r"[\w.]+", INDEX.sub("", text[:400].replace("no such value", "").replace("invalid value", "")))
-                named = next((name for word in words for name in values if word in (name, ".".join((*block[1:], name)))), None)
-                if re.search(r'\bany\b|got 1\b', text[-30:]) or "(any)" in text:
+                words = re.findall(
+                    r"[\w.]+", INDEX.sub("", text[:400].replace("no such value", "").replace("invalid value", ""))
+                )
+                named = next(
+                    (name for word in words for name in values if word in (name, ".".join((*block[1:], name)))), None
+                )
+                if re.search(r"\bany\b|got 1\b", text[-30:]) or "(any)" in text:
                     continue  # not about a value that is tried
                 if named and re.search("conflicts with|(one|all) of `", text):
                     again.add((*block, named))
                 elif named:
-                    word = next((match.expand(word) for pattern, word in WORDS if (match := re.search(pattern, text))), "other")
-                    found[*block, named].add(word.replace('" "', "|").replace('"', "") if '"' in word else word.replace(" ", "|"))
+                    word = next(
+                        (match.expand(word) for pattern, word in WORDS if (match := re.search(pattern, text))), "other"
+                    )
+                    found[*block, named].add(
+                        word.replace('" "', "|").replace('"', "") if '"' in word else word.replace(" ", "|")
+                    )
         groups = [[path] for path in sorted(again)]
     return {path: min(words) for path, words in found.items() if len(words) == 1 and words != {"other"}}
 
@@ -86,7 +122,9 @@ def recorded() -> dict[Path, str]:
 def write(learned: dict[Path, str], kinds: list[str]) -> None:
     every = {path: rule for path, rule in recorded().items() if path[0] not in kinds} | learned
     lines = "".join(f"{'.'.join(path)}\t{rule}\n" for path, rule in sorted(every.items()))
-    (record.FOLDER / "rules.tsv").write_text("# What hashicorp/aws says that the values of an argument must be.\n" + lines)
+    (record.FOLDER / "rules.tsv").write_text(
+        "# What hashicorp/aws says that the values of an argument must be.\n" + lines
+    )
 
 
 def examples(rule: str) -> list[tuple[Any, bool]]:
@@ -97,8 +135,14 @@ def examples(rule: str) -> list[tuple[Any, bool]]:
     if name == "one_of":
         return [*((each, True) for each in said.split("|")), ("-7", False)]
     least, _, most = said.partition("..")
-    sizes = [(float(least), True), (float(least) - 1, False), *([(float(most), True), (float(most) + 1, False)] if most else [])]
-    return sizes if name == "range" else [("a" * int(size), is_right) for size, is_right in sizes if 0 <= size <= LONGEST]
+    sizes = [
+        (float(least), True),
+        (float(least) - 1, False),
+        *([(float(most), True), (float(most) + 1, False)] if most else []),
+    ]
+    return (
+        sizes if name == "range" else [("a" * int(size), is_right) for size, is_right in sizes if 0 <= size <= LONGEST]
+    )
 
 
 def compare(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], rules: dict[Path, str]) -> tuple[int, str]:
@@ -106,8 +150,20 @@ def compare(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], rul
     said = validate(terrace, folder / "bounds", schemas, [(path[:-1], {path[-1]: value}) for path, value, _ in tries])
     differ = set()
     for (path, value, is_right), texts in zip(tries, said, strict=True):
-        against = [text for text in texts if INDEX.sub("", text).startswith(f"Invalid value for {'.'.join(path[1:])} ") and " elements. " not in text]
+        against = [
+            text
+            for text in texts
+            if INDEX.sub("", text).startswith(f"Invalid value for {'.'.join(path[1:])} ") and " elements. " not in text
+        ]
         if is_right == bool(against):
             differ.add(path)
-            print(".".join(path), rules[path], str(value)[:40], against[0][:300] if against else "terrace accepts it", sep="\t")
-    return len(differ), f"Rules: {len(rules) - len(differ)} of {len(rules)} agree, by {len(tries)} values at and beyond their bounds"
+            print(
+                ".".join(path),
+                rules[path],
+                str(value)[:40],
+                against[0][:300] if against else "terrace accepts it",
+                sep="\t",
+            )
+    return len(
+        differ
+    ), f"Rules: {len(rules) - len(differ)} of {len(rules)} agree, by {len(tries)} values at and beyond their bounds"

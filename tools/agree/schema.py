@@ -15,7 +15,15 @@ HEADER = f"""\
 # An attribute: TYPE PATH VALUE-TYPE MODES, where r is required, o optional and c computed.
 # A block: TYPE PATH NESTING MIN..MAX, where a maximum of 0 means no limit.
 """
-PYTHON_TYPES = {"string": (str,), "bool": (bool,), "number": (int, float), "list": (list,), "set": (list,), "map": (dict,), "object": (dict,)}
+PYTHON_TYPES = {
+    "string": (str,),
+    "bool": (bool,),
+    "number": (int, float),
+    "list": (list,),
+    "set": (list,),
+    "map": (dict,),
+    "object": (dict,),
+}
 
 Members = dict[str, tuple[str, str]]  # by path: the last two columns
 

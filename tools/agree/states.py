@@ -1,4 +1,5 @@
 """States both ways: what one program applied is planned by the others, which must find nothing to do, and nothing that is stored otherwise."""
+
 from __future__ import annotations
 
 import dataclasses
@@ -12,15 +13,28 @@ import record
 from programs import PROVIDER, WIDE, Program, diagnostics, emulated_aws, shared_provider
 
 # Each after those that it needs.
-STACKS = ("s3", "vpc", "iam", "route53", "cloudtrail", "efs", "rds", "elb-ci", "elb-dockerhub", "etcd", "worker", "admiral")
+STACKS = (
+    "s3",
+    "vpc",
+    "iam",
+    "route53",
+    "cloudtrail",
+    "efs",
+    "rds",
+    "elb-ci",
+    "elb-dockerhub",
+    "etcd",
+    "worker",
+    "admiral",
+)
 VALUES = "-var-file=../../cluster.tfvars"
 
 
 @dataclasses.dataclass(frozen=True)
 class Difference:
-    way: str      # "terrace>Terraform": the first one wrote the state, the second one planned
-    kind: str     # plan, stored (no change is planned, but a refresh writes something else), error, or emulator (the provider plans it, too)
-    owner: str    # the stack, or the type whose test it is
+    way: str  # "terrace>Terraform": the first one wrote the state, the second one planned
+    kind: str  # plan, stored (no change is planned, but a refresh writes something else), error, or emulator (the provider plans it, too)
+    owner: str  # the stack, or the type whose test it is
     address: str
     attribute: str
     told: str
@@ -54,7 +68,9 @@ class Root:
     stack: str = ""
 
     def difference(self, way: str, kind: str, address: str, attribute: str, told: str) -> Difference:
-        return Difference(way, kind, self.stack or address.removeprefix("module.").partition("-")[0], address, attribute, told)
+        return Difference(
+            way, kind, self.stack or address.removeprefix("module.").partition("-")[0], address, attribute, told
+        )
 
     def run(self, way: str, program: Program, *command: str) -> tuple[str, list[Difference]]:
         program.text(self.folder, "get")
@@ -62,7 +78,12 @@ class Root:
         errors = diagnostics(done.stdout)
         if done.returncode and not errors or "panic:" in done.stderr:
             raise RuntimeError(f"{program.name} {command[0]}: exit code {done.returncode}\n{done.stderr[:3000]}")
-        return done.stdout, [self.difference(way, "error", each.get("address", "-"), "-", " ".join(f"{each['summary']} {each['detail']}".split())) for each in errors]
+        return done.stdout, [
+            self.difference(
+                way, "error", each.get("address", "-"), "-", " ".join(f"{each['summary']} {each['detail']}".split())
+            )
+            for each in errors
+        ]
 
     def apply(self, program: Program, *options: str) -> list[Difference]:
         return self.run(program.name, program, "apply", "-auto-approve", *options)[1]
@@ -81,11 +102,21 @@ class Root:
                 change = each["change"]
                 if each["mode"] != "managed" or change["actions"] == ["no-op"]:
                     continue
-                found = list(differing(change["before"], change["after"], change.get("after_unknown"))) if change["before"] and change["after"] else []
+                found = (
+                    list(differing(change["before"], change["after"], change.get("after_unknown")))
+                    if change["before"] and change["after"]
+                    else []
+                )
                 if len(change["actions"]) > 1:  # all else follows from the replacement
-                    found = [one for one in found if one[0].partition(".")[0] in {path[0] for path in change.get("replace_paths", [])}]
+                    found = [
+                        one
+                        for one in found
+                        if one[0].partition(".")[0] in {path[0] for path in change.get("replace_paths", [])}
+                    ]
                 for path, before, after in found or [("-", "", "/".join(change["actions"]))]:
-                    yield self.difference(way, kind, each["address"], path, f"{json.dumps(before)[:300]} -> {json.dumps(after)[:300]}")
+                    yield self.difference(
+                        way, kind, each["address"], path, f"{json.dumps(before)[:300]} -> {json.dumps(after)[:300]}"
+                    )
 
 
 def steps_for(use: str, kind: str) -> list[pathlib.Path]:
@@ -132,4 +163,7 @@ def to_terrace(programs: list[Program], folder: pathlib.Path, kinds: list[str]) 
                 found = [each for each in root.plan(other, terrace) if each.kind != "stored"]
                 if found and not own:
                     own = {(each.address, each.attribute) for each in root.plan(other, other) if each.kind == "plan"}
-                yield from (dataclasses.replace(each, kind="emulator") if (each.address, each.attribute) in own else each for each in found)
+                yield from (
+                    dataclasses.replace(each, kind="emulator") if (each.address, each.attribute) in own else each
+                    for each in found
+                )

@@ -1,4 +1,5 @@
 """Plans and checks of each argument: what the provider does with a value, next to what terrace does."""
+
 from __future__ import annotations
 
 import dataclasses
@@ -27,14 +28,29 @@ def report(what: str, cases: dict[int, Case], theirs: Answers, ours: Answers) ->
             intended += 1
         else:
             count += 1
-            print(case.made.kind, case.made.step, case.argument or "-", shown(case.value), one[:600], other[:300], sep="\t")
+            print(
+                case.made.kind,
+                case.made.step,
+                case.argument or "-",
+                shown(case.value),
+                one[:600],
+                other[:300],
+                sep="\t",
+            )
     kinds = {case.made.kind for case in cases.values()}
-    return count, f"{what}: {len(cases) - count - intended} of {len(cases)} values of {len(kinds)} types agree, {intended} differ on purpose"
+    return (
+        count,
+        f"{what}: {len(cases) - count - intended} of {len(cases)} values of {len(kinds)} types agree, {intended} differ on purpose",
+    )
 
 
 def as_first_release(block: dict[str, Any], stored: dict[str, Any], arguments: dict[str, Any]) -> dict[str, Any]:
     """It stored null for the optional arguments that nobody set."""
-    unset = {name for name, each in block["attributes"].items() if each.get("optional") and not each.get("computed") and name not in arguments}
+    unset = {
+        name
+        for name, each in block["attributes"].items()
+        if each.get("optional") and not each.get("computed") and name not in arguments
+    }
     return {name: value for name, value in stored.items() if value or name not in unset}
 
 
@@ -44,20 +60,35 @@ def compare_recorded(program: Program, folder: pathlib.Path, kinds: list[str]) -
         schemas = terrace.schemas(folder)
         made, answers = record.read(kinds)
         if missing := sorted(set(kinds) - {each.kind for each in made}):
-            return [(1, f"No answers are recorded for {missing[0]}. Run: ./terrace-dev agree -record {' '.join(missing)}")]
+            return [
+                (1, f"No answers are recorded for {missing[0]}. Run: ./terrace-dev agree -record {' '.join(missing)}")
+            ]
         cases = {number: case for number, case in enumerate(cases_of(made, schemas)) if record.key_of(case) in answers}
         theirs = {number: answers[record.key_of(case)] for number, case in cases.items()}
         old = {}
         for number, case in cases.items():
             if theirs[number] == "nothing":
-                stored = as_first_release(schemas[case.made.kind]["block"], case.made.instance["attributes"], case.made.arguments)
-                old[number] = dataclasses.replace(case, made=dataclasses.replace(case.made, instance={**case.made.instance, "schema_version": 0, "attributes": stored}))
-        return [report("Recorded answers", cases, theirs, ask(terrace, folder, cases)),
-                report("Objects as the first release stored them", old, theirs, ask(terrace, folder, old)),
-                rules.compare(terrace, folder, schemas, {path: rule for path, rule in rules.recorded().items() if path[0] in kinds})]
+                stored = as_first_release(
+                    schemas[case.made.kind]["block"], case.made.instance["attributes"], case.made.arguments
+                )
+                old[number] = dataclasses.replace(
+                    case,
+                    made=dataclasses.replace(
+                        case.made, instance={**case.made.instance, "schema_version": 0, "attributes": stored}
+                    ),
+                )
+        return [
+            report("Recorded answers", cases, theirs, ask(terrace, folder, cases)),
+            report("Objects as the first release stored them", old, theirs, ask(terrace, folder, old)),
+            rules.compare(
+                terrace, folder, schemas, {path: rule for path, rule in rules.recorded().items() if path[0] in kinds}
+            ),
+        ]
 
 
-def compare_live(programs: list[Program], folder: pathlib.Path, kinds: list[str], is_recorded: bool) -> list[tuple[int, str]]:
+def compare_live(
+    programs: list[Program], folder: pathlib.Path, kinds: list[str], is_recorded: bool
+) -> list[tuple[int, str]]:
     prepare(folder)
     with emulated_aws(programs) as (terrace, real, *_):
         schemas = terrace.schemas(folder)
@@ -65,11 +96,14 @@ def compare_live(programs: list[Program], folder: pathlib.Path, kinds: list[str]
         theirs: Answers = {}
         for at in range(0, len(every), AT_ONCE):
             print(f"Asking the provider: {at} of {len(every)} values", flush=True)
-            theirs |= ask(real, folder, dict(every[at:at + AT_ONCE]))
+            theirs |= ask(real, folder, dict(every[at : at + AT_ONCE]))
         cases = {number: case for number, case in every if number in theirs}
         learned = rules.learn(real, folder, schemas, kinds)
         if is_recorded:
             record.write(cases, theirs)
             schema.write(real.provider_schema(folder), terrace.provider_schema(folder))
             rules.write(learned, kinds)
-        return [report("Arguments", cases, theirs, ask(terrace, folder, cases)), rules.compare(terrace, folder, schemas, learned)]
+        return [
+            report("Arguments", cases, theirs, ask(terrace, folder, cases)),
+            rules.compare(terrace, folder, schemas, learned),
+        ]

@@ -2,6 +2,7 @@
 (schema versions of 0, null where nobody set an argument, the tag terrace:intent still there).
 
 usage: agree_test.py [TYPE...]"""
+
 import json
 import pathlib
 import shutil
@@ -13,17 +14,37 @@ import world
 
 FIXTURES = world.ROOT / "tests" / "fixtures" / "types"
 TAG = "terrace:intent"
-VERSIONS = {"aws_autoscaling_group": 1, "aws_db_instance": 2, "aws_flow_log": 1, "aws_instance": 2, "aws_launch_template": 1,
-            "aws_security_group": 1, "aws_subnet": 1, "aws_vpc": 1}
+VERSIONS = {
+    "aws_autoscaling_group": 1,
+    "aws_db_instance": 2,
+    "aws_flow_log": 1,
+    "aws_instance": 2,
+    "aws_launch_template": 1,
+    "aws_security_group": 1,
+    "aws_subnet": 1,
+    "aws_vpc": 1,
+}
 
 
 # What AWS itself changes after the object was made.
-MOVING = {"association_id", "latest_restorable_time", "load_balancer_arns", "network_interface", "private_dns", "private_ip", "status"}
+MOVING = {
+    "association_id",
+    "latest_restorable_time",
+    "load_balancer_arns",
+    "network_interface",
+    "private_dns",
+    "private_ip",
+    "status",
+}
 
 
 def instances(state):
-    return [(resource["type"], instance) for resource in state["resources"] if resource["mode"] == "managed"
-            for instance in resource["instances"]]
+    return [
+        (resource["type"], instance)
+        for resource in state["resources"]
+        if resource["mode"] == "managed"
+        for instance in resource["instances"]
+    ]
 
 
 def without_values(value):
@@ -37,10 +58,30 @@ def without_values(value):
 
 class AgreeTest(unittest.TestCase):
     maxDiff = None
-    types = ["aws_acm_certificate", "aws_autoscaling_group", "aws_db_instance", "aws_dynamodb_table", "aws_ebs_volume", "aws_eip",
-             "aws_flow_log", "aws_iam_role", "aws_instance", "aws_internet_gateway", "aws_kms_key", "aws_launch_template",
-             "aws_lb_listener_rule", "aws_nat_gateway", "aws_network_acl", "aws_route53_zone", "aws_route_table", "aws_s3_bucket",
-             "aws_security_group", "aws_subnet", "aws_vpc", "aws_vpc_endpoint"]
+    types = [
+        "aws_acm_certificate",
+        "aws_autoscaling_group",
+        "aws_db_instance",
+        "aws_dynamodb_table",
+        "aws_ebs_volume",
+        "aws_eip",
+        "aws_flow_log",
+        "aws_iam_role",
+        "aws_instance",
+        "aws_internet_gateway",
+        "aws_kms_key",
+        "aws_launch_template",
+        "aws_lb_listener_rule",
+        "aws_nat_gateway",
+        "aws_network_acl",
+        "aws_route53_zone",
+        "aws_route_table",
+        "aws_s3_bucket",
+        "aws_security_group",
+        "aws_subnet",
+        "aws_vpc",
+        "aws_vpc_endpoint",
+    ]
 
     @classmethod
     def setUpClass(cls):
@@ -70,10 +111,17 @@ class AgreeTest(unittest.TestCase):
         """Objects of AWS that have the tag."""
         ec2, kms, acm, elbv2 = (self.client(name) for name in ("ec2", "kms", "acm", "elbv2"))
         found = [tag["ResourceId"] for tag in ec2.describe_tags(Filters=[{"Name": "key", "Values": [TAG]}])["Tags"]]
-        found += [key["KeyId"] for key in kms.list_keys()["Keys"]
-                  if TAG in [tag["TagKey"] for tag in kms.list_resource_tags(KeyId=key["KeyId"])["Tags"]]]
+        found += [
+            key["KeyId"]
+            for key in kms.list_keys()["Keys"]
+            if TAG in [tag["TagKey"] for tag in kms.list_resource_tags(KeyId=key["KeyId"])["Tags"]]
+        ]
         certificates = [each["CertificateArn"] for each in acm.list_certificates()["CertificateSummaryList"]]
-        found += [arn for arn in certificates if TAG in [tag["Key"] for tag in acm.list_tags_for_certificate(CertificateArn=arn)["Tags"]]]
+        found += [
+            arn
+            for arn in certificates
+            if TAG in [tag["Key"] for tag in acm.list_tags_for_certificate(CertificateArn=arn)["Tags"]]
+        ]
         rules = [each["attributes"]["arn"] for kind, each in instances(self.state()) if kind == "aws_lb_listener_rule"]
         described = elbv2.describe_tags(ResourceArns=rules)["TagDescriptions"] if rules else []
         return found + [each["ResourceArn"] for each in described if TAG in [tag["Key"] for tag in each["Tags"]]]
@@ -83,8 +131,12 @@ class AgreeTest(unittest.TestCase):
         self.terrace("plan", "-refresh-only", "-out=drift.plan")
         plan = json.loads(self.terrace("show", "-json", "drift.plan"))
         changes = [(each["address"], each["change"]) for each in plan.get("resource_drift", [])]
-        return {(address, name) for address, change in changes for name in change["before"]
-                if change["before"][name] != (change["after"] or {}).get(name) and name not in MOVING}
+        return {
+            (address, name)
+            for address, change in changes
+            for name in change["before"]
+            if change["before"][name] != (change["after"] or {}).get(name) and name not in MOVING
+        }
 
     def check_state(self):
         self.assertEqual(self.marked(), [])

@@ -8,6 +8,7 @@ A seeded selection of the requests of some stacks fails, in each of the three wa
 TERRACE_FUZZ_SEED. With --whole, every request of all twelve stacks fails.
 
 usage: lost_answers_test.py [--whole] [--seed N]"""
+
 import argparse
 import collections
 import concurrent.futures
@@ -75,8 +76,14 @@ class Faults:
         return failure(request, "InternalError", 500)
 
     def carry_out(self, request):
-        with contextlib.closing(http.client.HTTPConnection(self.target.hostname, self.target.port, timeout=60)) as connection:
-            headers = {name: value for name, value in request.headers.items() if name.lower() not in ("connection", "content-length")}
+        with contextlib.closing(
+            http.client.HTTPConnection(self.target.hostname, self.target.port, timeout=60)
+        ) as connection:
+            headers = {
+                name: value
+                for name, value in request.headers.items()
+                if name.lower() not in ("connection", "content-length")
+            }
             connection.request(request.method, request.path, request.body, headers)
             connection.getresponse().read()
 
@@ -109,8 +116,11 @@ class LostAnswersTest(unittest.TestCase):
         before, started = len(faults.failed), time.monotonic()
         process = terrace.start(command, "-auto-approve", "all")
         output, _ = process.communicate(timeout=1500)
-        print(f"{command}, {faults.fault}: {len(faults.failed) - before} requests failed, exit code {process.returncode}, "
-              f"{time.monotonic() - started:.0f} s", flush=True)
+        print(
+            f"{command}, {faults.fault}: {len(faults.failed) - before} requests failed, exit code {process.returncode}, "
+            f"{time.monotonic() - started:.0f} s",
+            flush=True,
+        )
         proxy.before = None
         if process.returncode != 0:
             print(output[-3000:], flush=True)
@@ -142,10 +152,15 @@ class LostAnswersTest(unittest.TestCase):
 
     def test_an_answer_that_is_lost_while_another_loss_is_settled(self):
         """A security group that is found again still has its default rule taken away."""
-        with (contextlib.closing(world.Moto()) as moto, contextlib.closing(world.Proxy(moto.endpoint)) as proxy,
-              tempfile.TemporaryDirectory(prefix="terrace-") as folder):
-            pathlib.Path(folder, "main.tf").write_text('resource "aws_vpc" "it" { cidr_block = "10.0.0.0/16" }\n'
-                                                       'resource "aws_security_group" "it" { vpc_id = aws_vpc.it.id }')
+        with (
+            contextlib.closing(world.Moto()) as moto,
+            contextlib.closing(world.Proxy(moto.endpoint)) as proxy,
+            tempfile.TemporaryDirectory(prefix="terrace-") as folder,
+        ):
+            pathlib.Path(folder, "main.tf").write_text(
+                'resource "aws_vpc" "it" { cidr_block = "10.0.0.0/16" }\n'
+                'resource "aws_security_group" "it" { vpc_id = aws_vpc.it.id }'
+            )
             proxy.before = Faults(moto, WAYS[0], 1.0, 0)
             terrace = world.Terrace(folder, world.environment(proxy.endpoint))
             self.assertNotIn("Warning", terrace("apply", "-auto-approve"))
@@ -154,7 +169,11 @@ class LostAnswersTest(unittest.TestCase):
     @staticmethod
     def different(found, whole):
         """moto keeps tags and places in lists for what it has refused or deleted. The tags of what exists are the next plan's to compare."""
-        names = {name for name in whole.keys() | found.keys() if not name.endswith(("EC2Backend.tags", "TaggingService.tags", "_insert_order"))}
+        names = {
+            name
+            for name in whole.keys() | found.keys()
+            if not name.endswith(("EC2Backend.tags", "TaggingService.tags", "_insert_order"))
+        }
         return {name: (whole.get(name), found.get(name)) for name in names if whole.get(name) != found.get(name)}
 
 

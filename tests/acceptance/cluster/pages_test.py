@@ -1,4 +1,5 @@
 """`plan -html` and `status -html`: one file that loads nothing, in which users' text stays text and secrets are hidden."""
+
 import base64
 import hashlib
 import html.parser
@@ -14,7 +15,7 @@ import cluster
 import world
 from polling import until
 
-EVIL = '</pre><script>alert(1)</script><img src=x onerror=alert(1)> \u202e'
+EVIL = "</pre><script>alert(1)</script><img src=x onerror=alert(1)> \u202e"
 
 
 class Page(html.parser.HTMLParser):
@@ -50,7 +51,9 @@ class PagesTest(unittest.TestCase):
         """It needs nothing else, and its own script and style alone may run."""
         self.assertEqual([each for each in page.elements if {"src", "onerror", "onclick", "style"} & set(each[1])], [])
         self.assertTrue(all(each["href"].startswith("#") for each in page.all("a")))
-        policy = next(each["content"] for each in page.all("meta") if each.get("http-equiv") == "Content-Security-Policy")
+        policy = next(
+            each["content"] for each in page.all("meta") if each.get("http-equiv") == "Content-Security-Policy"
+        )
         for tag in ("script", "style"):
             self.assertEqual(len(page.all(tag)), 1)
             digest = base64.b64encode(hashlib.sha256(page.text[tag].encode()).digest()).decode()
@@ -63,9 +66,12 @@ class PagesTest(unittest.TestCase):
             path = pathlib.Path(folder, "plan.html")
             terrace = world.Terrace(folder, world.environment("http://127.0.0.1:9"))
             main = pathlib.Path(folder, "main.tf")
-            main.write_text('variable "p" {\n  sensitive = true\n  default   = "hunter2"\n}\nvariable "t" {}\n'
-                            'resource "terraform_data" "a" {\n  input = [var.p, var.t]\n}\nresource "terraform_data" "b" {\n  input = var.t\n}\n'
-                            'output "p" {\n  value     = var.p\n  sensitive = true\n}\n', encoding="utf-8")
+            main.write_text(
+                'variable "p" {\n  sensitive = true\n  default   = "hunter2"\n}\nvariable "t" {}\n'
+                'resource "terraform_data" "a" {\n  input = [var.p, var.t]\n}\nresource "terraform_data" "b" {\n  input = var.t\n}\n'
+                'output "p" {\n  value     = var.p\n  sensitive = true\n}\n',
+                encoding="utf-8",
+            )
             self.assertIn("Wrote plan.html", terrace("plan", f"-var=t={EVIL}", "-html=plan.html"))
             page = Page(path)
             self.check(page)
@@ -77,7 +83,9 @@ class PagesTest(unittest.TestCase):
             terrace("apply", "-auto-approve", "-var=t=x")
             main.write_text(main.read_text().replace('"b"', '"c"'))
             terrace("plan", "-var=t=y", "-replace=terraform_data.a", "-html=plan.html")
-            self.assertEqual({each["data-kind"] for each in Page(path).all("details")}, {"replace", "create", "destroy"})
+            self.assertEqual(
+                {each["data-kind"] for each in Page(path).all("details")}, {"replace", "create", "destroy"}
+            )
             main.write_text('resource "terraform_data" "a" {\n  input = var.none\n}\n')
             terrace("plan", "-html=plan.html", expect=1)
             self.assertIn("Reference to undeclared input variable", path.read_text())

@@ -1,5 +1,6 @@
 """Stock Terraform with hashicorp/aws as a referee of the platform and of terrace's states: it validates the stacks,
 reads the states and plans no changes. The states hold exactly the attributes of the provider's schema."""
+
 import json
 import pathlib
 import sys
@@ -24,7 +25,9 @@ class StockTest(unittest.TestCase):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="terrace-")))
         cls.referees = programs.find_referees()
         installed = [] if isinstance(cls.referees, str) else cls.referees
-        cls.terrace, *cls.installed = cls.enterClassContext(programs.emulated_aws([programs.find_terrace(), *installed]))
+        cls.terrace, *cls.installed = cls.enterClassContext(
+            programs.emulated_aws([programs.find_terrace(), *installed])
+        )
         cls.roots = states.roots_of(cls.terrace, folder / "cluster", [], "read")
         assert {root.stack for root in cls.roots} == set(cluster.TWELVE)
         errors = [error for root in cls.roots for error in root.apply(cls.terrace)]

@@ -1,4 +1,5 @@
 """The version of etcd stands in one place. Nodes run it, and the lab and the tests build it from there."""
+
 import pathlib
 import re
 import shutil
@@ -12,11 +13,15 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 class Version(unittest.TestCase):
     def setUp(self):
-        named = {path: re.findall(r"coreos/etcd:v([0-9.]+)", path.read_text(errors="replace"))
-                 for folder in ("platform", "src") for path in (ROOT / folder).rglob("*") if path.is_file()}
+        named = {
+            path: re.findall(r"coreos/etcd:v([0-9.]+)", path.read_text(errors="replace"))
+            for folder in ("platform", "src")
+            for path in (ROOT / folder).rglob("*")
+            if path.is_file()
+        }
         places = {path: versions for path, versions in named.items() if versions}
         self.assertEqual(list(places), [ROOT / "platform/nodes/etcd/files/etc/terrace/etcd.env"])
-        (self.version,), = places.values()
+        ((self.version,),) = places.values()
 
     def test_it_accepts_members_alone_as_peers_by_its_configuration_file(self):
         """Since 3.5.14; 3.6 has another way to restore snapshots and no v2 store."""
@@ -25,7 +30,9 @@ class Version(unittest.TestCase):
         self.assertGreaterEqual(patch, 21)
 
     def test_the_lab_runs_it(self):
-        folder = subprocess.run([ROOT / "src/lab/build-etcd"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        folder = subprocess.run(
+            [ROOT / "src/lab/build-etcd"], stdout=subprocess.PIPE, text=True, check=True
+        ).stdout.strip()
         if not folder:
             self.assertIsNone(shutil.which("go"))
             missing.report(f"every case with etcd {self.version} (Debian's etcd ran instead)", "Go is not on PATH")

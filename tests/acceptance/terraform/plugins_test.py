@@ -1,5 +1,6 @@
 """A configuration with an external provider (plugins_provider.py), from the first plan to the last object, and what becomes of it when a run
 is interrupted, its provider ends unexpectedly, or terrace itself is killed."""
+
 import json
 import os
 import pathlib
@@ -26,17 +27,31 @@ class PluginCase(unittest.TestCase):
             (self.folder / name).mkdir()
         (self.folder / "programs/terraform-provider-example").symlink_to(PROGRAM)
         (self.folder / "terraformrc").write_text(
-            'provider_installation {\n  dev_overrides {\n    "test/example" = "%s"\n  }\n  direct {}\n}\n' % (self.folder / "programs"))
-        self.environment = {"PATH": os.environ["PATH"], "TF_CLI_CONFIG_FILE": str(self.folder / "terraformrc"), "EXAMPLE_PROTOCOL": self.protocol,
-                            "TMPDIR": str(self.folder / "tmp"), "HOME": str(self.folder)}
+            'provider_installation {\n  dev_overrides {\n    "test/example" = "%s"\n  }\n  direct {}\n}\n'
+            % (self.folder / "programs")
+        )
+        self.environment = {
+            "PATH": os.environ["PATH"],
+            "TF_CLI_CONFIG_FILE": str(self.folder / "terraformrc"),
+            "EXAMPLE_PROTOCOL": self.protocol,
+            "TMPDIR": str(self.folder / "tmp"),
+            "HOME": str(self.folder),
+        }
 
     def write(self, text):
         (self.folder / "run/main.tf").write_text(
-            REQUIRED + 'provider "example" {\n  folder = "%s"\n}\n' % (self.folder / "things") + text)
+            REQUIRED + 'provider "example" {\n  folder = "%s"\n}\n' % (self.folder / "things") + text
+        )
 
     def start(self, *arguments):
-        return subprocess.Popen([TERRACE, *arguments], cwd=self.folder / "run", env=self.environment, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT, text=True)
+        return subprocess.Popen(
+            [TERRACE, *arguments],
+            cwd=self.folder / "run",
+            env=self.environment,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
 
     def run_in(self, *arguments, expect=0):
         process = self.start(*arguments)
@@ -48,7 +63,11 @@ class PluginCase(unittest.TestCase):
     def check_nothing_runs(self):
         """Neither a provider nor its socket is left, a moment after the end of whoever started it."""
         pid = self.folder / "things/pid"
-        until("the provider has exited", lambda: not (pid.exists() and pathlib.Path("/proc", pid.read_text(), "cmdline").exists()), 20)
+        until(
+            "the provider has exited",
+            lambda: not (pid.exists() and pathlib.Path("/proc", pid.read_text(), "cmdline").exists()),
+            20,
+        )
         self.assertEqual(list((self.folder / "tmp").iterdir()), [])
 
     def things(self):
@@ -91,10 +110,12 @@ output "count" {
         self.assertEqual(self.run_in("output", "count"), "2")
         self.run_in("plan", "-detailed-exitcode")
         state = json.loads((self.folder / "run/terraform.tfstate").read_text())
-        self.assertEqual([one["instances"][0]["private"] for one in state["resources"] if one["mode"] == "managed"],
-                         ["cGxhbm5lZCthcHBsaWVk"] * 2)
+        self.assertEqual(
+            [one["instances"][0]["private"] for one in state["resources"] if one["mode"] == "managed"],
+            ["cGxhbm5lZCthcHBsaWVk"] * 2,
+        )
         self.write('resource "example_thing" "a" {\n  name = "a"\n  color = "red"\n}\n')
-        self.assertIn("color = \"red\" # forces replacement", self.run_in("plan"))
+        self.assertIn('color = "red" # forces replacement', self.run_in("plan"))
         self.run_in("apply", "-auto-approve")
         identity = next(iter(self.things()))
         self.run_in("state", "rm", "example_thing.a")
@@ -105,17 +126,34 @@ output "count" {
 
     def test_data_sources_in_the_state_are_not_taken_for_resources(self):
         self.write('resource "example_thing" "a" {\n  name = "a"\n}\ndata "example_things" "all" {}\n')
-        for command in "apply -auto-approve", "refresh", "plan -refresh=false", "show", "plan -destroy -out=saved", "apply saved":
+        for command in (
+            "apply -auto-approve",
+            "refresh",
+            "plan -refresh=false",
+            "show",
+            "plan -destroy -out=saved",
+            "apply saved",
+        ):
             self.run_in(*command.split())
         self.assertEqual(self.things(), {})
 
     def test_schemas_are_those_of_terraform(self):
         self.write("")
-        schemas = json.loads(self.run_in("providers", "schema", "-json"))["provider_schemas"]["registry.terraform.io/test/example"]
+        schemas = json.loads(self.run_in("providers", "schema", "-json"))["provider_schemas"][
+            "registry.terraform.io/test/example"
+        ]
         text = {"type": "string", "description_kind": "plain"}
-        self.assertEqual(schemas["resource_schemas"]["example_thing"]["block"]["attributes"]["owner"], {
-            "description_kind": "plain", "optional": True, "nested_type": {"nesting_mode": "single", "attributes": {
-                "name": dict(text, required=True), "email": dict(text, optional=True)}}})
+        self.assertEqual(
+            schemas["resource_schemas"]["example_thing"]["block"]["attributes"]["owner"],
+            {
+                "description_kind": "plain",
+                "optional": True,
+                "nested_type": {
+                    "nesting_mode": "single",
+                    "attributes": {"name": dict(text, required=True), "email": dict(text, optional=True)},
+                },
+            },
+        )
 
     def test_errors_name_the_place(self):
         self.write('resource "example_thing" "a" {\n  name = "a"\n  size = 13\n}\n')
@@ -147,7 +185,7 @@ output "count" {
 
     def find_again(self):
         """The thing exists and the state doesn't know it: each plan says so until it is imported."""
-        identity, = self.things()
+        (identity,) = self.things()
         for _ in range(2):
             shown = self.run_in("plan")
             self.assertIn("An object may exist that is not in the state", shown)
@@ -160,7 +198,9 @@ output "count" {
 
 class Protocol5(Plugins):
     protocol = "5"
-    test_killed = test_interrupted = test_provider_ends = test_errors_name_the_place = test_schemas_are_those_of_terraform = None
+    test_killed = test_interrupted = test_provider_ends = test_errors_name_the_place = (
+        test_schemas_are_those_of_terraform
+    ) = None
 
 
 if __name__ == "__main__":

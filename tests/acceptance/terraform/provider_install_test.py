@@ -1,5 +1,6 @@
 """Providers that are not built in: `terrace init` installs them from a registry, a mirror or the cache folder, and plan runs them only as the
 lock file knows them."""
+
 import hashlib
 import http.server
 import io
@@ -35,6 +36,7 @@ def archive_name(version):
 
 class Registry(http.server.BaseHTTPRequestHandler):
     """What a registry of providers answers; `wrong` breaks one thing."""
+
     versions = ["1.0.0", "1.2.0", "2.0.0"]
     gnupg = None
     wrong = ""
@@ -55,14 +57,28 @@ class Registry(http.server.BaseHTTPRequestHandler):
         if words[:4] == ["v1", "providers", "test", "example"]:
             if words[4:] == ["versions"]:
                 system, machine = PLATFORM.split("_")
-                return json.dumps({"versions": [{"version": each, "protocols": ["6.0"], "platforms": [{"os": system, "arch": machine}]}
-                                                for each in self.versions]}).encode()
+                return json.dumps(
+                    {
+                        "versions": [
+                            {"version": each, "protocols": ["6.0"], "platforms": [{"os": system, "arch": machine}]}
+                            for each in self.versions
+                        ]
+                    }
+                ).encode()
             version = words[4]
-            return json.dumps({
-                "os": words[6], "arch": words[7], "protocols": ["6.0"], "filename": archive_name(version), "download_url": f"/files/{version}.zip",
-                "shasum": hashlib.sha256(package(version)).hexdigest(), "shasums_url": f"/files/{version}.sums",
-                "shasums_signature_url": f"/files/{version}.sig",
-                "signing_keys": {"gpg_public_keys": [{"key_id": "0123456789ABCDEF", "ascii_armor": self.key()}]}}).encode()
+            return json.dumps(
+                {
+                    "os": words[6],
+                    "arch": words[7],
+                    "protocols": ["6.0"],
+                    "filename": archive_name(version),
+                    "download_url": f"/files/{version}.zip",
+                    "shasum": hashlib.sha256(package(version)).hexdigest(),
+                    "shasums_url": f"/files/{version}.sums",
+                    "shasums_signature_url": f"/files/{version}.sig",
+                    "signing_keys": {"gpg_public_keys": [{"key_id": "0123456789ABCDEF", "ascii_armor": self.key()}]},
+                }
+            ).encode()
         if words[0] == "files":
             version, kind = words[1].rsplit(".", 1)
             if kind == "zip":
@@ -72,7 +88,12 @@ class Registry(http.server.BaseHTTPRequestHandler):
         return b""
 
     def gpg(self, *arguments, **options):
-        return subprocess.run(["gpg", "--batch", "--quiet", "--homedir", self.gnupg, *arguments], check=True, stdout=subprocess.PIPE, **options).stdout
+        return subprocess.run(
+            ["gpg", "--batch", "--quiet", "--homedir", self.gnupg, *arguments],
+            check=True,
+            stdout=subprocess.PIPE,
+            **options,
+        ).stdout
 
     def key(self):
         return self.gpg("--armor", "--export").decode()
@@ -91,12 +112,32 @@ class ProviderInstallTest(unittest.TestCase):
         home = pathlib.Path(cls.folder.name)
         Registry.gnupg = str(home / "gnupg")
         os.mkdir(Registry.gnupg, 0o700)
-        subprocess.run(["gpg", "--batch", "--quiet", "--homedir", Registry.gnupg, "--passphrase", "", "--quick-gen-key", "test@example.com", "ed25519",
-                        "sign"], check=True, stderr=subprocess.DEVNULL)
+        subprocess.run(
+            [
+                "gpg",
+                "--batch",
+                "--quiet",
+                "--homedir",
+                Registry.gnupg,
+                "--passphrase",
+                "",
+                "--quick-gen-key",
+                "test@example.com",
+                "ed25519",
+                "sign",
+            ],
+            check=True,
+            stderr=subprocess.DEVNULL,
+        )
         cls.server, certificate = world.tls_server(Registry, home)
         cls.source = f"127.0.0.1:{cls.server.server_port}/test/example"
-        cls.environment = {"PATH": os.environ["PATH"], "HOME": str(home), "SSL_CERT_FILE": str(certificate), "NO_COLOR": "1",
-                           "XDG_DATA_DIRS": str(home / "share")}
+        cls.environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(home),
+            "SSL_CERT_FILE": str(certificate),
+            "NO_COLOR": "1",
+            "XDG_DATA_DIRS": str(home / "share"),
+        }
 
     @classmethod
     def tearDownClass(cls):
@@ -175,7 +216,13 @@ resource "example_thing" "a" {{
         packed = "zh:" + hashlib.sha256(package("1.2.0")).hexdigest()
         # What a lock file has that was written on another platform.
         other_unpacked, other_packed = "h1:" + "A" * 43 + "=", "zh:" + "0" * 64
-        for hashes, code in ([unpacked], 0), ([packed], 0), ([other_unpacked, packed], 0), ([other_packed], 1), ([other_unpacked], 1):
+        for hashes, code in (
+            ([unpacked], 0),
+            ([packed], 0),
+            ([other_unpacked, packed], 0),
+            ([other_packed], 1),
+            ([other_unpacked], 1),
+        ):
             with self.subTest(hashes):
                 subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
                 (self.directory / ".terraform.lock.hcl").write_text(f"{head}hashes = {json.dumps(hashes)}\n}}\n")
@@ -203,14 +250,28 @@ resource "example_thing" "a" {{
         Registry.wrong = ""
         self.terrace("init")
         self.configure(">= 1.0")
-        self.assertIn("v1.2.0 to match the lock file", self.terrace("providers", "mirror", f"-platform={PLATFORM}", "-platform=darwin_arm64", "mirror"))
+        self.assertIn(
+            "v1.2.0 to match the lock file",
+            self.terrace("providers", "mirror", f"-platform={PLATFORM}", "-platform=darwin_arm64", "mirror"),
+        )
         self.assertIn("/v1/providers/test/example/1.2.0/download/darwin/arm64", Registry.asked)
         self.assertIn("Selected v2.0.0", self.terrace("providers", "mirror", "-lock-file=false", "mirror"))
-        self.assertEqual(files(), ["1.2.0.json", "2.0.0.json", "index.json", "terraform-provider-example_1.2.0_darwin_arm64.zip",
-                                   archive_name("1.2.0"), archive_name("2.0.0")])
+        self.assertEqual(
+            files(),
+            [
+                "1.2.0.json",
+                "2.0.0.json",
+                "index.json",
+                "terraform-provider-example_1.2.0_darwin_arm64.zip",
+                archive_name("1.2.0"),
+                archive_name("2.0.0"),
+            ],
+        )
         self.assertEqual(json.loads((mirror / "index.json").read_text()), {"versions": {"1.2.0": {}, "2.0.0": {}}})
         archives = json.loads((mirror / "1.2.0.json").read_text())["archives"]
-        self.assertEqual((sorted(archives), archives[PLATFORM]["url"]), (["darwin_arm64", PLATFORM], archive_name("1.2.0")))
+        self.assertEqual(
+            (sorted(archives), archives[PLATFORM]["url"]), (["darwin_arm64", PLATFORM], archive_name("1.2.0"))
+        )
         self.assertIn(archives[PLATFORM]["hashes"][0], self.lock_file())
         subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
         Registry.asked.clear()
@@ -234,11 +295,11 @@ plugin_cache_dir = "{self.directory}/cache"
 provider_installation {{
   filesystem_mirror {{
     path    = "{self.directory}/mirror"
-    include = ["{self.source.rsplit('/', 1)[0]}/*"]
+    include = ["{self.source.rsplit("/", 1)[0]}/*"]
   }}
 }}
 """)
-        self.assertIn("run \"terrace init -upgrade\"", self.terrace("init", TF_CLI_CONFIG_FILE=str(settings), expect=1))
+        self.assertIn('run "terrace init -upgrade"', self.terrace("init", TF_CLI_CONFIG_FILE=str(settings), expect=1))
         self.assertIn("v1.0.5", self.terrace("init", "-upgrade", TF_CLI_CONFIG_FILE=str(settings)))
         self.assertTrue((self.directory / "cache" / self.source / "1.0.5" / PLATFORM).exists())
         subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
