@@ -37,7 +37,7 @@ class Noticing(lab.LabCase):
         )
 
     def check(self) -> tuple[int, set[str]]:
-        """The exit code of `status -check`, and the codes of its problems."""
+        """Returns the exit code of `status -check` and the codes of its problems."""
         process = self.start("exec", "terrace", "status", "-check", "-json", "etcd")
         self.health = json.loads(process.communicate(timeout=120)[0])["health"]
         return process.returncode, {each["code"] for each in self.health["problems"] if each["severity"] != "notice"}
@@ -51,12 +51,12 @@ class Noticing(lab.LabCase):
         return time.monotonic() - began
 
     def until_healthy(self) -> float:
-        """The lab's own view comes first, so that no late sign of one fault counts for the next."""
+        """Waits for the lab's status first, so that a late symptom of one fault does not count for the next."""
         joined = self.lab.until_joined(3, 480)
         return joined + self.until("the cluster is healthy", lambda code, _: code == 0, 480)
 
     def notices(self, fault: str, expected: str, repair: str = "") -> None:
-        """`expected` are the problems of which one must be reported. Without `repair` the cluster heals itself."""
+        """Causes `fault`, and waits for one of the `expected` problems. Without `repair`, the cluster heals itself."""
         causing = self.start(*fault.split())
         noticed = self.until(
             f"{fault} is noticed", lambda code, found: code == 2 and found & set(expected.split()), NOTICE_SECONDS

@@ -12,13 +12,13 @@ class Selftest(lab.LabCase):
         self.account = new_account.NewAccount(*options)
         self.addCleanup(self.account.close)
 
-    def outcomes(self, said: str) -> dict[str, str]:
-        print(said, flush=True)
+    def outcomes(self, output: str) -> dict[str, str]:
+        print(output, flush=True)
         nodes.until("the nodes are gone", lambda: not self.account.all_nodes())
         self.assertEqual(self.account.aws("s3api list-buckets")["Buckets"], [])
         self.assertEqual(self.account.aws("rds describe-db-instances")["DBInstances"], [])
         self.assertEqual([each for each in self.account.aws("ec2 describe-vpcs")["Vpcs"] if not each["IsDefault"]], [])
-        return {name: outcome for outcome, name in re.findall(r"(?m)^(passed|failed|left out) +(\S+)", said)}
+        return {name: outcome for outcome, name in re.findall(r"(?m)^(passed|failed|left out) +(\S+)", output)}
 
     def test_every_check_passes_with_the_printed_policy(self) -> None:
         self.start()
@@ -35,12 +35,12 @@ class Selftest(lab.LabCase):
         )
         self.assertEqual(self.account.denied(), [])
 
-    def test_on_the_free_plan_it_leaves_out_what_the_quota_forbids_and_names_a_fault(self) -> None:
+    def test_on_the_free_plan_it_skips_checks_beyond_the_quota_and_reports_a_failure(self) -> None:
         self.start("-free-plan")
         self.account.control("/refuse-load-balancers?on")
-        said = self.account.shell("terrace selftest -auto-approve", expect=1)
-        outcomes = self.outcomes(said)
-        self.assertIn("The self-test failed: load-balancer\n", said)
+        output = self.account.shell("terrace selftest -auto-approve", expect=1)
+        outcomes = self.outcomes(output)
+        self.assertIn("The self-test failed: load-balancer\n", output)
         self.assertEqual(
             [outcomes[name] for name in ("replace-etcd", "two-workers", "restore", "databases", "remove")],
             ["left out", "left out", "passed", "passed", "passed"],

@@ -1,8 +1,9 @@
-"""Applications on real Docker Engines: the starter applications, deploys that are disturbed, rolls, and a worker group that follows the load.
-labs.py runs it with the rest; `swarm_apps.py CLASS` runs one part.
+"""Applications on real Docker Engines: the starter applications, deploys with faults, rolls, and a worker group that
+scales with the load. labs.py runs these cases with the others; `swarm_apps.py CLASS` runs one class.
 
-The lab reaches no registry, so images are made of Debian's builds of the same programs, and of kaniko as Go builds it. Debian has neither
-Jenkins nor Grafana: a web server stands in for them, which shows that their Compose files deploy and nothing about the programs."""
+The lab reaches no registry, so images are built from Debian's packages of the same programs, and from kaniko as Go
+builds it. Debian has neither Jenkins nor Grafana. A web server replaces them, which only shows that their Compose
+files deploy."""
 
 import json
 import os
@@ -61,7 +62,7 @@ class AppsCase(lab.LabCase):
         )
 
     def supply_images(self):
-        """In place of a registry, for workers that have come since."""
+        """Loads the images onto new workers, as the lab has no registry to pull from."""
         for name, node in self.swarm.nodes("worker").items():
             if node["state"] == "well" and name not in vars(self).setdefault("supplied", set()):
                 self.swarm.load_image(1, [name])
@@ -86,7 +87,7 @@ class Starters(AppsCase):
         return pathlib.Path(self.swarm.folder.name, "images", repository)
 
     def image(self, app, repository, program, entry, *settings):
-        """Onto the nodes that run tasks, under the name that the Compose file has."""
+        """Imports an image on the nodes that run tasks, under the name in the Compose file."""
         name = re.search(rf"image: ({repository}:\S+)", (self.cluster / "apps" / app / "compose.yaml").read_text())[1]
         folder = self.folder_of(repository)
         nodes.install_busybox(folder / "bin")
@@ -139,14 +140,15 @@ class Starters(AppsCase):
             "docker-registry",
             "/bin/program serve /etc/distribution/config.yml",
             f"ENV REGISTRY_STORAGE_S3_REGIONENDPOINT={api} REGISTRY_STORAGE_S3_FORCEPATHSTYLE=true",
-            "ENV REGISTRY_STORAGE_REDIRECT_DISABLE=true",  # kaniko follows no redirect to a link-local address, such as the lab's S3
+            # kaniko follows no redirect to a link-local address, such as the lab's S3.
+            "ENV REGISTRY_STORAGE_REDIRECT_DISABLE=true",
             "ENV AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=lab",
-        )  # Debian's version 2.8 gets no role's keys by IMDSv2
+        )  # Debian's version 2.8 cannot get a role's credentials through IMDSv2
         self.with_input(HTPASSWD, lab.TERRACE, "apps", "secret", "set", "registry", "htpasswd")
         self.with_input("shared", lab.TERRACE, "apps", "secret", "set", "registry", "http")
         self.deploy("registry")
         self.assertIn("UNAUTHORIZED", self.curl("http://127.0.0.1:5080/v2/_catalog"))
-        # Docker speaks plain HTTP to its own machine alone; on AWS the load balancer has a certificate.
+        # Docker uses plain HTTP only for localhost. On AWS, the load balancer has a certificate.
         pushed, config = "127.0.0.1:5080/web:7", f"--config={self.swarm.folder.name}/docker"
         self.swarm.load_image(7, ["admiral-1"])
         self.with_input("lovelace", "docker", config, "login", "-u", "ada", "--password-stdin", "127.0.0.1:5080")
@@ -175,7 +177,8 @@ class Starters(AppsCase):
                     },
                     "configs": {
                         "start": {
-                            "content": "until busybox wget -qO /etc/word http://back/word; do busybox sleep 1; done; exec httpd -f -h /etc\n"
+                            "content": "until busybox wget -qO /etc/word http://back/word; "
+                            "do busybox sleep 1; done; exec httpd -f -h /etc\n"
                         }
                     },
                     "secrets": {"word": {"external": True}},
@@ -198,7 +201,7 @@ class Starters(AppsCase):
         self.assertEqual(self.curl("http://127.0.0.1:8080/etc/answer"), "version ci\n")
 
         def job(step):
-            """What a shell step of Jenkins does, as its user."""
+            """Runs `step` as Jenkins runs a shell step, as the same user."""
             dockerfile = f"ARG REGISTRY\nFROM $REGISTRY/web:7\nRUN {json.dumps(['/bin/busybox', 'sh', '-c', step])}\n"
             jenkins = self.swarm.docker("admiral-1", "ps", "-qf", "name=ci_jenkins").strip()
             return self.swarm.docker(
@@ -207,7 +210,8 @@ class Starters(AppsCase):
                 jenkins,
                 "sh",
                 "-c",
-                'cd "$(mktemp -d /dev/shm/XXXXXX)"; printf %s "$0" >Dockerfile; build-image hello:1 2>&1; echo "ended with $?"',
+                'cd "$(mktemp -d /dev/shm/XXXXXX)"; printf %s "$0" >Dockerfile; '
+                'build-image hello:1 2>&1; echo "ended with $?"',
                 dockerfile,
             )
 
@@ -238,7 +242,7 @@ class Starters(AppsCase):
         self.with_input("secret", lab.TERRACE, "apps", "secret", "set", "monitoring", "password")
         self.deploy("monitoring")
         grafana = self.swarm.docker("admiral-1", "ps", "-qf", "name=monitoring_grafana").strip()
-        # By the name of its task: a service's own address needs IPVS, which some kernels lack.
+        # Uses the task's name: a service's virtual address needs IPVS, which some kernels lack.
         for panel in json.loads(self.curl("http://127.0.0.1:3000/etc/grafana/dashboards/cluster.json"))["panels"]:
             query = "http://tasks.monitoring_prometheus:9090/api/v1/query?query=" + urllib.parse.quote(
                 panel["targets"][0]["expr"]

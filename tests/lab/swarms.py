@@ -1,7 +1,9 @@
-"""All that docs/swarm-design.md says the swarm survives, in the lab, with real Docker Engines and a client on each worker that asks an
-application without pause. labs.py runs it with the rest; `swarms.py Carrying.test_NAME` runs one case.
+"""The faults that the swarm survives according to docs/swarm-design.md, in the lab. The nodes run real Docker Engines,
+and a client on each worker sends requests to an application all the time. labs.py runs these cases with the others;
+`swarms.py Carrying.test_NAME` runs one.
 
-A time is from the fault to the moment when every node is in one swarm in its part again and the application answers on each worker."""
+A reported time lasts from the fault until all nodes are in one swarm again, each in its role, and the application
+responds on each worker."""
 
 import time
 
@@ -28,13 +30,15 @@ class SwarmCase(lab.LabCase):
         self.swarm.ask()
 
     def manager(self, number=0):
-        """A manager that does not lead."""
+        """Returns a manager that is not the leader."""
         return sorted(name for name, each in self.swarm.containers().items() if each["manager"] and not each["leader"])[
             number
         ]
 
     def survives(self, case, *words, hurt=(), same=True, then=lambda: None):
-        """After `lab WORDS` and `then` the workers that were not `hurt` have answered each request; `same`: it is the swarm of before."""
+        """Runs `lab WORDS` and `then`, and checks that no request failed on the workers that are not in `hurt`.
+
+        With `same`, the swarm must also keep its identity."""
         instances = {each["id"] for each in self.swarm.all_nodes().values()}
         began = time.monotonic()
         self.swarm.run(*words)
@@ -76,7 +80,7 @@ class SwarmCase(lab.LabCase):
 
 
 class Carrying(SwarmCase):
-    """Many faults, each healed before the next."""
+    """Many faults. The swarm recovers from each before the next."""
 
     def test_a_manager_loses_power(self):
         self.survives("a manager loses power", "kill", self.manager())
@@ -119,7 +123,7 @@ class Carrying(SwarmCase):
         self.whole("a worker sleeps while all managers are replaced in turn (since it wakes)", began, hurt=[worker])
 
     def cut(self, case, *names, hurt=()):
-        """The time is that since the cable is back."""
+        """Cuts the nodes off. The reported time starts when their links are back."""
         self.swarm.run("cut", *names)
         began = time.monotonic()
         nodes.until("forty seconds", lambda: time.monotonic() - began > 40, 50)
@@ -134,17 +138,17 @@ class Carrying(SwarmCase):
         self.cut("two managers are cut off", self.manager(0), self.manager(1))
 
     def test_a_worker_is_cut_off(self):
-        """The swarm starts its tasks again when it is back."""
+        """The swarm restarts the worker's tasks when the worker is reachable again."""
         worker = sorted(self.swarm.nodes("worker"))[0]
         self.cut("a worker is cut off", worker, hurt=[worker])
 
-    def test_aws_is_away(self):
+    def test_aws_is_unreachable(self):
         self.cut("AWS is away", "api")
 
 
 class LosingMost(SwarmCase):
     def test_two_managers_are_lost(self):
-        """etcd has lost its majority, too, and waits for the operator; the third manager then goes on alone."""
+        """etcd has lost its quorum, too, and waits for the operator. The third manager then continues alone."""
         self.survives(
             "two of three managers are lost, then terrace etcd restore",
             "replace",

@@ -33,7 +33,7 @@ from programs import ROOT, Program, find_referees, find_terrace
 def compare_states(
     programs: list[Program], work: pathlib.Path, parts: list[list[str]], both_ways: bool
 ) -> list[tuple[int, str]]:
-    """All ways at the same time: Terraform mostly waits."""
+    """Runs all comparisons at the same time, because Terraform mostly waits."""
     ways = (states.from_terrace, states.to_terrace) if both_ways else (states.from_terrace,)
     print("Applying and planning states", flush=True)
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -41,6 +41,7 @@ def compare_states(
             [pool.submit(set, way(programs, work / f"{way.__name__}-{len(kinds)}", kinds)) for way in ways]
             for kinds in parts
         ]
+    referees = " and ".join(each.name for each in programs[1:])
     known, results = collections.defaultdict(set), []
     for kinds, runs in zip(parts, running, strict=True):
         differ = set()
@@ -56,7 +57,7 @@ def compare_states(
             (
                 len(differ),
                 f"States: {count - len(differ)} of {count} {'types' if kinds else 'stacks'} agree "
-                f"{'both ways' if both_ways else 'from terrace'}, with {' and '.join(each.name for each in programs[1:])}",
+                f"{'both ways' if both_ways else 'from terrace'}, with {referees}",
             )
         )
     for reason, owners in sorted(known.items()):

@@ -14,7 +14,7 @@ FIXED = ("count", "for_each", "provider", "depends_on", "lifecycle")
 
 @dataclasses.dataclass
 class Made:
-    """An object that exists: what its configuration says, and its entry in the state."""
+    """An existing object: its configured arguments and its entry in the state."""
 
     kind: str
     step: str
@@ -24,7 +24,7 @@ class Made:
 
 @dataclasses.dataclass
 class Case:
-    """`made` with another value for one argument; an argument of "" is the object as it is."""
+    """`made` with another value for one argument. An empty `argument` stands for the unchanged object."""
 
     made: Made
     argument: str
@@ -51,13 +51,15 @@ def escaped(value: Any) -> Any:
 
 
 def in_order(blocks: list[dict[str, Any]], objects: list[Any]) -> list[Any]:
-    """The objects of a set in the order of the blocks that they were made from."""
+    """Returns the elements of a set in the order of the blocks that configured them."""
     left, ordered = list(objects), []
     for block in blocks[: len(objects)]:
         scores = [
             sum(
-                each.get(name) == told["constant_value"] if "constant_value" in told else bool(each.get(name))
-                for name, told in block.items()
+                each.get(name) == expression["constant_value"]
+                if "constant_value" in expression
+                else bool(each.get(name))
+                for name, expression in block.items()
             )
             for each in left
         ]
@@ -66,13 +68,13 @@ def in_order(blocks: list[dict[str, Any]], objects: list[Any]) -> list[Any]:
 
 
 def constants(block: dict[str, Any], expressions: dict[str, Any], values: dict[str, Any] | None) -> dict[str, Any]:
-    """A resource's arguments from a plan's JSON: constants as they are written, of anything else the value that it has now."""
+    """Returns a resource's arguments from a plan's JSON: constants as written, other expressions as their values."""
     result: dict[str, Any] = {}
-    for name, told in expressions.items():
+    for name, expression in expressions.items():
         known = (values or {}).get(name)
         if name in block.get("attributes", {}):
-            if isinstance(told, dict) and "constant_value" in told:
-                result[name] = escaped(told["constant_value"])
+            if isinstance(expression, dict) and "constant_value" in expression:
+                result[name] = escaped(expression["constant_value"])
             elif known is not None:
                 result[name] = escaped(
                     [
@@ -86,7 +88,7 @@ def constants(block: dict[str, Any], expressions: dict[str, Any], values: dict[s
                 )
         elif name in block.get("block_types", {}):
             inner = block["block_types"][name]["block"]
-            several = told if isinstance(told, list) else [told]
+            several = expression if isinstance(expression, list) else [expression]
             found = known if isinstance(known, list) else [known]
             if block["block_types"][name]["nesting_mode"] == "set":
                 found = in_order(several, found)
@@ -97,7 +99,7 @@ def constants(block: dict[str, Any], expressions: dict[str, Any], values: dict[s
 
 
 def others(name: str, kind: Any) -> list[Any]:
-    """Values to try. Some are wrong for nearly everything, some are the empty ones that count as not given."""
+    """Returns values to try: some are invalid nearly everywhere, and the empty ones often count as unset."""
     if kind == "string":
         values: list[Any] = ["no such value!", ""]
         if "cidr" in name or name.endswith("_ip"):
@@ -152,7 +154,7 @@ def is_set(arguments: dict[str, Any], path: tuple[Any, ...]) -> bool:
 
 
 def cases_of(made: list[Made], schemas: dict[str, Any]) -> list[Case]:
-    """Each object as it is, and each argument with other values: once where it had one, and once where it had none."""
+    """Returns each unchanged object, and each argument with other values: once where it was set, once where unset."""
     found: list[Case] = []
     tried: set[tuple[str, str, str, bool | str]] = set()
     for each in made:

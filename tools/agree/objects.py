@@ -1,4 +1,4 @@
-"""Objects of every resource type, made in an emulated AWS from the configurations of the types' tests (tests/fixtures/types)."""
+"""Creates objects of every resource type in the emulator, from the configurations in tests/fixtures/types."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ from cases import FIXED, Made, constants
 from programs import ROOT, WIDE, Program, diagnostics, prepare
 
 FIXTURES = ROOT / "tests" / "fixtures" / "types"
-# Where a name begins that an account can have only once. Zones may have the same name.
+# Matches up to the start of a name that must be unique in an account. Hosted zones may share a name.
 NAME = re.compile(
-    r'^(  (?:name|bucket|identifier|key_name|scheduled_action_name|alarm_name|creation_token|url) += "(?:alias/|https://|/|\*\.)?)',
+    r"^(  (?:name|bucket|identifier|key_name|scheduled_action_name|alarm_name|creation_token|url)"
+    r' += "(?:alias/|https://|/|\*\.)?)',
     re.MULTILINE,
 )
 
@@ -34,7 +35,7 @@ def module_of(step: pathlib.Path) -> str:
 
 
 def write_modules(folder: pathlib.Path, several: list[pathlib.Path]) -> None:
-    """One configuration with a module for each step. Each gets names of its own, so that all fit into one account."""
+    """Writes a configuration with a module for each step. Each gets unique names, so that all fit into one account."""
     prepare(folder)
     for step in several:
         name = module_of(step)
@@ -50,7 +51,7 @@ def write_modules(folder: pathlib.Path, several: list[pathlib.Path]) -> None:
 
 
 def make(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: list[str]) -> Iterator[Made]:
-    """The resource named `it` of each step, where a plan would not change it."""
+    """Applies all steps, and yields the resource named `it` of each, unless a plan would change it."""
     several = [step for kind in kinds for step in steps(kind)]
     write_modules(folder, several)
     for error in diagnostics(terrace.run(folder, "apply", "-json", "-auto-approve", WIDE).stdout):

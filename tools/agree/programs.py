@@ -1,4 +1,4 @@
-"""terrace and Terraform, asked the same: is this configuration right, and what would you do to these objects?"""
+"""Runs terrace and Terraform on the same configurations, and reads their errors and planned actions."""
 
 from __future__ import annotations
 
@@ -22,11 +22,17 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests" / "harness"), str(ROOT)]
 import world  # type: ignore[import-not-found]  # noqa: E402
 
-Answers = dict[int, str]  # of a case: "refused: WHY", "nothing", "update" or "replace"
+Answers = dict[int, str]  # by case number: "refused: WHY", "nothing", "update" or "replace"
 
-ROUNDS = 6  # a plan tells the errors of one stage after the other
+MAX_PLANS = 6  # a plan reports only the errors of its first failing stage
 WIDE = "-parallelism=100"  # the provider waits a minute or more for some types
-PROVIDER = 'provider "aws" {\n  s3_use_path_style       = true\n  skip_metadata_api_check = true\n  max_retries             = 3\n}\n'
+PROVIDER = """\
+provider "aws" {
+  s3_use_path_style       = true
+  skip_metadata_api_check = true
+  max_retries             = 3
+}
+"""
 STARTING = threading.Lock()
 # Without these, the provider writes megabytes of logs, which Terraform parses and drops.
 QUIET = {
@@ -70,7 +76,8 @@ class Program:
         done = self.run(folder, *arguments)
         if done.returncode:
             raise RuntimeError(
-                f"{self.command} {' '.join(arguments)}: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}"
+                f"{self.command} {' '.join(arguments)}: exit code {done.returncode}\n"
+                f"{(done.stderr or done.stdout)[-2000:]}"
             )
         return done.stdout
 
@@ -102,7 +109,7 @@ def find_referees() -> tuple[Program, Program] | str:
 
 @contextlib.contextmanager
 def emulated_aws(programs: list[Program]) -> Iterator[list[Program]]:
-    """The programs, with an empty AWS of their own."""
+    """Yields copies of the programs that use a new, empty emulator."""
     with STARTING:
         moto = world.Moto()
     with contextlib.closing(moto):
@@ -135,19 +142,19 @@ def shared_provider(program: Program) -> Iterator[Program]:
 
 
 def prepare(folder: pathlib.Path) -> None:
-    """Makes `folder` one for configurations of hashicorp/aws."""
+    """Creates `folder` with a configuration of hashicorp/aws for the emulator."""
     folder.mkdir()
     (folder / "provider.tf").write_text(PROVIDER)
 
 
 def diagnostics(text: str) -> list[dict[str, Any]]:
-    """Errors of a run that writes a line of JSON for each thing that it does."""
-    told = [json.loads(line).get("diagnostic") for line in text.split("\n") if line.startswith("{")]
-    return [each for each in told if each and each["severity"] == "error"]
+    """Returns the errors in the output of a command that ran with -json."""
+    parsed = [json.loads(line).get("diagnostic") for line in text.split("\n") if line.startswith("{")]
+    return [each for each in parsed if each and each["severity"] == "error"]
 
 
 def write(folder: pathlib.Path, cases: dict[int, Case]) -> list[int | None]:
-    """Writes the configuration; gives the case of each line."""
+    """Writes the configuration. Returns, for each line, the number of its case."""
     lines: list[str] = []
     owners: list[int | None] = []
     kinds: dict[str, dict[int, Case]] = {}
@@ -170,11 +177,11 @@ def write(folder: pathlib.Path, cases: dict[int, Case]) -> list[int | None]:
     return owners
 
 
-def refusals(output: str, owners: list[int | None]) -> Answers:
+def rejections(output: str, owners: list[int | None]) -> Answers:
     found: Answers = {}
-    for told in diagnostics(output):
-        named = re.search(r"\.c(\d+)$", told.get("address") or "")
-        place = told.get("range") or {}
+    for diagnostic in diagnostics(output):
+        named = re.search(r"\.c(\d+)$", diagnostic.get("address") or "")
+        place = diagnostic.get("range") or {}
         line = place.get("start", {}).get("line", 0) - 1
         owner = (
             int(named.group(1))
@@ -183,7 +190,7 @@ def refusals(output: str, owners: list[int | None]) -> Answers:
             if "cases" in place.get("filename", "") and 0 <= line < len(owners)
             else None
         )
-        text = " ".join(f"{told['summary']}: {told.get('detail', '')}".split())
+        text = " ".join(f"{diagnostic['summary']}: {diagnostic.get('detail', '')}".split())
         if owner is None:
             raise RuntimeError(f"an error that belongs to no object: {text}")
         found.setdefault(owner, f"refused: {text}")
@@ -215,8 +222,8 @@ def write_state(path: pathlib.Path, cases: dict[int, Case]) -> None:
     )
 
 
-def ask_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
-    """Finds the value that the provider crashes on, which has no answer."""
+def plan_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
+    """Bisects the cases to find the value that crashes the provider. That case gets no answer."""
     every = list(cases.items())
     if len(every) == 1:
         print(
@@ -224,14 +231,16 @@ def ask_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -
             file=sys.stderr,
         )
         return {}
-    return ask(program, folder, dict(every[: len(every) // 2])) | ask(program, folder, dict(every[len(every) // 2 :]))
+    return plan_cases(program, folder, dict(every[: len(every) // 2])) | plan_cases(
+        program, folder, dict(every[len(every) // 2 :])
+    )
 
 
-def ask(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
+def plan_cases(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
     answers: Answers = {}
     left = cases
     state, plan = folder / "cases.tfstate", folder / "cases.tfplan"
-    for _ in range(ROUNDS):
+    for _ in range(MAX_PLANS):
         owners = write(folder, left)
         write_state(state, left)
         plan.unlink(missing_ok=True)
@@ -239,10 +248,10 @@ def ask(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answe
             folder, "plan", "-json", "-refresh=false", "-lock=false", "-input=false", f"-state={state}", f"-out={plan}"
         )
         if "panic:" in done.stderr:
-            return answers | ask_halves(program, folder, left)
-        refused = refusals(done.stdout, owners)
+            return answers | plan_halves(program, folder, left)
+        refused = rejections(done.stdout, owners)
         answers |= refused
-        if plan.exists():  # Terraform also saves what it could plan beside errors
+        if plan.exists():  # Terraform saves a partial plan in spite of errors
             break
         if not refused:
             raise RuntimeError(

@@ -1,5 +1,7 @@
-"""Answers of hashicorp/aws in tests/golden/agree, a file for each type: a line for each object that was tried, and after it one for each of its
-arguments with the answers to other values."""
+"""Reads and writes the answers of hashicorp/aws in tests/golden/agree.
+
+Each type has a file. It has a line for each object, followed by a line for each argument with the answers to other
+values."""
 
 from __future__ import annotations
 
@@ -23,11 +25,11 @@ def short(answer: str) -> str:
 def write(cases: dict[int, Case], answers: Answers) -> list[pathlib.Path]:
     """Replaces the files of the types in `cases`."""
     kinds: dict[str, list[str]] = {}
-    told: dict[str, dict[str, dict[str, list[str]]]] = {}
+    pending: dict[str, dict[str, dict[str, list[str]]]] = {}
     for number, case in cases.items():
-        lines, arguments = kinds.setdefault(case.made.kind, []), told.setdefault(case.made.kind, {})
+        lines, arguments = kinds.setdefault(case.made.kind, []), pending.setdefault(case.made.kind, {})
         if not case.argument:
-            lines += ended(arguments)
+            lines += flush_arguments(arguments)
             instance = dict(
                 case.made.instance,
                 attributes={
@@ -50,7 +52,7 @@ def write(cases: dict[int, Case], answers: Answers) -> list[pathlib.Path]:
     written = []
     for kind, lines in kinds.items():
         written.append(FOLDER / f"{kind}.jsonl")
-        written[-1].write_text("\n".join(lines + ended(told[kind])) + "\n")
+        written[-1].write_text("\n".join(lines + flush_arguments(pending[kind])) + "\n")
     return written
 
 
@@ -58,7 +60,7 @@ def line(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
-def ended(arguments: dict[str, dict[str, list[str]]]) -> list[str]:
+def flush_arguments(arguments: dict[str, dict[str, list[str]]]) -> list[str]:
     lines = [line({"argument": name, **answers}) for name, answers in arguments.items()]
     arguments.clear()
     return lines
@@ -69,7 +71,7 @@ def rows_of(name: str) -> list[list[str]]:
 
 
 def on_purpose() -> Callable[[Case], bool]:
-    """Tells whether a difference is meant."""
+    """Returns a function that checks whether the difference in a case is intended."""
     rows = {
         (kind, argument, value)
         for kind, arguments, values, _ in rows_of("differences.tsv")
@@ -81,7 +83,7 @@ def on_purpose() -> Callable[[Case], bool]:
 
 @functools.cache
 def known_in_states() -> Callable[[str, str, str], str]:
-    """Gives the reason for a difference of that kind, address and attribute; "" where none is known."""
+    """Returns a function from a kind of difference, an address and an attribute to the known reason, or to ""."""
     rows = rows_of("states.tsv")
     return lambda kind, address, attribute: next(
         (
@@ -100,18 +102,18 @@ def key_of(case: Case) -> tuple[str, str, str, str]:
 
 
 def read(kinds: list[str]) -> tuple[list[Made], dict[tuple[str, str, str, str], str]]:
-    """The objects, and the answer to each value by type, step, argument and value; "" stands for the object as it is."""
+    """Returns the objects, and the answers by type, step, argument and value. Argument "" is the unchanged object."""
     made: list[Made] = []
     answers: dict[tuple[str, str, str, str], str] = {}
     for path in sorted(FOLDER.glob("*.jsonl")):
         if kinds and path.stem not in kinds:
             continue
-        for told in map(json.loads, path.read_text().splitlines()):
-            if "step" in told:
-                made.append(Made(path.stem, told["step"], told["arguments"], told["instance"]))
-                answers[path.stem, told["step"], "", shown(None)] = told["plan"]
+        for entry in map(json.loads, path.read_text().splitlines()):
+            if "step" in entry:
+                made.append(Made(path.stem, entry["step"], entry["arguments"], entry["instance"]))
+                answers[path.stem, entry["step"], "", shown(None)] = entry["plan"]
                 continue
-            for answer, values in told.items():
+            for answer, values in entry.items():
                 if answer != "argument":
-                    answers.update({(path.stem, made[-1].step, told["argument"], value): answer for value in values})
+                    answers.update({(path.stem, made[-1].step, entry["argument"], value): answer for value in values})
     return made, answers

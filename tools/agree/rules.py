@@ -1,5 +1,7 @@
-"""The rule for the value of every argument, also in blocks that no test object has. The provider names its rules when it is given wrong values;
-terrace must then accept each rule's bounds and choices, and refuse what is just outside."""
+"""Compares the validation of every argument, also in blocks that no fixture has.
+
+The provider names its rules when it gets invalid values. terrace must accept each rule's bounds and choices, and
+reject the values just outside."""
 
 from __future__ import annotations
 
@@ -13,10 +15,10 @@ import record
 from programs import Program
 
 Path = tuple[str, ...]  # a type, blocks, an argument
-WRONG: list[dict[str, Any]] = [{"string": "", "number": -7}, {"string": "no such value!" * 300, "number": 2**31 + 1}]
+INVALID: list[dict[str, Any]] = [{"string": "", "number": -7}, {"string": "no such value!" * 300, "number": 2**31 + 1}]
 ANY = {"string": '"any"', "number": "1", "bool": "true", "list": '["any"]', "set": '["any"]', "map": "{}"}
 INDEX = re.compile(r"\.\d+\b|\[\d+\]")
-LONGEST = 5000  # characters that are tried
+LONGEST = 5000  # the longest string to try
 WORDS = [
     (r"length of \S+ to be in the range \((\d+) - (\d+)\)", r"length=\1..\2"),
     (r"to be in the range \((\S+) - (\S+)\)", r"range=\1..\2"),
@@ -42,7 +44,7 @@ def arguments(block: dict[str, Any], path: Path) -> Iterator[tuple[Path, Any]]:
 
 
 def written(block: dict[str, Any], path: Path, values: dict[str, Any]) -> str:
-    """The blocks of `path` within each other, the last one with `values`. What else is required has any value."""
+    """Returns HCL for the nested blocks of `path`, the last with `values`. Other required arguments get any value."""
     attributes = block.get("attributes", {})
     lines = [
         f"{name} = {ANY[each['type'][0] if isinstance(each['type'], list) else each['type']]}"
@@ -65,21 +67,21 @@ def written(block: dict[str, Any], path: Path, values: dict[str, Any]) -> str:
 def validate(
     program: Program, folder: pathlib.Path, schemas: dict[str, Any], tries: list[tuple[Path, dict[str, Any]]]
 ) -> list[list[str]]:
-    """What is said against each: a block and values for its arguments."""
+    """Returns the errors for each of `tries`, which is a block and values for its arguments."""
     folder.mkdir()
     for number, ((kind, *blocks), values) in enumerate(tries):
         (folder / f"{number}.tf").write_text(
             f'resource "{kind}" "r{number}" {{\n{written(schemas[kind]["block"], tuple(blocks), values)}\n}}\n'
         )
-    said: list[list[str]] = [[] for _ in tries]
+    errors: list[list[str]] = [[] for _ in tries]
     for each in json.loads(program.run(folder, "validate", "-json").stdout)["diagnostics"]:
         if each["severity"] == "error":
-            said[int(each["range"]["filename"].removesuffix(".tf"))].append(f"{each['summary']} {each['detail']}")
-    return said
+            errors[int(each["range"]["filename"].removesuffix(".tf"))].append(f"{each['summary']} {each['detail']}")
+    return errors
 
 
 def learn(real: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: list[str]) -> dict[Path, str]:
-    """Rules that stand alone: where the provider says several things against a value, it may mean "or"."""
+    """Returns the rules of arguments that have just one: several errors for one value may be alternatives."""
     types = {
         path: each if isinstance(each, str) else "string"
         for kind in kinds
@@ -87,9 +89,9 @@ def learn(real: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: l
     }
     found: dict[Path, set[str]] = {path: set() for path in types}
     groups = [[path for path in types if path[:-1] == block] for block in sorted({path[:-1] for path in types})]
-    for name in ("together", "alone"):  # of arguments that exclude each other it says nothing else
+    for name in ("together", "alone"):  # a conflict between arguments hides their other errors
         tries = [
-            (group[0][:-1], {path[-1]: wrong[types[path]] for path in group}) for group in groups for wrong in WRONG
+            (group[0][:-1], {path[-1]: wrong[types[path]] for path in group}) for group in groups for wrong in INVALID
         ]
         again = set()
         for (block, values), texts in zip(tries, validate(real, folder / name, schemas, tries), strict=True):
@@ -101,7 +103,7 @@ def learn(real: Program, folder: pathlib.Path, schemas: dict[str, Any], kinds: l
                     (name for word in words for name in values if word in (name, ".".join((*block[1:], name)))), None
                 )
                 if re.search(r"\bany\b|got 1\b", text[-30:]) or "(any)" in text:
-                    continue  # not about a value that is tried
+                    continue  # the error is about a placeholder value
                 if named and re.search("conflicts with|(one|all) of `", text):
                     again.add((*block, named))
                 elif named:
@@ -128,34 +130,37 @@ def write(learned: dict[Path, str], kinds: list[str]) -> None:
 
 
 def examples(rule: str) -> list[tuple[Any, bool]]:
-    """Values, and whether each is right."""
-    name, _, said = rule.partition("=")
+    """Returns values for `rule`, each with whether it is valid."""
+    name, _, operand = rule.partition("=")
     if name == "is":
-        return [("arn:aws:iam::123456789012:role/x" if said == "arn" else '{"a": 1}', True), ("no such value!", False)]
+        return [
+            ("arn:aws:iam::123456789012:role/x" if operand == "arn" else '{"a": 1}', True),
+            ("no such value!", False),
+        ]
     if name == "one_of":
-        return [*((each, True) for each in said.split("|")), ("-7", False)]
-    least, _, most = said.partition("..")
+        return [*((each, True) for each in operand.split("|")), ("-7", False)]
+    least, _, most = operand.partition("..")
     sizes = [
         (float(least), True),
         (float(least) - 1, False),
         *([(float(most), True), (float(most) + 1, False)] if most else []),
     ]
     return (
-        sizes if name == "range" else [("a" * int(size), is_right) for size, is_right in sizes if 0 <= size <= LONGEST]
+        sizes if name == "range" else [("a" * int(size), is_valid) for size, is_valid in sizes if 0 <= size <= LONGEST]
     )
 
 
 def compare(terrace: Program, folder: pathlib.Path, schemas: dict[str, Any], rules: dict[Path, str]) -> tuple[int, str]:
     tries = [(path, *example) for path, rule in rules.items() for example in examples(rule)]
-    said = validate(terrace, folder / "bounds", schemas, [(path[:-1], {path[-1]: value}) for path, value, _ in tries])
+    errors = validate(terrace, folder / "bounds", schemas, [(path[:-1], {path[-1]: value}) for path, value, _ in tries])
     differ = set()
-    for (path, value, is_right), texts in zip(tries, said, strict=True):
+    for (path, value, is_valid), texts in zip(tries, errors, strict=True):
         against = [
             text
             for text in texts
             if INDEX.sub("", text).startswith(f"Invalid value for {'.'.join(path[1:])} ") and " elements. " not in text
         ]
-        if is_right == bool(against):
+        if is_valid == bool(against):
             differ.add(path)
             print(
                 ".".join(path),

@@ -1,4 +1,4 @@
-"""States both ways: what one program applied is planned by the others, which must find nothing to do, and nothing that is stored otherwise."""
+"""Compares states in both directions: one program applies, and the others must plan no change and detect no drift."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import objects
 import record
 from programs import PROVIDER, WIDE, Program, diagnostics, emulated_aws, shared_provider
 
-# Each after those that it needs.
+# In the order of their dependencies.
 STACKS = (
     "s3",
     "vpc",
@@ -33,11 +33,13 @@ VALUES = "-var-file=../../cluster.tfvars"
 @dataclasses.dataclass(frozen=True)
 class Difference:
     way: str  # "terrace>Terraform": the first one wrote the state, the second one planned
-    kind: str  # plan, stored (no change is planned, but a refresh writes something else), error, or emulator (the provider plans it, too)
-    owner: str  # the stack, or the type whose test it is
+    # plan, error, stored (no change is planned, but a refresh stores another value) or emulator (the provider plans
+    # the change on its own state, too)
+    kind: str
+    owner: str  # the stack, or the resource type of the fixture
     address: str
     attribute: str
-    told: str
+    detail: str
 
     def known_reason(self) -> str:
         """Returns the reason why this difference is accepted, or an empty string."""
@@ -67,9 +69,9 @@ class Root:
     folder: pathlib.Path
     stack: str = ""
 
-    def difference(self, way: str, kind: str, address: str, attribute: str, told: str) -> Difference:
+    def difference(self, way: str, kind: str, address: str, attribute: str, detail: str) -> Difference:
         return Difference(
-            way, kind, self.stack or address.removeprefix("module.").partition("-")[0], address, attribute, told
+            way, kind, self.stack or address.removeprefix("module.").partition("-")[0], address, attribute, detail
         )
 
     def run(self, way: str, program: Program, *command: str) -> tuple[str, list[Difference]]:
@@ -92,9 +94,9 @@ class Root:
         way = f"{writer.name}>{program.name}"
         saved = self.folder / "both.tfplan"
         saved.unlink(missing_ok=True)
-        said, errors = self.run(way, program, "plan", f"-out={saved}")
+        output, errors = self.run(way, program, "plan", f"-out={saved}")
         yield from errors
-        if not saved.exists() or not any(f'"type":"{each}"' in said for each in ("planned_change", "resource_drift")):
+        if not saved.exists() or not any(f'"type":"{each}"' in output for each in ("planned_change", "resource_drift")):
             return
         plan = program.json(self.folder, "show", "-json", str(saved))
         for kind, member in (("stored", "resource_drift"), ("plan", "resource_changes")):
@@ -107,7 +109,7 @@ class Root:
                     if change["before"] and change["after"]
                     else []
                 )
-                if len(change["actions"]) > 1:  # all else follows from the replacement
+                if len(change["actions"]) > 1:  # the other changes follow from the replacement
                     found = [
                         one
                         for one in found
@@ -120,14 +122,14 @@ class Root:
 
 
 def steps_for(use: str, kind: str) -> list[pathlib.Path]:
-    """The first and the largest of those that the provider can "read" or "apply" on the emulator."""
+    """Returns the first and the largest of the steps that the provider can "read" or "apply" on the emulator."""
     reason_for = record.known_in_states()
     steps = [step for step in objects.steps(kind) if not reason_for(use, f"{kind}.it", step.stem)]
     return sorted({steps[0], max(steps, key=lambda path: path.stat().st_size)})
 
 
 def roots_of(terrace: Program, folder: pathlib.Path, kinds: list[str], use: str) -> list[Root]:
-    """The types in one configuration; without types, the stacks of a new cluster."""
+    """Writes one configuration for all `kinds` or, if there are none, the stacks of a new cluster."""
     if kinds:
         objects.write_modules(folder, [step for kind in kinds for step in steps_for(use, kind)])
         return [Root(folder)]
@@ -147,7 +149,7 @@ def from_terrace(programs: list[Program], folder: pathlib.Path, kinds: list[str]
     with emulated_aws(programs) as (terrace, terraform, *others), shared_provider(terraform) as attached:
         for root in roots_of(terrace, folder, kinds, "read"):
             yield from root.apply(terrace)
-            yield from root.apply(terrace, "-refresh-only")  # objects tell of those that were made after them
+            yield from root.apply(terrace, "-refresh-only")  # some attributes describe objects that were created later
             for other in (attached, *others):
                 yield from root.plan(terrace, other)
 
@@ -157,7 +159,7 @@ def to_terrace(programs: list[Program], folder: pathlib.Path, kinds: list[str]) 
     with emulated_aws(programs) as (terrace, *others):
         for root in roots_of(terrace, folder, kinds, "apply"):
             yield from root.apply(others[0])
-            own: set[tuple[str, str]] = set()  # what the provider plans on a state of its own
+            own: set[tuple[str, str]] = set()  # the changes that the provider plans on its own state
             for other in others:
                 yield from root.apply(other, "-refresh-only")
                 found = [each for each in root.plan(other, terrace) if each.kind != "stored"]

@@ -1,4 +1,4 @@
-"""Plans and checks of each argument: what the provider does with a value, next to what terrace does."""
+"""Compares how the provider and terrace validate and plan other values of each argument."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ import record
 import rules
 import schema
 from cases import Case, cases_of, shown
-from programs import Answers, Program, ask, emulated_aws, prepare
+from programs import Answers, Program, plan_cases, emulated_aws, prepare
 
 AT_ONCE = 250  # values; Terraform takes much longer for each of many objects in one plan
 
 
-def report(what: str, cases: dict[int, Case], theirs: Answers, ours: Answers) -> tuple[int, str]:
-    """Prints the differences; gives their count and a line that sums them up."""
-    meant = record.on_purpose()
+def report(title: str, cases: dict[int, Case], theirs: Answers, ours: Answers) -> tuple[int, str]:
+    """Prints the differences. Returns their count and a summary."""
+    is_intended = record.on_purpose()
     count = intended = 0
     for number, case in cases.items():
         one, other = theirs[number], ours.get(number, "nothing said")
         if record.short(one) == record.short(other):
             continue
-        if meant(case):
+        if is_intended(case):
             intended += 1
         else:
             count += 1
@@ -40,12 +40,13 @@ def report(what: str, cases: dict[int, Case], theirs: Answers, ours: Answers) ->
     kinds = {case.made.kind for case in cases.values()}
     return (
         count,
-        f"{what}: {len(cases) - count - intended} of {len(cases)} values of {len(kinds)} types agree, {intended} differ on purpose",
+        f"{title}: {len(cases) - count - intended} of {len(cases)} values of {len(kinds)} types agree, "
+        f"{intended} differ on purpose",
     )
 
 
 def as_first_release(block: dict[str, Any], stored: dict[str, Any], arguments: dict[str, Any]) -> dict[str, Any]:
-    """It stored null for the optional arguments that nobody set."""
+    """Returns `stored` as the first release stored it: with null for optional arguments that were not set."""
     unset = {
         name
         for name, each in block["attributes"].items()
@@ -78,8 +79,8 @@ def compare_recorded(program: Program, folder: pathlib.Path, kinds: list[str]) -
                     ),
                 )
         return [
-            report("Recorded answers", cases, theirs, ask(terrace, folder, cases)),
-            report("Objects as the first release stored them", old, theirs, ask(terrace, folder, old)),
+            report("Recorded answers", cases, theirs, plan_cases(terrace, folder, cases)),
+            report("Objects as the first release stored them", old, theirs, plan_cases(terrace, folder, old)),
             rules.compare(
                 terrace, folder, schemas, {path: rule for path, rule in rules.recorded().items() if path[0] in kinds}
             ),
@@ -96,7 +97,7 @@ def compare_live(
         theirs: Answers = {}
         for at in range(0, len(every), AT_ONCE):
             print(f"Asking the provider: {at} of {len(every)} values", flush=True)
-            theirs |= ask(real, folder, dict(every[at : at + AT_ONCE]))
+            theirs |= plan_cases(real, folder, dict(every[at : at + AT_ONCE]))
         cases = {number: case for number, case in every if number in theirs}
         learned = rules.learn(real, folder, schemas, kinds)
         if is_recorded:
@@ -104,6 +105,6 @@ def compare_live(
             schema.write(real.provider_schema(folder), terrace.provider_schema(folder))
             rules.write(learned, kinds)
         return [
-            report("Arguments", cases, theirs, ask(terrace, folder, cases)),
+            report("Arguments", cases, theirs, plan_cases(terrace, folder, cases)),
             rules.compare(terrace, folder, schemas, learned),
         ]

@@ -1,5 +1,5 @@
-"""States and tags that Terraform takes as they are: what an apply leaves, and what it makes of the states that the first release wrote
-(schema versions of 0, null where nobody set an argument, the tag terrace:intent still there).
+"""An apply leaves states and tags that Terraform accepts unchanged. So does an apply on a state of the first release,
+which has schema versions of 0, null for unset arguments, and the tag terrace:intent.
 
 usage: agree_test.py [TYPE...]"""
 
@@ -26,7 +26,7 @@ VERSIONS = {
 }
 
 
-# What AWS itself changes after the object was made.
+# Attributes that AWS changes after it has created the object.
 MOVING = {
     "association_id",
     "latest_restorable_time",
@@ -48,7 +48,7 @@ def instances(state):
 
 
 def without_values(value):
-    """As the first release stored it: null for "", 0 and false."""
+    """Returns `value` as the first release stored it: with null for "", 0 and false."""
     if isinstance(value, dict):
         return {name: without_values(each) for name, each in value.items()}
     if isinstance(value, list):
@@ -107,8 +107,8 @@ class AgreeTest(unittest.TestCase):
     def state(self):
         return json.loads((self.directory / "terraform.tfstate").read_text())
 
-    def marked(self):
-        """Objects of AWS that have the tag."""
+    def tagged(self):
+        """Returns the ids of the AWS objects that have the tag."""
         ec2, kms, acm, elbv2 = (self.client(name) for name in ("ec2", "kms", "acm", "elbv2"))
         found = [tag["ResourceId"] for tag in ec2.describe_tags(Filters=[{"Name": "key", "Values": [TAG]}])["Tags"]]
         found += [
@@ -127,7 +127,7 @@ class AgreeTest(unittest.TestCase):
         return found + [each["ResourceArn"] for each in described if TAG in [tag["Key"] for tag in each["Tags"]]]
 
     def drift(self):
-        """What a refresh finds changed: {(address, attribute)}."""
+        """Returns the drift that a refresh finds, as {(address, attribute)}."""
         self.terrace("plan", "-refresh-only", "-out=drift.plan")
         plan = json.loads(self.terrace("show", "-json", "drift.plan"))
         changes = [(each["address"], each["change"]) for each in plan.get("resource_drift", [])]
@@ -139,7 +139,7 @@ class AgreeTest(unittest.TestCase):
         }
 
     def check_state(self):
-        self.assertEqual(self.marked(), [])
+        self.assertEqual(self.tagged(), [])
         state = self.state()
         self.assertNotIn(TAG, json.dumps(state))
         for kind, instance in instances(state):
@@ -149,12 +149,12 @@ class AgreeTest(unittest.TestCase):
                 self.assertIs(instance["attributes"]["enable_dns64"], False)
                 self.assertEqual(instance["attributes"]["outpost_arn"], "")
 
-    def test_what_an_apply_leaves(self):
+    def test_the_state_and_tags_after_an_apply(self):
         self.check_state()
         self.terrace("plan", "-detailed-exitcode")
         self.assertEqual(self.drift(), set())
 
-    def test_what_the_first_release_left(self):
+    def test_the_state_and_tags_of_the_first_release(self):
         state = self.state()
         vpcs = [each["attributes"]["id"] for kind, each in instances(state) if kind == "aws_vpc"]
         keys = [each["attributes"]["id"] for kind, each in instances(state) if kind == "aws_kms_key"]
@@ -172,7 +172,7 @@ class AgreeTest(unittest.TestCase):
         self.terrace("plan", "-detailed-exitcode", "-refresh=false")
         self.terrace("plan", "-detailed-exitcode")
         self.assertEqual(self.drift(), set())
-        self.assertEqual(sorted(self.marked()), sorted(vpcs + keys))
+        self.assertEqual(sorted(self.tagged()), sorted(vpcs + keys))
         self.terrace("apply", "-auto-approve")
         self.check_state()
         self.terrace("plan", "-detailed-exitcode")

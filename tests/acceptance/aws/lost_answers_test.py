@@ -1,10 +1,10 @@
-"""What AWS did although its answer was lost is neither made twice nor forgotten.
+"""An object whose response was lost is neither created twice nor forgotten.
 
-A cluster goes up and down while requests fail the first time that they are sent, in one of three ways: AWS carries them out and answers with
-a 500, it answers with a 503 and does nothing, or it carries them out and the connection closes. After at most one more run there is what an
-undisturbed run makes, and no plan wants more; after at most one more `down` there is nothing.
+A cluster goes up and down while requests fail on their first attempt, in three ways: AWS executes them and returns
+a 500, it returns a 503 and does nothing, or it executes them and the connection closes. After at most one more
+`up`, the same objects exist as without faults, and a plan is empty. After at most one more `down`, none is left.
 
-A seeded selection of the requests of some stacks fails, in each of the three ways. `./terrace-dev fuzz` sets another seed in
+A seeded selection of the requests of some stacks fails. `./terrace-dev fuzz` sets another seed in
 TERRACE_FUZZ_SEED. With --whole, every request of all twelve stacks fails.
 
 usage: lost_answers_test.py [--whole] [--seed N]"""
@@ -29,7 +29,7 @@ import world
 
 
 def failure(request, code, status):
-    """An error of AWS's own, as the request's service words it."""
+    """Returns an error response in the format of the request's service."""
     if request.body.startswith(b"{"):
         return status, json.dumps({"__type": code, "message": "Try again."}).encode()
     error = f"<Error><Type>Receiver</Type><Code>{code}</Code><Message>Try again.</Message></Error>"
@@ -48,7 +48,7 @@ WAYS = ("500 after the work", "503 before it", "connection closed")
 
 
 class Faults:
-    """Has a part of the requests fail in one way, each the first time that it is sent."""
+    """Makes a share of the requests fail in one way, each on its first attempt."""
 
     def __init__(self, moto, fault, share, seed):
         self.target = urllib.parse.urlsplit(moto.endpoint)
@@ -57,7 +57,8 @@ class Faults:
 
     def __call__(self, _, request):
         key = (request.method, request.path, request.headers.get("X-Amz-Target"), request.body)
-        # moto would make a second group of that name. https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_CreateAutoScalingGroup.html
+        # moto would make a second group of that name.
+        # https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_CreateAutoScalingGroup.html
         if key in self.done and request.operation == "CreateAutoScalingGroup":
             return failure(request, "AlreadyExists", 400)
         if key in self.seen:
@@ -69,13 +70,13 @@ class Faults:
         self.failed.append(request)
         if self.fault == "503 before it":
             return failure(request, "ServiceUnavailable", 503)
-        self.carry_out(request)
+        self.execute(request)
         self.done.add(key)
         if self.fault == "connection closed":
             raise Lost
         return failure(request, "InternalError", 500)
 
-    def carry_out(self, request):
+    def execute(self, request):
         with contextlib.closing(
             http.client.HTTPConnection(self.target.hostname, self.target.port, timeout=60)
         ) as connection:
@@ -95,7 +96,7 @@ class LostAnswersTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        """What an undisturbed run makes."""
+        """Records the objects that a run without faults creates and leaves."""
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
         whole = cls.make(cls.moto.endpoint)
@@ -117,8 +118,8 @@ class LostAnswersTest(unittest.TestCase):
         process = terrace.start(command, "-auto-approve", "all")
         output, _ = process.communicate(timeout=1500)
         print(
-            f"{command}, {faults.fault}: {len(faults.failed) - before} requests failed, exit code {process.returncode}, "
-            f"{time.monotonic() - started:.0f} s",
+            f"{command}, {faults.fault}: {len(faults.failed) - before} requests failed, "
+            f"exit code {process.returncode}, {time.monotonic() - started:.0f} s",
             flush=True,
         )
         proxy.before = None
@@ -150,8 +151,8 @@ class LostAnswersTest(unittest.TestCase):
             with self.subTest(fault=fault, seed=self.seed):
                 run.result()
 
-    def test_an_answer_that_is_lost_while_another_loss_is_settled(self):
-        """A security group that is found again still has its default rule taken away."""
+    def test_a_response_that_is_lost_during_the_recovery_from_another(self):
+        """A security group that is recovered after a lost response still gets its default rule removed."""
         with (
             contextlib.closing(world.Moto()) as moto,
             contextlib.closing(world.Proxy(moto.endpoint)) as proxy,
@@ -168,7 +169,10 @@ class LostAnswersTest(unittest.TestCase):
 
     @staticmethod
     def different(found, whole):
-        """moto keeps tags and places in lists for what it has refused or deleted. The tags of what exists are the next plan's to compare."""
+        """Returns the counts that differ.
+
+        Ignores tags and list positions, which moto keeps for rejected and deleted objects. The next plan compares the
+        tags of existing objects."""
         names = {
             name
             for name in whole.keys() | found.keys()

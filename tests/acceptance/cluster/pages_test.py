@@ -1,4 +1,4 @@
-"""`plan -html` and `status -html`: one file that loads nothing, in which users' text stays text and secrets are hidden."""
+"""`plan -html` and `status -html` write one self-contained file, which escapes users' text and hides secrets."""
 
 import base64
 import hashlib
@@ -19,7 +19,7 @@ EVIL = "</pre><script>alert(1)</script><img src=x onerror=alert(1)> \u202e"
 
 
 class Page(html.parser.HTMLParser):
-    """What a browser would make of a page: its elements with their attributes, and its texts."""
+    """A parsed page: its elements with their attributes, and its texts."""
 
     def __init__(self, path):
         super().__init__()
@@ -48,7 +48,7 @@ class Page(html.parser.HTMLParser):
 
 class PagesTest(unittest.TestCase):
     def check(self, page):
-        """It needs nothing else, and its own script and style alone may run."""
+        """Checks that the page loads nothing, and allows only its own script and style."""
         self.assertEqual([each for each in page.elements if {"src", "onerror", "onclick", "style"} & set(each[1])], [])
         self.assertTrue(all(each["href"].startswith("#") for each in page.all("a")))
         policy = next(
@@ -68,7 +68,8 @@ class PagesTest(unittest.TestCase):
             main = pathlib.Path(folder, "main.tf")
             main.write_text(
                 'variable "p" {\n  sensitive = true\n  default   = "hunter2"\n}\nvariable "t" {}\n'
-                'resource "terraform_data" "a" {\n  input = [var.p, var.t]\n}\nresource "terraform_data" "b" {\n  input = var.t\n}\n'
+                'resource "terraform_data" "a" {\n  input = [var.p, var.t]\n}\n'
+                'resource "terraform_data" "b" {\n  input = var.t\n}\n'
                 'output "p" {\n  value     = var.p\n  sensitive = true\n}\n',
                 encoding="utf-8",
             )
@@ -110,7 +111,7 @@ class PagesTest(unittest.TestCase):
         self.assertIn("up to date", page.text["text"])
         self.assertEqual(page.text["summary"], "1 stack not created")
 
-    def test_a_dashboard_stays_new_and_shows_itself_to_who_has_its_address(self):
+    def test_a_dashboard_refreshes_and_is_served_only_at_its_secret_address(self):
         moto = world.Moto()
         self.addCleanup(moto.close)
         made = cluster.Cluster(moto.endpoint, stacks=("s3", "vpc"))

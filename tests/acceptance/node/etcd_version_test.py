@@ -1,4 +1,4 @@
-"""The version of etcd stands in one place. Nodes run it, and the lab and the tests build it from there."""
+"""One file names the version of etcd. Nodes run that version, and the lab and the tests build it."""
 
 import pathlib
 import re
@@ -19,12 +19,12 @@ class Version(unittest.TestCase):
             for path in (ROOT / folder).rglob("*")
             if path.is_file()
         }
-        places = {path: versions for path, versions in named.items() if versions}
-        self.assertEqual(list(places), [ROOT / "platform/nodes/etcd/files/etc/terrace/etcd.env"])
-        ((self.version,),) = places.values()
+        files = {path: versions for path, versions in named.items() if versions}
+        self.assertEqual(list(files), [ROOT / "platform/nodes/etcd/files/etc/terrace/etcd.env"])
+        ((self.version,),) = files.values()
 
     def test_it_accepts_members_alone_as_peers_by_its_configuration_file(self):
-        """Since 3.5.14; 3.6 has another way to restore snapshots and no v2 store."""
+        """etcd has that setting since 3.5.14. Version 3.6 restores snapshots differently and has no v2 store."""
         major, minor, patch = map(int, self.version.split("."))
         self.assertEqual((major, minor), (3, 5))
         self.assertGreaterEqual(patch, 21)
@@ -38,8 +38,8 @@ class Version(unittest.TestCase):
             missing.report(f"every case with etcd {self.version} (Debian's etcd ran instead)", "Go is not on PATH")
             return
         for tool, words in (("etcd", ["--version"]), ("etcdctl", ["version"]), ("etcdutl", ["version"])):
-            said = subprocess.run([f"{folder}/{tool}", *words], capture_output=True, text=True, check=True).stdout
-            self.assertIn(f"ersion: {self.version}\n", said)
+            output = subprocess.run([f"{folder}/{tool}", *words], capture_output=True, text=True, check=True).stdout
+            self.assertIn(f"ersion: {self.version}\n", output)
 
 
 if __name__ == "__main__":

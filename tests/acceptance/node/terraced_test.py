@@ -57,7 +57,8 @@ class EtcdNodes(unittest.TestCase):
 
     def all_vote(self):
         names = set(self.nodes)
-        until(f"{names} are the voters, seen by each", lambda: all(nodes.voters(node) == names for node in self.nodes.values()), 90,
+        until(f"{names} are the voters, seen by each",
+              lambda: all(nodes.voters(node) == names for node in self.nodes.values()), 90,
               lambda: "\n".join(node.said()[-4000:] for node in self.nodes.values()))
 
     def change_etcd_configuration(self, sed_script):
@@ -348,7 +349,8 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
             (tls / "ca-bundle.pem").unlink()
             (tls / "etcd-ca.pem").unlink()
             node.start("etcd", path=self.path)
-        until("each accepts members alone", lambda: all("allowed-hostname" in accepted(node) for node in self.nodes.values()), 240)
+        until("each accepts members alone",
+              lambda: all("allowed-hostname" in accepted(node) for node in self.nodes.values()), 240)
         self.all_vote()
         restarts = sorted(self.only_restart(node) for node in self.nodes.values())
         for (_, serving), (stopping, _) in itertools.pairwise(restarts):
@@ -409,7 +411,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         self.assertEqual(members_at_the_peers_port(member), set(self.nodes))
         # Of Debian's etcd 3.4 the configuration file knows no names.
         if nodes.Etcd(member).call("maintenance/status")["version"].startswith("3.4."):
-            missing.report("the rejection of a worker as a peer", "etcd 3.5, which tools/test-programs builds, is missing")
+            missing.report("the rejection of a worker as a peer", "etcd 3.5 is not built")
         else:
             with self.assertRaises(OSError):
                 members_at_the_peers_port(worker)

@@ -1,5 +1,5 @@
-"""A configuration with an external provider (plugins_provider.py), from the first plan to the last object, and what becomes of it when a run
-is interrupted, its provider ends unexpectedly, or terrace itself is killed."""
+"""The lifecycle of a configuration with an external provider (plugins_provider.py), also when a run is interrupted,
+the provider crashes, or terrace is killed."""
 
 import json
 import os
@@ -61,7 +61,7 @@ class PluginCase(unittest.TestCase):
         return shown
 
     def check_nothing_runs(self):
-        """Neither a provider nor its socket is left, a moment after the end of whoever started it."""
+        """Checks that the provider exits soon after terrace, and leaves no socket."""
         pid = self.folder / "things/pid"
         until(
             "the provider has exited",
@@ -82,7 +82,7 @@ class Plugins(PluginCase):
         self.assertIsNone(process.poll(), process.stdout.read() if process.poll() is not None else "")
         return process
 
-    def test_a_life(self):
+    def test_the_lifecycle(self):
         self.write("""
 resource "example_thing" "a" {
   name = "a"
@@ -155,7 +155,7 @@ output "count" {
             },
         )
 
-    def test_errors_name_the_place(self):
+    def test_errors_name_the_source_location(self):
         self.write('resource "example_thing" "a" {\n  name = "a"\n  size = 13\n}\n')
         self.assertRegex(self.run_in("validate", expect=1), r"Invalid size on main\.tf line 11")
 
@@ -166,7 +166,7 @@ output "count" {
         self.assertEqual(process.returncode, 1, shown)
         self.assertIn("The thing was not finished.", shown)
         self.check_nothing_runs()
-        # It is in the state and will be replaced.
+        # The object is in the state and will be replaced.
         self.assertIn("example_thing.a is tainted, so must be replaced", self.run_in("plan"))
 
     def test_killed(self):
@@ -176,7 +176,7 @@ output "count" {
         self.check_nothing_runs()
         self.find_again()
 
-    def test_provider_ends(self):
+    def test_provider_crashes(self):
         self.write('resource "example_thing" "a" {\n  name = "a"\n  behavior = "crash"\n}\n')
         shown = self.run_in("apply", "-auto-approve", expect=1)
         self.assertIn("Provider test/example ended unexpectedly", shown)
@@ -184,7 +184,7 @@ output "count" {
         self.find_again()
 
     def find_again(self):
-        """The thing exists and the state doesn't know it: each plan says so until it is imported."""
+        """Checks that each plan warns of the object that is missing from the state, until it is imported."""
         (identity,) = self.things()
         for _ in range(2):
             shown = self.run_in("plan")
@@ -198,7 +198,7 @@ output "count" {
 
 class Protocol5(Plugins):
     protocol = "5"
-    test_killed = test_interrupted = test_provider_ends = test_errors_name_the_place = (
+    test_killed = test_interrupted = test_provider_crashes = test_errors_name_the_source_location = (
         test_schemas_are_those_of_terraform
     ) = None
 

@@ -1,5 +1,5 @@
-"""Providers that are not built in: `terrace init` installs them from a registry, a mirror or the cache folder, and plan runs them only as the
-lock file knows them."""
+"""`terrace init` installs external providers from a registry, a mirror or the cache folder, and a plan runs them only
+if they match the lock file."""
 
 import hashlib
 import http.server
@@ -20,7 +20,7 @@ PLATFORM = {"x86_64": "linux_amd64", "aarch64": "linux_arm64"}[platform.machine(
 
 
 def package(version):
-    """A zip with the program, which runs; its bytes differ from version to version."""
+    """Returns a zip with a working provider. Its bytes differ from version to version."""
     archive = io.BytesIO()
     with zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as file:
         program = zipfile.ZipInfo(f"terraform-provider-example_v{version}")
@@ -35,22 +35,22 @@ def archive_name(version):
 
 
 class Registry(http.server.BaseHTTPRequestHandler):
-    """What a registry of providers answers; `wrong` breaks one thing."""
+    """A mock provider registry. `wrong` selects one part of its responses to break."""
 
     versions = ["1.0.0", "1.2.0", "2.0.0"]
     gnupg = None
     wrong = ""
-    asked = []
+    requests = []
 
     def do_GET(self):
-        Registry.asked.append(self.path)
-        body = self.answer(self.path)
+        Registry.requests.append(self.path)
+        body = self.respond(self.path)
         self.send_response(200 if body else 404)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
 
-    def answer(self, path):
+    def respond(self, path):
         words = path.strip("/").split("/")
         if path == "/.well-known/terraform.json":
             return b'{"providers.v1": "/v1/providers/"}'
@@ -83,7 +83,8 @@ class Registry(http.server.BaseHTTPRequestHandler):
             version, kind = words[1].rsplit(".", 1)
             if kind == "zip":
                 return package("0.0.1" if self.wrong == "archive" else version)
-            sums = f"{hashlib.sha256(package(version)).hexdigest()}  {archive_name(version)}\n{'0' * 64}  other_darwin_arm64.zip\n".encode()
+            digest = hashlib.sha256(package(version)).hexdigest()
+            sums = f"{digest}  {archive_name(version)}\n{'0' * 64}  other_darwin_arm64.zip\n".encode()
             return sums if kind == "sums" else self.sign(b"other" if self.wrong == "signature" else sums)
         return b""
 
@@ -191,17 +192,17 @@ resource "example_thing" "a" {{
         self.terrace("apply", "-auto-approve")
         self.assertIn("No changes", self.terrace("plan"))
 
-        Registry.asked.clear()
+        Registry.requests.clear()
         self.assertIn("previously-installed", self.terrace("init"))
-        self.assertEqual(Registry.asked, [])
-        # The lock file decides for the next machine, until somebody upgrades.
+        self.assertEqual(Registry.requests, [])
+        # On another machine, the lock file selects the version until `init -upgrade`.
         self.configure(">= 1.0")
         subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
         self.assertIn("v1.2.0", self.terrace("init"))
         self.assertIn("v2.0.0", self.terrace("init", "-upgrade"))
         self.assertIn("No changes", self.terrace("plan"))
 
-    def test_what_was_not_signed_or_arrived_broken_is_not_installed(self):
+    def test_unsigned_and_corrupt_packages_are_not_installed(self):
         for wrong, words in [("archive", "checksum"), ("signature", "not signed")]:
             with self.subTest(wrong):
                 Registry.wrong = wrong
@@ -214,7 +215,7 @@ resource "example_thing" "a" {{
         head, hashes = self.lock_file().split("hashes = ")
         unpacked = next(each for each in hashes.split('"') if each.startswith("h1:"))
         packed = "zh:" + hashlib.sha256(package("1.2.0")).hexdigest()
-        # What a lock file has that was written on another platform.
+        # The checksums of a lock file that was written on another platform.
         other_unpacked, other_packed = "h1:" + "A" * 43 + "=", "zh:" + "0" * 64
         for hashes, code in (
             ([unpacked], 0),
@@ -254,7 +255,7 @@ resource "example_thing" "a" {{
             "v1.2.0 to match the lock file",
             self.terrace("providers", "mirror", f"-platform={PLATFORM}", "-platform=darwin_arm64", "mirror"),
         )
-        self.assertIn("/v1/providers/test/example/1.2.0/download/darwin/arm64", Registry.asked)
+        self.assertIn("/v1/providers/test/example/1.2.0/download/darwin/arm64", Registry.requests)
         self.assertIn("Selected v2.0.0", self.terrace("providers", "mirror", "-lock-file=false", "mirror"))
         self.assertEqual(
             files(),
@@ -274,13 +275,13 @@ resource "example_thing" "a" {{
         )
         self.assertIn(archives[PLATFORM]["hashes"][0], self.lock_file())
         subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
-        Registry.asked.clear()
+        Registry.requests.clear()
         self.assertIn("v1.2.0", self.terrace("init", "-plugin-dir=mirror"))
         self.assertIn("1 to add", self.terrace("plan"))
-        self.assertEqual(Registry.asked, [])
+        self.assertEqual(Registry.requests, [])
 
     def test_mirrors_and_the_cache_folder(self):
-        Registry.asked.clear()
+        Registry.requests.clear()
         mirror = self.directory / "mirror" / self.source
         mirror.mkdir(parents=True)
         (mirror / archive_name("1.1.0")).write_bytes(package("1.1.0"))
@@ -304,7 +305,7 @@ provider_installation {{
         self.assertTrue((self.directory / "cache" / self.source / "1.0.5" / PLATFORM).exists())
         subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
         self.assertIn("from the shared cache", self.terrace("init", TF_CLI_CONFIG_FILE=str(settings)))
-        self.assertEqual(Registry.asked, [])
+        self.assertEqual(Registry.requests, [])
 
     def test_a_broken_cli_configuration_stops_only_those_who_need_it(self):
         broken = self.directory / "broken.tfrc"
