@@ -4,7 +4,10 @@ variable "load_balancer_tls_policy" {
   default     = null
 
   validation {
-    condition     = var.load_balancer_tls_policy == null || can(regex("^ELBSecurityPolicy-[A-Za-z0-9-]+$", var.load_balancer_tls_policy))
+    condition = (
+      var.load_balancer_tls_policy == null ||
+      can(regex("^ELBSecurityPolicy-[A-Za-z0-9-]+$", var.load_balancer_tls_policy))
+    )
     error_message = "load_balancer_tls_policy must be one of AWS's security policies for classic load balancers, such as ELBSecurityPolicy-TLS-1-2-2017-01."
   }
 }

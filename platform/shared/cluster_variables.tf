@@ -42,7 +42,9 @@ variable "internal_domain" {
   default     = "cluster.local"
 
   validation {
-    condition     = can(regex("^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?[.])+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$", var.internal_domain))
+    condition = can(
+      regex("^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?[.])+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$", var.internal_domain)
+    )
     error_message = "internal_domain must be a domain name in lower case, such as harbor.internal, without a dot at its end."
   }
 }
@@ -53,12 +55,20 @@ variable "tags" {
   default     = {}
 
   validation {
-    condition     = alltrue([for name, value in coalesce(var.tags, {}) : !startswith(lower(name), "aws:") && !(contains(["cluster", "stack"], lower(name)) && !contains(["Cluster", "Stack"], name))])
+    condition = alltrue([
+      for name, value in coalesce(var.tags, {}) :
+      !startswith(lower(name), "aws:") &&
+      !(contains(["cluster", "stack"], lower(name)) && !contains(["Cluster", "Stack"], name))
+    ])
     error_message = "tags must not have names that begin with aws:, which AWS reserves, nor cluster or stack, which differ from the tags Cluster and Stack in their case alone."
   }
 
   validation {
-    condition     = alltrue([for name, value in coalesce(var.tags, {}) : can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{1,128}$", name)) && can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{0,256}$", value))])
+    condition = alltrue([
+      for name, value in coalesce(var.tags, {}) :
+      can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{1,128}$", name)) &&
+      can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{0,256}$", value))
+    ])
     error_message = "tags must have names of 1 to 128 characters and values of at most 256: letters, digits, spaces and _ . : / = + - @."
   }
 }

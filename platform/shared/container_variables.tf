@@ -5,14 +5,21 @@ variable "container_network" {
   default     = null
 
   validation {
-    condition     = var.container_network == null ? true : can(cidrnetmask(var.container_network)) && try(cidrhost(var.container_network, 0) == split("/", var.container_network)[0] && tonumber(split("/", var.container_network)[1]) <= 20, false)
+    condition = var.container_network == null ? true : can(cidrnetmask(var.container_network)) && try(
+      cidrhost(var.container_network, 0) == split("/", var.container_network)[0] &&
+      tonumber(split("/", var.container_network)[1]) <= 20,
+      false
+    )
     error_message = "container_network must be an IPv4 block of /20 or larger that begins with its first address, such as 10.240.0.0/13, or null."
   }
 
   validation {
     condition = alltrue([
       for used in ["172.16.0.0/12", "192.168.0.0/16"] : try(
-        cidrhost("${split("/", var.container_network)[0]}/${min(split("/", var.container_network)[1], split("/", used)[1])}", 0) !=
+        cidrhost(
+          "${split("/", var.container_network)[0]}/${min(split("/", var.container_network)[1], split("/", used)[1])}",
+          0
+        ) !=
         cidrhost("${split("/", used)[0]}/${min(split("/", var.container_network)[1], split("/", used)[1])}", 0),
       true)
     ])

@@ -21,7 +21,10 @@ variable "update_channel" {
   default     = "stable"
 
   validation {
-    condition     = contains(var.os == "fedora-coreos" ? ["stable", "testing", "next"] : ["stable", "beta", "alpha", "lts"], var.update_channel)
+    condition = contains(
+      var.os == "fedora-coreos" ? ["stable", "testing", "next"] : ["stable", "beta", "alpha", "lts"],
+      var.update_channel
+    )
     error_message = "update_channel must be stable, beta, alpha or lts with Flatcar, and stable, testing or next with Fedora CoreOS."
   }
 }
@@ -54,7 +57,10 @@ variable "ssh_public_key" {
   default     = null
 
   validation {
-    condition     = var.ssh_public_key == null ? true : can(regex("^(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43}|ssh-rsa AAAAB3NzaC1yc2E[A-Za-z0-9+/]{100,}={0,2})(\\s.*)?\\s*$", var.ssh_public_key))
+    condition = var.ssh_public_key == null ? true : can(regex(
+      "^(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43}|ssh-rsa AAAAB3NzaC1yc2E[A-Za-z0-9+/]{100,}={0,2})(\\s.*)?\\s*$",
+      var.ssh_public_key
+    ))
     error_message = "ssh_public_key must be the text of a public key, not its path: one line that begins with ssh-ed25519 or ssh-rsa, the kinds that EC2 accepts."
   }
 }
@@ -81,13 +87,19 @@ variable "reboot_window" {
   default     = "05:30 3h"
 
   validation {
-    condition     = can(regex("^(((Sun|Mon|Tue|Wed|Thu|Fri|Sat) )?([01][0-9]|2[0-3]):[0-5][0-9] ([0-9]+h)?([0-9]+m)?)?$", var.reboot_window)) && !endswith(var.reboot_window, " ")
+    condition = can(regex(
+      "^(((Sun|Mon|Tue|Wed|Thu|Fri|Sat) )?([01][0-9]|2[0-3]):[0-5][0-9] ([0-9]+h)?([0-9]+m)?)?$",
+      var.reboot_window
+    )) && !endswith(var.reboot_window, " ")
     error_message = "reboot_window must be a start and a length, such as \"05:30 3h\" or \"Sun 05:30 90m\", or empty."
   }
 
   validation {
     condition = var.reboot_window == "" || alltrue([
-      for minutes in [sum([for part in concat([["0", "m"]], regexall("([0-9]+)([hm])", var.reboot_window)) : part[0] * (part[1] == "h" ? 60 : 1)])] :
+      for minutes in [sum([
+        for part in concat([["0", "m"]], regexall("([0-9]+)([hm])", var.reboot_window)) :
+        part[0] * (part[1] == "h" ? 60 : 1)
+      ])] :
       minutes > 0 && minutes <= (length(split(" ", var.reboot_window)) == 3 ? 7 * 24 * 60 : 24 * 60)
     ])
     error_message = "reboot_window may last a day at most, or a week where it begins on a day of the week."
@@ -111,7 +123,11 @@ variable "flannel_network" {
   default     = null
 
   validation {
-    condition     = var.flannel_network == null ? true : can(cidrnetmask(var.flannel_network)) && try(cidrhost(var.flannel_network, 0) == split("/", var.flannel_network)[0] && tonumber(split("/", var.flannel_network)[1]) <= 22, false)
+    condition = var.flannel_network == null ? true : can(cidrnetmask(var.flannel_network)) && try(
+      cidrhost(var.flannel_network, 0) == split("/", var.flannel_network)[0] &&
+      tonumber(split("/", var.flannel_network)[1]) <= 22,
+      false
+    )
     error_message = "flannel_network must be an IPv4 block of /22 or larger that begins with its first address, such as 10.1.0.0/16, or null."
   }
 }
@@ -133,7 +149,10 @@ variable "apps_repository" {
   default     = null
 
   validation {
-    condition     = var.apps_repository == null ? true : can(regex("^(https://[^/\\s]+/\\S+|ssh://[^/\\s]+/\\S+|s3://[a-z0-9.-]{3,63}/\\S*|[\\w.-]+@[\\w.-]+:\\S+)$", var.apps_repository))
+    condition = var.apps_repository == null ? true : can(regex(
+      "^(https://[^/\\s]+/\\S+|ssh://[^/\\s]+/\\S+|s3://[a-z0-9.-]{3,63}/\\S*|[\\w.-]+@[\\w.-]+:\\S+)$",
+      var.apps_repository
+    ))
     error_message = "apps_repository must be https://HOST/PATH, git@HOST:PATH, ssh://HOST/PATH or s3://BUCKET/PREFIX/. What is fetched runs as root, so plain http is refused."
   }
 }

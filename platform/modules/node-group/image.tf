@@ -67,7 +67,8 @@ locals {
 
   kept_images = [
     for image in data.aws_ami.candidate : image
-    if var.image_id != null || var.os_version != null || timecmp(timeadd(image.creation_date, "${24 * var.image_days}h"), plantimestamp()) > 0
+    if var.image_id != null || var.os_version != null ||
+    timecmp(timeadd(image.creation_date, "${24 * var.image_days}h"), plantimestamp()) > 0
   ]
   chosen_image = concat(local.kept_images, reverse(data.aws_ami.candidate))[0]
 
