@@ -3,14 +3,16 @@ if(NOT TARGET terrace)
   return()
 endif()
 
-# These mostly wait for timers. They start first and take one of ctest's slots. All others take two, and run with a
+# These mostly wait for timers. They start early and take one of ctest's slots. All others take two, and run with a
 # lower priority, so that they do not delay those timers.
 set(waiting_tests terraced lab containers first_cluster apps partition configuration node_policies ignition
-  health capacity delays late_answers roll selftest images interrupt menu)
+  capacity delays late_answers roll interrupt menu)
 # Each case of these is a test of its own, acceptance/NAME/CASE.
 set(split_tests terraced lab containers partition apps)
 # These compute for the longest time, and start before the other computing tests.
-set(long_tests referee stock types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs package)
+set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package)
+# These two start before all others, and use the processors while the waiting tests wait.
+set(first_tests referee stock)
 
 set(python ${PROJECT_SOURCE_DIR}/.venv/bin/python)
 set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced>
@@ -32,6 +34,8 @@ function(acceptance_test test)
   endif()
   if(name IN_LIST long_tests)
     set_tests_properties(acceptance/${test} PROPERTIES COST 200)
+  elseif(name IN_LIST first_tests)
+    set_tests_properties(acceptance/${test} PROPERTIES COST 400)
   endif()
   set_tests_properties(acceptance/${test} PROPERTIES
     ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT 1500 SKIP_RETURN_CODE 77)
