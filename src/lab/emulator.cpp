@@ -8,7 +8,7 @@ namespace terrace::lab {
 
 namespace {
 
-// A new lab runs the first, and can be rolled to the second.
+// Returns the description of an image. A new lab runs image 0, and can be rolled to image 1.
 std::string image(int number) {
   return fmt::format(R"({{"ami_id": "ami-0123456789abcdef{0}", "name": "Flatcar-stable-lab{0}-hvm",
   "description": "The lab's nodes", "owner_id": "075585003325", "public": true, "architecture": "x86_64",

@@ -1,4 +1,4 @@
-// The lab's emulated AWS: the project's emulator/, with the images that nodes are said to run.
+// The lab's emulated AWS: the project's emulator/, with the images that the nodes launch.
 #pragma once
 
 #include <span>
@@ -11,20 +11,20 @@
 namespace terrace::lab {
 
 struct EmulatorOptions {
-  std::string python;  // one that has moto
+  std::string python;  // an interpreter that has moto
   bool new_account = false;
   bool free_plan = false;
   bool pending_verification = false;
 };
 
-// The files of emulator/, which the build embeds.
+// Returns the files of emulator/, which the build embeds.
 std::span<const EmbeddedFile> emulator_files();
 
-// Writes the files that the command reads into the lab's directory.
+// Writes the emulator's files into the lab's directory.
 Status<FileError> prepare_emulator(FileSystem& files, const std::string& directory);
 std::vector<std::string> emulator_command(const std::string& directory, const EmulatorOptions& options);
 
-// "AWS_ENDPOINT_URL=..." for what runs in a node's network.
+// Returns "AWS_ENDPOINT_URL=..." for processes in a node's network.
 std::string api_variable_of_nodes();
 
 }  // namespace terrace::lab

@@ -1,4 +1,4 @@
-// Reads from the emulated AWS what an instance was launched with.
+// Reads an instance's launch settings from the emulated AWS.
 #pragma once
 
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace terrace::lab {
 
-// Sets the user data of `instance`, and the credentials of its role. `launch_template` is the instance's, as its group
-// lists it.
+// Sets the user data of `instance` and the credentials of its role. `launch_template` is the template reference that
+// its group lists.
 Task<Status<std::string>> read_launch(aws::Client& client, nlohmann::json launch_template, Instance* instance);
 
 }  // namespace terrace::lab

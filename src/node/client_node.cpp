@@ -1,6 +1,6 @@
 #include "node/client_node.h"
 
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -43,7 +43,7 @@ Task<void> ClientNode::keep_certificate() {
   std::string said;
   while (true) {
     const bool was_due = certificate_.due(nullptr);
-    const Status<std::string> step = co_await caught(requester_.step());
+    const Status<std::string> step = co_await catch_exceptions(requester_.step());
     const std::string say = step.ok() ? "" : step.error();
     if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "no new certificate: " + say);
     said = say;

@@ -3,18 +3,18 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
 
 namespace {
 
-constexpr Duration kLook = std::chrono::seconds(5);
-constexpr Duration kAsked = std::chrono::seconds(30);     // a reboot that nobody asks for any more is off
-constexpr Duration kDraining = std::chrono::seconds(10);  // until the keeper has seen that this node goes
+constexpr Duration kPollInterval = std::chrono::seconds(5);
+constexpr Duration kRebootRequestTimeout = std::chrono::seconds(30);  // cancels a request that is not repeated
+constexpr Duration kDrainDelay = std::chrono::seconds(10);  // lets the leader notice that this node is leaving
 
-// As the leader knows them.
+// Counts the ready nodes in the leader's list.
 size_t ready_nodes(const Engine& engine) {
   return static_cast<size_t>(
       std::count_if(engine.entries.begin(), engine.entries.end(), [](const SwarmEntry& each) { return each.ready; }));
@@ -30,20 +30,20 @@ SwarmPeer peer_of(const Machine& machine) {
 
 }  // namespace
 
-Task<Result<SwarmRegistry::Look, std::string>> EtcdSwarmRegistry::read() {
-  std::string problem = "etcd is not known yet";
+Task<Result<SwarmRegistry::Contents, std::string>> EtcdSwarmRegistry::read() {
+  std::string error = "etcd is not known yet";
   const std::vector<std::string> endpoints = endpoints_();
   const std::string state_key = kSwarmKey;
   const std::string nodes_key = kMachinePrefix;
   for (const std::string& endpoint : endpoints) {
     const Result<std::vector<KeyValue>, std::string> state = co_await etcd_.list(endpoint, state_key);
     if (!state.ok()) {
-      problem = state.error();
+      error = state.error();
       continue;
     }
     const Result<std::vector<KeyValue>, std::string> nodes = co_await etcd_.list(endpoint, nodes_key);
     if (!nodes.ok()) co_return Failure{nodes.error()};
-    Look seen;
+    Contents seen;
     for (const KeyValue& each : *state) {
       if (each.key != state_key) continue;
       const Result<SwarmState, std::string> parsed = parse_swarm_state(each.value);
@@ -57,7 +57,7 @@ Task<Result<SwarmRegistry::Look, std::string>> EtcdSwarmRegistry::read() {
     }
     co_return seen;
   }
-  co_return Failure{problem};
+  co_return Failure{error};
 }
 
 Task<Result<bool, std::string>> EtcdSwarmRegistry::write(SwarmState state, uint64_t revision) {
@@ -77,7 +77,7 @@ Containers::Containers(const Parts& parts)
               join_path(parts.root, std::string("var/lib/") + kSwarmRecord)),
       registry_(parts.etcd, parts.registration, parts.endpoints),
       agent_(SwarmAgent::Parts{parts.effects.loop, engine_, registry_, parts.group, log_,
-                               [this](bool first) { return keep(first); }},
+                               [this](bool became_leader) { return reconcile(became_leader); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
       departures_(parts.client, parts.metadata, parts.effects.clock, docker_, parts.settings.cluster, log_),
       exporter_(Exporter::Parts{parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files,
@@ -94,10 +94,10 @@ Containers::Containers(const Parts& parts)
 
 Task<void> Containers::run() {
   if (!is_on()) {
-    co_await leave_for_good();
+    co_await leave_swarm();
     co_return;
   }
-  parts_.effects.loop.spawn(watch_for_end());
+  parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());
   co_await agent_.run();
 }
@@ -107,55 +107,55 @@ void Containers::end() {
   agent_.end();
 }
 
-// Containers were on, and are off now. A node that never had any does not come near Docker.
-Task<void> Containers::leave_for_good() {
+// Leaves the swarm after containers were turned off. Does not call Docker on a node that never was in a swarm.
+Task<void> Containers::leave_swarm() {
   while (!ended_) {
     const Result<std::optional<SwarmRecord>, std::string> record = engine_.record();
     if (record.ok() && !*record) co_return;
-    const Status<std::string> left = co_await caught(engine_.leave());
+    const Status<std::string> left = co_await catch_exceptions(engine_.leave());
     if (left.ok()) {
       log_.write(LogLevel::kInfo, "containers are off: this node has left the swarm");
-      SwarmStanding standing;
-      standing.claim = SwarmClaim{};
-      (void)co_await parts_.registration.tell(std::move(standing));
+      SwarmStatus status;
+      status.membership = SwarmMembership{};
+      (void)co_await parts_.registration.report(std::move(status));
       co_return;
     }
-    complaints_.check("leaving the swarm", left);
-    Duration pause = kLook;
+    warnings_.check("leaving the swarm", left);
+    Duration pause = kPollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }
 }
 
-Task<void> Containers::watch_for_end() {
-  // The nodes of etcd have no tasks.
-  const Duration draining = parts_.group == nullptr ? kDraining : Duration{0};
+Task<void> Containers::watch_for_termination() {
+  // etcd nodes run no tasks.
+  const Duration draining = parts_.group == nullptr ? kDrainDelay : Duration{0};
   while (!ended_) {
-    Leaving why = co_await end_of_instance(parts_.metadata);
+    Leaving why = co_await termination_notice(parts_.metadata);
     const Duration now = parts_.effects.clock.monotonic();
-    if (reboot_asked_ && now - *reboot_asked_ > kAsked) reboot_asked_.reset();
-    if (why == Leaving::kNo && reboot_asked_) why = Leaving::kReboot;
+    if (reboot_requested_ && now - *reboot_requested_ > kRebootRequestTimeout) reboot_requested_.reset();
+    if (why == Leaving::kNo && reboot_requested_) why = Leaving::kReboot;
     agent_.leave_for(why);
     if (why == Leaving::kNo) leaves_since_.reset();
     if (why != Leaving::kNo && !leaves_since_) leaves_since_ = now;
     const bool may_be_empty = leaves_since_ && now - *leaves_since_ >= draining;
     is_empty_ = may_be_empty && co_await is_empty(docker_);
-    Duration pause = kLook;
+    Duration pause = kPollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }
 }
 
-Task<void> Containers::keep(bool first) {
+Task<void> Containers::reconcile(bool became_leader) {
   const std::vector<SwarmPeer> peers = agent_.view().peers;
-  const Status<std::string> let_go = co_await caught(departures_.round(peers));
-  complaints_.check("nodes that are leaving", let_go);
-  if (applications_) co_await applications_->round(first);
+  const Status<std::string> released = co_await catch_exceptions(departures_.reconcile(peers));
+  warnings_.check("nodes that are leaving", released);
+  if (applications_) co_await applications_->reconcile(became_leader);
 }
 
 Task<bool> Containers::may_reboot() {
   if (!is_on() || !agent_.view().engine.in_swarm()) co_return true;
   const Duration now = parts_.effects.clock.monotonic();
-  reboot_asked_ = now;
-  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= SwarmPolicy{}.reboot_limit);
+  reboot_requested_ = now;
+  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= SwarmPolicy{}.reboot_timeout);
 }
 
 bool Containers::can_spare_one() const {
@@ -165,7 +165,7 @@ bool Containers::can_spare_one() const {
                                           [](const SwarmEntry& each) { return !each.manager || each.reachable; });
 }
 
-bool Containers::holds_back() const {
+bool Containers::must_leave_swarm_first() const {
   const SwarmView& view = agent_.view();
   if (!is_on() || !view.engine.in_swarm()) return false;
   return std::any_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
@@ -188,7 +188,7 @@ bool Containers::health(nlohmann::json& document) const {
                                           {"empty", is_empty_},
                                           {"generation", view.record ? view.record->generation : 0}};
   const bool works = engine.state == Engine::State::kActive && view.lost == Duration{0};
-  return view.docker_answers && works && (!engine.manager || engine.has_leader);
+  return view.docker_responds && works && (!engine.manager || engine.has_leader);
 }
 
 void Containers::metrics(Metrics& metrics) const {

@@ -1,5 +1,5 @@
-// The containers' part of a node: its engine in the cluster's swarm, and what is done before the node goes or reboots.
-// Nodes of every role have one; it calls Docker only where node.json has "containers", or had.
+// The container runtime of a node: joins its Docker engine to the cluster's swarm, and drains it before a termination
+// or reboot. Every role has one. It calls Docker only if node.json has, or had, the key "containers".
 #pragma once
 
 #include <functional>
@@ -11,9 +11,9 @@
 #include "node/apps/applications.h"
 #include "node/exporter.h"
 #include "node/program.h"
-#include "node/runtime/complaints.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/report_page.h"
+#include "node/runtime/warn_once.h"
 #include "node/swarm/departures.h"
 #include "node/swarm/docker_engine.h"
 #include "node/swarm/docker_swarm.h"
@@ -22,14 +22,14 @@
 
 namespace terrace::node {
 
-// The swarm's key and the registry in etcd.
+// Stores the swarm's state and the nodes' status in etcd.
 class EtcdSwarmRegistry final : public SwarmRegistry {
  public:
   EtcdSwarmRegistry(EtcdClient& etcd, Registration& registration, std::function<std::vector<std::string>()> endpoints)
       : etcd_(etcd), registration_(registration), endpoints_(std::move(endpoints)) {}
-  Task<Result<Look, std::string>> read() override;
+  Task<Result<Contents, std::string>> read() override;
   Task<Result<bool, std::string>> write(SwarmState state, uint64_t revision) override;
-  Task<Status<std::string>> tell(SwarmStanding standing) override { return registration_.tell(std::move(standing)); }
+  Task<Status<std::string>> report(SwarmStatus status) override { return registration_.report(std::move(status)); }
 
  private:
   EtcdClient& etcd_;
@@ -47,32 +47,32 @@ class Containers final : public Reporter {
     InstanceMetadata& metadata;
     EtcdClient& etcd;
     Registration& registration;
-    std::function<std::vector<std::string>()> endpoints;  // where etcd may be asked now
-    Group* group;                                         // of etcd nodes; none on others
+    std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
+    Group* group;                                         // the etcd group; null on other nodes
     TlsFiles tls;
-    const Reporter& node;  // whose metrics are shown
+    const Reporter& node;  // provides the exported metrics
   };
   explicit Containers(const Parts& parts);
 
   bool is_on() const { return !parts_.settings.containers.empty(); }
-  // Until end() is called.
+  // Runs until end() is called.
   Task<void> run();
   void end();
 
-  // Whether this node may reboot now, as far as its containers go: they are asked to go elsewhere first.
+  // Starts draining this node for a reboot. Returns true once it is drained, or after a timeout.
   Task<bool> may_reboot();
-  // Whether the managers can do without one for a while.
+  // Returns whether the swarm tolerates the temporary loss of one manager.
   bool can_spare_one() const;
-  // Whether this node has a place among the managers that it should leave before it leaves etcd.
-  bool holds_back() const;
+  // Returns whether this node must leave the swarm's managers before it leaves etcd.
+  bool must_leave_swarm_first() const;
 
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
 
  private:
-  Task<void> leave_for_good();
-  Task<void> watch_for_end();
-  Task<void> keep(bool first);
+  Task<void> leave_swarm();
+  Task<void> watch_for_termination();
+  Task<void> reconcile(bool became_leader);
 
   Parts parts_;
   Journal log_;
@@ -83,12 +83,12 @@ class Containers final : public Reporter {
   Departures departures_;
   Exporter exporter_;
   BucketStore store_;
-  std::optional<Applications> applications_;  // of nodes that may keep the swarm
+  std::optional<Applications> applications_;  // only on nodes that can lead the swarm
   bool ended_ = false;
-  std::optional<Duration> reboot_asked_;  // when it was last
+  std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;
-  bool is_empty_ = false;  // it is to go, and no task runs here any more
-  Complaints complaints_{log_};
+  bool is_empty_ = false;  // the node is leaving, and runs no more tasks
+  WarnOnce warnings_{log_};
 };
 
 }  // namespace terrace::node

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -44,7 +44,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       snapshots_(effects.loop, effects.files, etcd_, store_, join_path(NodePaths(options.root).state, "snapshot.db"),
                  log_),
       agent_(AgentEffects{effects.loop, effects.clock, effects.random, etcd_, process_, store_, group_, snapshots_,
-                          log_, [this] { return containers_.holds_back(); }},
+                          log_, [this] { return containers_.must_leave_swarm_first(); }},
              Policy{}, Identity{settings.instance, settings.address}),
       signer_(client, store_, effects.clock, effects.random, settings.cluster, certificate_, log_),
       duties_(LeaderDuties::Parts{effects.loop, effects.clock, agent_, etcd_, store_, snapshots_, signer_, log_,
@@ -88,7 +88,7 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
 Task<void> EtcdNode::keep_certificate() {
   std::string said;
   while (!ended_) {
-    const Status<std::string> renewed = co_await caught(renew_certificate());
+    const Status<std::string> renewed = co_await catch_exceptions(renew_certificate());
     const std::string say = renewed.ok() ? "" : renewed.error();
     if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "no new certificate: " + say);
     said = say;
@@ -142,7 +142,7 @@ Task<void> EtcdNode::keep_etcd_current() {
   while (!ended_) {
     Duration pause = kTrustCheck + std::chrono::duration_cast<Duration>(kTrustCheck * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
-    const Status<std::string> done = co_await caught(restart_in_turn());
+    const Status<std::string> done = co_await catch_exceptions(restart_in_turn());
     const std::string say = done.ok() ? "" : done.error();
     if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "etcd's certificates: " + say);
     said = say;

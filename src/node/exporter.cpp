@@ -11,8 +11,8 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr Duration kEvery = std::chrono::seconds(15);  // as often as Prometheus asks
-constexpr Duration kScrapeLimit = std::chrono::seconds(5);
+constexpr Duration kScrapeInterval = std::chrono::seconds(15);  // the same as Prometheus'
+constexpr Duration kScrapeTimeout = std::chrono::seconds(5);
 constexpr const char* kPrometheus = "text/plain; version=0.0.4";
 
 }  // namespace
@@ -46,11 +46,11 @@ Page Exporter::page(const PageRequest& request) const {
 Task<void> Exporter::read_etcd() {
   HttpRequest request;
   request.url = "https://" + client_endpoint(parts_.address) + "/metrics";
-  request.timeout = kScrapeLimit;
+  request.timeout = kScrapeTimeout;
   request.use_proxy = false;
   request.tls = parts_.tls;
-  const HttpResult answer = co_await parts_.network.send(std::move(request));
-  etcd_ = answer.ok() && answer->status == 200 ? answer->body : "";
+  const HttpResult response = co_await parts_.network.send(std::move(request));
+  etcd_ = response.ok() && response->status == 200 ? response->body : "";
 }
 
 Status<std::string> Exporter::write_targets() {
@@ -64,15 +64,15 @@ Status<std::string> Exporter::write_targets() {
 }
 
 Task<void> Exporter::run() {
-  bool is_heard = false;
+  bool is_listening = false;
   while (true) {
     Status<std::string> done;
-    if (!is_heard) done = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
-    is_heard = is_heard || done.ok();
+    if (!is_listening) done = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
+    is_listening = is_listening || done.ok();
     if (parts_.has_etcd) co_await read_etcd();
     if (done.ok()) done = write_targets();
-    complaints_.check("metrics for the cluster", done);
-    Duration pause = kEvery;
+    warnings_.check("metrics for the cluster", done);
+    Duration pause = kScrapeInterval;
     co_await parts_.loop.sleep(pause);
   }
 }

@@ -1,5 +1,5 @@
-// Metrics for a Prometheus that runs on the cluster: this node's own and those of its etcd, at the node's address, and
-// a list of all nodes for it to read. node/containers.cpp makes one.
+// Serves the metrics of this node and its etcd at the node's address, for a Prometheus that runs on the cluster. Also
+// writes the list of scrape targets.
 #pragma once
 
 #include <functional>
@@ -9,8 +9,8 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "node/runtime/complaints.h"
 #include "node/runtime/http_server.h"
+#include "node/runtime/warn_once.h"
 #include "node/swarm/swarm.h"
 
 namespace terrace::node {
@@ -24,16 +24,16 @@ class Exporter {
     Network& network;
     Readiness& readiness;
     FileSystem& files;
-    TlsFiles tls;  // what etcd wants to see
+    TlsFiles tls;  // client certificate for etcd
     std::string address;
     bool has_etcd;
-    std::string targets;  // the list's path; empty for none
+    std::string targets;  // path of the target list; may be empty
     std::function<std::string()> metrics;
     std::function<std::vector<SwarmPeer>()> nodes;
     Log& log;
   };
   explicit Exporter(Parts parts);
-  // For as long as this lives.
+  // Runs until this object is destroyed.
   Task<void> run();
 
  private:
@@ -43,12 +43,12 @@ class Exporter {
 
   Parts parts_;
   HttpServer server_;
-  std::string etcd_;  // what it said last
+  std::string etcd_;  // etcd's latest metrics
   std::string written_;
-  Complaints complaints_{parts_.log};
+  WarnOnce warnings_{parts_.log};
 };
 
-// As Prometheus' file_sd_configs read it.
+// Returns the scrape targets in the format of Prometheus' file_sd_configs.
 std::string targets_text(const std::vector<SwarmPeer>& nodes);
 
 }  // namespace terrace::node

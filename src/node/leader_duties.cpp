@@ -5,7 +5,7 @@
 #include "base/json_fields.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -29,8 +29,8 @@ bool LeaderDuties::leads() const {
 }
 
 Task<void> LeaderDuties::fulfil(std::string what, Task<void> duty) {
-  const Status<std::string> done = co_await caught(std::move(duty));
-  complaints_.check(what + " failed", done);
+  const Status<std::string> done = co_await catch_exceptions(std::move(duty));
+  warnings_.check(what + " failed", done);
 }
 
 Task<void> LeaderDuties::keep() {
@@ -70,7 +70,7 @@ Task<void> LeaderDuties::round() {
 
 Task<void> LeaderDuties::answer_certificate_requests() {
   const Status<std::string> answered = co_await parts_.signer.answer_all();
-  complaints_.check("requests for certificates", answered);
+  warnings_.check("requests for certificates", answered);
   if (parts_.signer.found() > 0) requested_ = parts_.clock.monotonic();
 }
 
@@ -87,7 +87,7 @@ Task<void> LeaderDuties::free_reboot_places() {
   };
   const Status<std::string> freed =
       co_await free_places_of_the_gone(parts_.etcd, std::move(endpoint), std::move(gone), parts_.log);
-  complaints_.check("reboot locks", freed);
+  warnings_.check("reboot locks", freed);
 }
 
 // What flanneld reads (its "etcd mode"). A configuration that somebody has put there stays.
@@ -99,7 +99,7 @@ Task<void> LeaderDuties::configure_flannel() {
   const Result<bool, std::string> put = co_await parts_.etcd.put_if(endpoint, key, value, 0, 0);
   flannel_configured_ = put.ok();
   if (put.ok() && *put) parts_.log.write(LogLevel::kInfo, "flannel's network is " + parts_.flannel);
-  if (!put.ok()) complaints_.check("flannel's configuration", Failure{put.error()});
+  if (!put.ok()) warnings_.check("flannel's configuration", Failure{put.error()});
 }
 
 Task<void> LeaderDuties::back_up() {
@@ -111,11 +111,11 @@ Task<void> LeaderDuties::back_up() {
   std::string endpoint = client_endpoint(parts_.agent.view().address);
   std::string why = "on schedule";
   const Status<std::string> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
-  complaints_.check("snapshot", taken);
+  warnings_.check("snapshot", taken);
   if (!taken.ok()) co_return;
   newest_snapshot_ = snapshot_time(parts_.snapshots.last());
   const Status<std::string> trimmed = co_await parts_.snapshots.trim();
-  complaints_.check("old snapshots", trimmed);
+  warnings_.check("old snapshots", trimmed);
 }
 
 Task<void> LeaderDuties::answer_request() {
@@ -136,7 +136,7 @@ Task<void> LeaderDuties::answer_request() {
   co_await publish();
   if (!published_) co_return;  // the request stays until its answer is there
   const Status<std::string> erased = co_await parts_.store.erase(key);
-  complaints_.check("backup request", erased);
+  warnings_.check("backup request", erased);
 }
 
 Task<void> LeaderDuties::publish() {
@@ -156,7 +156,7 @@ Task<void> LeaderDuties::publish() {
     const std::string key = kMachinesObject;
     const Status<std::string> put = co_await parts_.store.put(key, machines_now);
     if (put.ok()) published_members_ = machines_now;
-    complaints_.check("the registry", put);
+    warnings_.check("the registry", put);
   }
   if (published_ && now - *published_ < kPublishEvery && !changed) co_return;
   const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
@@ -187,7 +187,7 @@ Task<void> LeaderDuties::publish() {
   const std::string key = kStatusObject;
   const std::string text = to_text(report);
   const Status<std::string> put = co_await parts_.store.put(key, text);
-  complaints_.check("the cluster's state", put);
+  warnings_.check("the cluster's state", put);
   if (put.ok()) published_ = now;
   if (!full.empty()) {
     std::vector<Member> members = cluster->members;
@@ -205,11 +205,11 @@ Task<void> LeaderDuties::make_space(std::vector<Member> members, std::vector<Ala
   parts_.log.write(LogLevel::kWarn, "etcd is out of space: compacting its history");
   const std::string endpoint = client_endpoint(parts_.agent.view().address);
   const Status<std::string> compacted = co_await parts_.etcd.compact(endpoint);
-  complaints_.check("compaction", compacted);
+  warnings_.check("compaction", compacted);
   co_await defragment(std::move(members), 0, 0.1);
   for (const Alarm& each : alarms) {
     const Status<std::string> disarmed = co_await parts_.etcd.disarm(endpoint, each);
-    complaints_.check("alarms", disarmed);
+    warnings_.check("alarms", disarmed);
   }
 }
 
@@ -224,7 +224,7 @@ Task<void> LeaderDuties::defragment(std::vector<Member> members, uint64_t larger
     const auto size = static_cast<double>(status->database_bytes);
     if (size - static_cast<double>(status->database_bytes_in_use) < size * unused) continue;
     const Status<std::string> done = co_await parts_.etcd.defragment(endpoint);
-    complaints_.check("defragmentation", done);
+    warnings_.check("defragmentation", done);
     if (done.ok()) parts_.log.write(LogLevel::kInfo, "defragmented " + each.name);
   }
 }

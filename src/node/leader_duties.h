@@ -10,7 +10,7 @@
 #include "node/etcd/cluster_report.h"
 #include "node/etcd/snapshots.h"
 #include "node/runtime/certificate_requests.h"
-#include "node/runtime/complaints.h"
+#include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::node {
@@ -61,7 +61,7 @@ class LeaderDuties {
   std::optional<Duration> defragmented_;
   bool flannel_configured_ = false;
   std::optional<BackupAnswer> backup_;
-  Complaints complaints_{parts_.log};
+  WarnOnce warnings_{parts_.log};
 };
 
 }  // namespace terrace::node

@@ -21,7 +21,7 @@ using terrace::simulation::SwarmWorld;
 struct Mutation {
   const char* name;
   void (*apply)(SwarmPolicy&);
-  void (*focus)(SwarmChaos&);  // where the rule matters
+  void (*focus)(SwarmChaos&);  // enables the faults that need the rule
   uint64_t seed;               // the first that notices it
 };
 
@@ -30,7 +30,7 @@ void lost_managers(SwarmChaos& chaos) {
   chaos.replacements = chaos.disasters = chaos.power_cuts = true;
 }
 
-// Replacements come so fast that the rules of repair meet.
+// Replaces nodes so fast that recoveries overlap.
 void only_replacements(SwarmChaos& chaos) {
   chaos = SwarmChaos{};
   chaos.workers = 0;
@@ -50,16 +50,16 @@ const Mutation kMutations[] = {
        chaos.crash_chance = 0.01;
      },
      48},
-    {"an entry is removed at once when nobody claims it", [](SwarmPolicy& policy) { policy.wait_for_claims = false; },
+    {"an entry is removed at once when nobody claims it", [](SwarmPolicy& policy) { policy.wait_for_owners = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
        chaos.workers = 3;
        chaos.power_cuts = chaos.agent_crashes = true;
        chaos.crash_chance = 0.01;
-       chaos.calm = std::chrono::minutes(5);  // a removed node comes back by itself, later
+       chaos.calm = std::chrono::minutes(5);  // given more time, a removed node rejoins
      },
      1},
-    {"a node is not told that its entry is gone", [](SwarmPolicy& policy) { policy.tell_strays = false; },
+    {"a node is not told that its entry is gone", [](SwarmPolicy& policy) { policy.notify_orphans = false; },
      [](SwarmChaos& chaos) { chaos.power_cuts = chaos.freezes = true; }, 58},
     {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 4},
     {"nobody counts the quorum before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
@@ -104,7 +104,7 @@ int run_seeds(uint64_t count, uint64_t first) {
 }
 
 // What goes wrong in this scenario without the rule, and not with it; empty for nothing.
-std::string notices(const Mutation& mutation, uint64_t seed) {
+std::string violation_without(const Mutation& mutation, uint64_t seed) {
   SwarmPolicy policy;
   mutation.apply(policy);
   const std::vector<std::string> violations = SwarmWorld(seed, policy, false, mutation.focus).run();
@@ -114,18 +114,18 @@ std::string notices(const Mutation& mutation, uint64_t seed) {
 
 // Turns each rule off in the scenario that is known to notice it, and in up to `count` after that one.
 int run_mutations(uint64_t count, const std::string& name) {
-  int unnoticed = 0;
+  int uncaught = 0;
   for (const Mutation& mutation : kMutations) {
     if (std::string(mutation.name).find(name) == std::string::npos) continue;
     uint64_t seed = mutation.seed;
-    std::string noticed = notices(mutation, seed);
-    while (noticed.empty() && seed < mutation.seed + count) noticed = notices(mutation, ++seed);
-    if (noticed.empty()) ++unnoticed;
-    std::printf("%s seed %-6llu %s\n", noticed.empty() ? "NOT NOTICED up to" : "noticed by",
+    std::string violation = violation_without(mutation, seed);
+    while (violation.empty() && seed < mutation.seed + count) violation = violation_without(mutation, ++seed);
+    if (violation.empty()) ++uncaught;
+    std::printf("%s seed %-6llu %s\n", violation.empty() ? "NOT NOTICED up to" : "noticed by",
                 static_cast<unsigned long long>(seed), mutation.name);
-    if (!noticed.empty()) std::printf("    %s\n", noticed.substr(0, noticed.find('\n')).c_str());
+    if (!violation.empty()) std::printf("    %s\n", violation.substr(0, violation.find('\n')).c_str());
   }
-  return unnoticed == 0 ? 0 : 1;
+  return uncaught == 0 ? 0 : 1;
 }
 
 }  // namespace

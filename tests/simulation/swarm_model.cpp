@@ -1,6 +1,5 @@
-// Docker's swarm as its users see it: managers that share a log while more than half of them hear each other, a list of
-// nodes, workers that find a manager by the addresses they know. What it does without being asked happens once a
-// second.
+// A model of Docker's swarm: managers that share a log while a majority is connected, a list of nodes, and workers that
+// find a manager by the addresses they know. Background work runs once a second.
 #include <algorithm>
 
 #include "simulation/swarm_world.h"
@@ -67,11 +66,11 @@ SwarmMachine* SwarmWorld::leader_for(const SwarmMachine& machine) {
   if (!is_up(machine) || !machine.data || machine.data->raft == nullptr || !machine.data->manager) return nullptr;
   Raft& raft = *machine.data->raft;
   if (!raft.members.contains(machine.data->node)) return nullptr;
-  SwarmMachine* chief = leader(raft);
-  return chief != nullptr && chief->side == machine.side ? chief : nullptr;
+  SwarmMachine* current_leader = leader(raft);
+  return current_leader != nullptr && current_leader->side == machine.side ? current_leader : nullptr;
 }
 
-Engine SwarmWorld::look(SwarmMachine& machine) {
+Engine SwarmWorld::poll(SwarmMachine& machine) {
   Engine engine;
   if (!machine.data) return engine;
   const EngineData& data = *machine.data;
@@ -83,8 +82,8 @@ Engine SwarmWorld::look(SwarmMachine& machine) {
     return engine;
   }
   engine.manager = data.manager;
-  const SwarmMachine* chief = leader_for(machine);
-  if (chief == nullptr) return engine;
+  const SwarmMachine* current_leader = leader_for(machine);
+  if (current_leader == nullptr) return engine;
   const Raft& raft = *data.raft;
   engine.has_leader = true;
   engine.state = Engine::State::kActive;
@@ -94,14 +93,14 @@ Engine SwarmWorld::look(SwarmMachine& machine) {
   for (const auto& [id, entry] : raft.entries) {
     SwarmEntry shown = entry;
     const SwarmMachine* owner = machine_with(id);
-    shown.ready = owner != nullptr && is_up(*owner) && owner->side == chief->side && owner->data->raft == data.raft &&
-                  owner->data->connected;
+    shown.ready = owner != nullptr && is_up(*owner) && owner->side == current_leader->side &&
+                  owner->data->raft == data.raft && owner->data->connected;
     shown.manager = raft.members.contains(id);
-    // Whoever listens at its address is taken for it.
+    // Any manager that listens at the entry's address makes it look reachable.
     const SwarmMachine* there = machine_at(entry.address);
-    shown.reachable = shown.manager && there != nullptr && is_up(*there) && there->side == chief->side && there->data &&
-                      there->data->manager;
-    shown.leader = chief->data->node == id;
+    shown.reachable = shown.manager && there != nullptr && is_up(*there) && there->side == current_leader->side &&
+                      there->data && there->data->manager;
+    shown.leader = current_leader->data->node == id;
     if (shown.reachable) machine.reachable.insert(id);
     engine.entries.push_back(std::move(shown));
   }
@@ -116,7 +115,7 @@ Status<std::string> SwarmWorld::init(SwarmMachine& machine, bool force) {
   if (force) {
     ++forces_;
     *raft = *machine.data->raft;
-    // Its own log may end before it was demoted, and removed.
+    // The manager's own log may end before its demotion and removal.
     SwarmEntry& mine = raft->entries[machine.data->node];
     mine.id = machine.data->node;
     mine.address = machine.address;
@@ -168,7 +167,7 @@ Status<std::string> SwarmWorld::join(SwarmMachine& machine, const std::vector<st
   return Failure{std::string("Timeout was reached before node joined.")};
 }
 
-// Nobody gives up the last data of the swarm that etcd names.
+// Leaves the swarm, and checks that this did not discard the last manager's data.
 void SwarmWorld::leave(SwarmMachine& machine) {
   const auto has_data = [&](const SwarmMachine& each) {
     const bool is_manager = each.alive && each.data && each.data->manager && each.data->raft != nullptr;
@@ -208,15 +207,15 @@ Status<std::string> SwarmWorld::remove(SwarmMachine& machine, const std::string&
   return {};
 }
 
-// What raft's leader makes of roles, and how nodes find it.
-void SwarmWorld::let_managers_work(const std::shared_ptr<Raft>& raft) {
-  const SwarmMachine* chief = leader(*raft);
-  if (chief == nullptr) return;
+// Applies one pending promotion or demotion, as raft's leader does.
+void SwarmWorld::apply_roles(const std::shared_ptr<Raft>& raft) {
+  const SwarmMachine* current_leader = leader(*raft);
+  if (current_leader == nullptr) return;
   std::set<std::string> addresses;
   for (const std::string& member : raft->members) addresses.insert(raft->entries[member].address);
   for (const auto& [id, entry] : raft->entries) {
     SwarmMachine* owner = machine_with(id);
-    const bool is_there = owner != nullptr && is_up(*owner) && owner->side == chief->side;
+    const bool is_there = owner != nullptr && is_up(*owner) && owner->side == current_leader->side;
     const bool is_member = raft->members.contains(id);
     if (entry.promoted && !is_member && is_there && owner->data->raft == raft && draw() < 0.6) {
       if (addresses.contains(entry.address)) violated(owner->id + " becomes a manager at the address of another");
@@ -231,7 +230,8 @@ void SwarmWorld::let_managers_work(const std::shared_ptr<Raft>& raft) {
     size_t heard = 0;
     for (const std::string& member : after.members) {
       const SwarmMachine* other = machine_with(member);
-      if (other != nullptr && is_up(*other) && other->side == chief->side && other->data->raft == raft) ++heard;
+      if (other != nullptr && is_up(*other) && other->side == current_leader->side && other->data->raft == raft)
+        ++heard;
     }
     const bool keeps = 2 * heard > after.members.size();
     if (!keeps) continue;
@@ -255,16 +255,16 @@ Task<void> SwarmWorld::heartbeat() {
   while (!over_) {
     co_await loop_.sleep(std::chrono::seconds(1));
     const std::vector<std::shared_ptr<Raft>> all = rafts();
-    for (const std::shared_ptr<Raft>& raft : all) let_managers_work(raft);
+    for (const std::shared_ptr<Raft>& raft : all) apply_roles(raft);
     for (SwarmMachine& machine : machines_) {
       if (!is_up(machine) || !machine.data) continue;
       EngineData& data = *machine.data;
       if (data.manager) {
-        const SwarmMachine* chief = leader_for(machine);
-        if (chief == nullptr) continue;
+        const SwarmMachine* current_leader = leader_for(machine);
+        if (current_leader == nullptr) continue;
         data.connected = true;
       }
-      // By any manager that it knows, of whatever has become of its swarm.
+      // Reconnects through any known manager, even one that has forced a new cluster.
       const std::set<std::string> known = data.known;
       for (const std::string& address : known) {
         SwarmMachine* there = machine_at(address);
@@ -279,7 +279,7 @@ Task<void> SwarmWorld::heartbeat() {
       }
     }
     for (SwarmMachine& machine : machines_) {
-      const bool renews = machine.alive && machine.on && machine.frozen_until <= now() && etcd_answers(machine);
+      const bool renews = machine.alive && machine.on && machine.frozen_until <= now() && etcd_responds(machine);
       if (renews) renew(machine);
     }
   }

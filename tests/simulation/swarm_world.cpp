@@ -12,18 +12,19 @@ using node::SwarmState;
 namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(12);
 constexpr Duration kLease = std::chrono::seconds(60);
-const std::string kNoAnswer = "context deadline exceeded";
+const std::string kTimeoutError = "context deadline exceeded";
 }  // namespace
 
-// One simulated node's effects: each request travels, may find nobody, may be carried out without its answer arriving.
+// The effects of one simulated node. A request is delayed, may fail, and may take effect although its response is lost.
 class SwarmEffects final : public node::SwarmEngine, public node::SwarmRegistry, public node::Group {
  public:
-  SwarmEffects(SwarmWorld& world, SwarmMachine& machine) : world_(world), machine_(machine), life_(machine.life) {}
+  SwarmEffects(SwarmWorld& world, SwarmMachine& machine)
+      : world_(world), machine_(machine), incarnation_(machine.incarnation) {}
 
-  Task<Result<node::Engine, std::string>> look() override {
+  Task<Result<node::Engine, std::string>> poll() override {
     co_await travel();
-    node::Engine engine = world_.look(machine_);
-    // Docker waits for a leader before it says that there is none.
+    node::Engine engine = world_.poll(machine_);
+    // Docker waits for a leader before it reports that there is none.
     const bool waits = engine.manager && !engine.has_leader;
     if (waits) co_await world_.loop().sleep(std::chrono::seconds(10));
     co_await travel();
@@ -62,48 +63,48 @@ class SwarmEffects final : public node::SwarmEngine, public node::SwarmRegistry,
   }
   Result<std::optional<node::SwarmRecord>, std::string> record() override { return machine_.record; }
   Status<std::string> write_record(const node::SwarmRecord& record) override {
-    if (machine_.life == life_) machine_.record = record;
+    if (machine_.incarnation == incarnation_) machine_.record = record;
     return {};
   }
 
-  Task<Result<Look, std::string>> read() override {
+  Task<Result<Contents, std::string>> read() override {
     co_await travel();
-    if (!world_.etcd_answers(machine_)) co_return Failure{kNoAnswer};
-    Look seen = world_.registry();
+    if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
+    Contents seen = world_.registry();
     co_await travel();
     co_return seen;
   }
   Task<Result<bool, std::string>> write(node::SwarmState state, uint64_t revision) override {
     co_await travel();
     const double fate = world_.draw();
-    if (!world_.etcd_answers(machine_) || fate < 0.01) co_return Failure{kNoAnswer};
+    if (!world_.etcd_responds(machine_) || fate < 0.01) co_return Failure{kTimeoutError};
     const bool done = world_.write(machine_, state, revision);
     co_await travel();
-    if (fate < 0.03) co_return Failure{kNoAnswer};
+    if (fate < 0.03) co_return Failure{kTimeoutError};
     co_return done;
   }
-  Task<Status<std::string>> tell(node::SwarmStanding standing) override {
+  Task<Status<std::string>> report(node::SwarmStatus status) override {
     co_await travel();
-    machine_.standing = standing;
-    if (!world_.etcd_answers(machine_)) co_return Failure{kNoAnswer};
-    world_.tell(machine_);
+    machine_.status = status;
+    if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
+    world_.report(machine_);
     co_await travel();
     co_return Status<std::string>();
   }
 
   Task<Result<node::GroupView, std::string>> list() override {
     co_await travel();
-    if (machine_.side != 0) co_return Failure{kNoAnswer};
+    if (machine_.side != 0) co_return Failure{kTimeoutError};
     co_return world_.listing();
   }
   Task<Status<std::string>> release() override { co_return Status<std::string>(); }
 
  private:
-  Task<void> travel() { return world_.travel(machine_, life_); }
+  Task<void> travel() { return world_.travel(machine_, incarnation_); }
 
   SwarmWorld& world_;
   SwarmMachine& machine_;
-  uint64_t life_;
+  uint64_t incarnation_;
 };
 
 class SwarmLog final : public Log {
@@ -140,7 +141,7 @@ SwarmWorld::SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void
 
 SwarmWorld::~SwarmWorld() = default;
 
-// Each seed goes wrong in its own few ways: faults that hide each other are then met apart, too.
+// Enables only some faults for each seed, so that faults that mask each other also occur alone.
 void SwarmWorld::draw_chaos() {
   const auto maybe = [&](double chance) { return draw() < chance; };
   const int sizes[] = {1, 3, 3, 3, 3, 5};
@@ -176,21 +177,22 @@ void SwarmWorld::violated(const std::string& what) {
   over_ = true;
 }
 
-Task<void> SwarmWorld::travel(SwarmMachine& machine, uint64_t life) {
+Task<void> SwarmWorld::travel(SwarmMachine& machine, uint64_t incarnation) {
   co_await loop_.sleep(draw_duration(0.001, 0.05));
-  if (chaos.agent_crashes && !calm_ && machine.life == life && draw() < chaos.crash_chance) {
+  if (chaos.agent_crashes && !calm_ && machine.incarnation == incarnation && draw() < chaos.crash_chance) {
     ++faults_;
     say("the agent of " + machine.id + " crashes");
-    ++machine.life;
-    loop_.spawn(mend(machine, machine.life, draw_duration(0.5, 20)));
+    ++machine.incarnation;
+    loop_.spawn(restart(machine, machine.incarnation, draw_duration(0.5, 20)));
   }
-  while (machine.life == life && machine.frozen_until > now()) co_await loop_.sleep(machine.frozen_until - now());
-  if (machine.life != life || !machine.alive || !machine.on) co_await never_;
+  while (machine.incarnation == incarnation && machine.frozen_until > now())
+    co_await loop_.sleep(machine.frozen_until - now());
+  if (machine.incarnation != incarnation || !machine.alive || !machine.on) co_await never_;
 }
 
-Task<void> SwarmWorld::mend(SwarmMachine& machine, uint64_t life, Duration after) {
+Task<void> SwarmWorld::restart(SwarmMachine& machine, uint64_t incarnation, Duration after) {
   co_await loop_.sleep(after);
-  if (!machine.alive || machine.life != life) co_return;
+  if (!machine.alive || machine.incarnation != incarnation) co_return;
   if (!machine.on) {
     machine.on = true;
     machine.started = now();
@@ -217,24 +219,24 @@ SwarmMachine& SwarmWorld::launch(const std::string& role) {
 }
 
 void SwarmWorld::boot(SwarmMachine& machine) {
-  ++machine.life;
-  machine.standing = node::SwarmStanding{};
+  ++machine.incarnation;
+  machine.status = node::SwarmStatus{};
   Agent& agent = *agents_.emplace_back(std::make_unique<Agent>(*this, machine));
   machine.agent = &agent.agent;
   loop_.spawn(agent.agent.run());
 }
 
-void SwarmWorld::switch_off(SwarmMachine& machine, Duration away) {
+void SwarmWorld::switch_off(SwarmMachine& machine, Duration downtime) {
   machine.on = false;
-  ++machine.life;
+  ++machine.incarnation;
   say(machine.id + " is off");
-  loop_.spawn(mend(machine, machine.life, away));
+  loop_.spawn(restart(machine, machine.incarnation, downtime));
 }
 
 void SwarmWorld::terminate(SwarmMachine& machine) {
   say("terminated " + machine.id);
   machine.alive = machine.on = false;
-  ++machine.life;
+  ++machine.incarnation;
   machine.data.reset();
   machine.record.reset();
 }
@@ -248,32 +250,32 @@ SwarmMachine* SwarmWorld::pick() {
 
 // ---- etcd and the group ---------------------------------------------------------------------------------------------
 
-node::SwarmRegistry::Look SwarmWorld::registry() const {
-  node::SwarmRegistry::Look seen;
+node::SwarmRegistry::Contents SwarmWorld::registry() const {
+  node::SwarmRegistry::Contents seen;
   seen.state = state_;
   seen.revision = state_ ? state_revision_ : 0;
-  for (const auto& [instance, place] : registry_)
-    if (place.until > now()) seen.peers.push_back(place.peer);
+  for (const auto& [instance, registration] : registry_)
+    if (registration.until > now()) seen.peers.push_back(registration.peer);
   return seen;
 }
 
-void SwarmWorld::tell(SwarmMachine& machine) {
+void SwarmWorld::report(SwarmMachine& machine) {
   SwarmPeer peer;
-  static_cast<node::SwarmStanding&>(peer) = machine.standing;
+  static_cast<node::SwarmStatus&>(peer) = machine.status;
   peer.instance = machine.id;
   peer.address = machine.address;
   peer.role = machine.role;
   peer.zone = "a";
-  registry_[machine.id] = Place{peer, now() + kLease};
+  registry_[machine.id] = Registration{peer, now() + kLease};
 }
 
-// Its lease: what it said stays as it is, where it is there.
+// Renews the node's lease. An existing entry keeps its content.
 void SwarmWorld::renew(SwarmMachine& machine) {
-  const auto place = registry_.find(machine.id);
-  if (place == registry_.end() || place->second.until <= now()) {
-    tell(machine);
+  const auto registration = registry_.find(machine.id);
+  if (registration == registry_.end() || registration->second.until <= now()) {
+    report(machine);
   } else {
-    place->second.until = now() + kLease;
+    registration->second.until = now() + kLease;
   }
 }
 
@@ -288,7 +290,7 @@ node::GroupView SwarmWorld::listing() const {
   return group;
 }
 
-// Managers that have their data, wherever they are now.
+// Counts the managers that still have their data, reachable or not.
 size_t SwarmWorld::count_returning(const Raft& raft) const {
   return static_cast<size_t>(std::count_if(machines_.begin(), machines_.end(), [&](const SwarmMachine& each) {
     return each.alive && each.data && each.data->manager && each.data->raft.get() == &raft &&
@@ -296,8 +298,8 @@ size_t SwarmWorld::count_returning(const Raft& raft) const {
   }));
 }
 
-// Nobody goes on without managers that would be enough when they are back.
-void SwarmWorld::judge(const SwarmMachine& machine, const SwarmState& next) {
+// Checks that no node abandons managers that would have a quorum after returning.
+void SwarmWorld::check_write(const SwarmMachine& machine, const SwarmState& next) {
   const bool begins = !next.forming.empty() && (!state_ || state_->forming != next.forming || state_->id != next.id);
   if (!begins) return;
   const std::vector<std::shared_ptr<Raft>> all = rafts();
@@ -313,14 +315,14 @@ void SwarmWorld::judge(const SwarmMachine& machine, const SwarmState& next) {
 
 bool SwarmWorld::write(SwarmMachine& machine, const SwarmState& state, uint64_t revision) {
   if (revision != (state_ ? state_revision_ : 0)) return false;
-  judge(machine, state);
+  check_write(machine, state);
   state_ = state;
   state_revision_ = ++revision_;
   if (!state.id.empty() && state.forming.empty()) snapshots_.emplace_back(state, registry_);
   return true;
 }
 
-// ---- What happens ---------------------------------------------------------------------------------------------------
+// ---- Events ---------------------------------------------------------------------------------------------------------
 
 Task<void> SwarmWorld::autoscale() {
   const std::pair<std::string, int> groups[] = {{"etcd", chaos.managers}, {"worker", chaos.workers}};
@@ -337,11 +339,11 @@ Task<void> SwarmWorld::autoscale() {
   }
 }
 
-// The group lets an instance go, or it has its place to reboot.
-Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t life, Leaving why) {
+// Drains a node for a scale-in or a reboot, then terminates or reboots it.
+Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t incarnation, Leaving why) {
   say(machine.id + " is to go: " + node::to_string(why));
   const Duration limit = now() + std::chrono::minutes(4);
-  while (now() < limit && machine.alive && machine.life == life) {
+  while (now() < limit && machine.alive && machine.incarnation == incarnation) {
     machine.agent->leave_for(why);
     co_await loop_.sleep(std::chrono::seconds(5));
     const bool has_left = machine.role == "etcd" ? !machine.data : draw() < 0.2;
@@ -355,7 +357,7 @@ Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t life, Leaving why)
   }
 }
 
-void SwarmWorld::harm() {
+void SwarmWorld::inject_fault() {
   SwarmMachine* victim = pick();
   if (victim == nullptr) return;
   switch (draw_below(14)) {
@@ -401,11 +403,12 @@ void SwarmWorld::harm() {
       break;
     case 8: {
       if (!chaos.snapshots || snapshots_.empty() || draw() < 0.5) return;
-      const auto& [state, places] = snapshots_[static_cast<size_t>(draw_below(static_cast<int>(snapshots_.size())))];
+      const auto& [state, registrations] =
+          snapshots_[static_cast<size_t>(draw_below(static_cast<int>(snapshots_.size())))];
       state_ = state;
       state_revision_ = ++revision_;
-      registry_ = places;
-      for (auto& [instance, place] : registry_) place.until = now() + kLease;
+      registry_ = registrations;
+      for (auto& [instance, registration] : registry_) registration.until = now() + kLease;
       etcd_down_until_ = now() + draw_duration(5, 60);
       say("etcd goes back to a snapshot, of generation " + std::to_string(state_->generation));
       break;
@@ -418,11 +421,11 @@ void SwarmWorld::harm() {
       break;
     case 10:
       if (!chaos.departures) return;
-      loop_.spawn(depart(*victim, victim->life, Leaving::kScaleIn));
+      loop_.spawn(depart(*victim, victim->incarnation, Leaving::kScaleIn));
       break;
     case 11:
       if (!chaos.reboots) return;
-      loop_.spawn(depart(*victim, victim->life, Leaving::kReboot));
+      loop_.spawn(depart(*victim, victim->incarnation, Leaving::kReboot));
       break;
     case 12:
       if (!chaos.disasters || draw() < 0.5) return;
@@ -432,7 +435,7 @@ void SwarmWorld::harm() {
       break;
     case 13:
       if (!chaos.replacements || !chaos.power_cuts) return;
-      // All managers are replaced in turn while a worker sleeps.
+      // Keeps a worker off for so long that all managers may be replaced meanwhile.
       for (SwarmMachine& each : machines_) {
         if (!each.alive || !each.on || each.role == "etcd") continue;
         switch_off(each, draw_duration(200, 500));
@@ -443,11 +446,11 @@ void SwarmWorld::harm() {
   ++faults_;
 }
 
-Task<void> SwarmWorld::do_harm() {
+Task<void> SwarmWorld::inject_faults() {
   if (!chaos.early) co_await loop_.sleep(std::chrono::seconds(90));
   while (now() < kChaosLasts && !over_) {
     co_await loop_.sleep(draw_duration(0.5, 60 / chaos.pace));
-    harm();
+    inject_fault();
   }
   say("calm");
   calm_ = true;
@@ -476,11 +479,11 @@ bool SwarmWorld::settled() {
   }
   if (raft == nullptr || static_cast<int>(managers) != chaos.managers || leader(*raft) == nullptr) return false;
   if (raft->entries.size() != nodes || raft->members.size() != managers) return false;
-  return state_ && state_->id == raft->swarm && state_->forming.empty() && state_->strays.empty() &&
+  return state_ && state_->id == raft->swarm && state_->forming.empty() && state_->orphans.empty() &&
          state_->managers.size() == managers;
 }
 
-std::string SwarmWorld::picture() {
+std::string SwarmWorld::describe() {
   std::string text;
   if (state_)
     text += "\n    etcd: " + state_->id + " forming " + state_->forming + ", generation " +
@@ -500,7 +503,7 @@ std::string SwarmWorld::picture() {
 Task<void> SwarmWorld::play() {
   loop_.spawn(autoscale());
   loop_.spawn(heartbeat());
-  loop_.spawn(do_harm());
+  loop_.spawn(inject_faults());
   const Duration end = kChaosLasts + chaos.calm;
   bool done = false;
   while (!over_ && now() < end) {
@@ -509,7 +512,7 @@ Task<void> SwarmWorld::play() {
     done = true;
     break;
   }
-  if (!over_ && !done) violated("not every node is in one swarm and in its part in the end" + picture());
+  if (!over_ && !done) violated("not every node is in one swarm and in its part in the end" + describe());
   over_ = true;
 }
 

@@ -1,5 +1,5 @@
-// The world that the swarm's agents of a simulated cluster live in, on virtual time: engines with their raft, etcd's
-// key and registry, the groups, the network between them, and what goes wrong. tests/simulation only.
+// A simulated cluster for the swarm agents, on virtual time: engines with their raft, etcd's key and registry, the
+// groups, the network, and injected faults.
 #pragma once
 
 #include <deque>
@@ -16,20 +16,20 @@
 
 namespace terrace::simulation {
 
-// What the managers of a swarm share. A force makes another of it, and the managers of before keep the old one.
+// The log that a swarm's managers share. A forced new cluster copies it; the previous managers keep the original.
 struct Raft {
   std::string swarm;
   std::set<std::string> members;                    // entries that are managers
-  std::map<std::string, node::SwarmEntry> entries;  // as they are wanted; the leader adds how they are
+  std::map<std::string, node::SwarmEntry> entries;  // desired state; the leader adds the status
   std::string leader;                               // an instance
-  Duration elected{0};                              // when the leader can answer
+  Duration elected{0};                              // when the leader starts to respond
   uint64_t version = 0;
 };
 
 // An engine's data on its disk.
 struct EngineData {
   std::string node;
-  std::shared_ptr<Raft> raft;  // null: it tries to join, and finds nobody
+  std::shared_ptr<Raft> raft;  // null while it tries to join and finds no manager
   bool manager = false;
   std::set<std::string> known;  // addresses of managers
   bool connected = false;       // since it started
@@ -39,20 +39,20 @@ struct SwarmMachine {
   std::string id;
   std::string address;
   std::string role;
-  bool alive = true;  // the instance is there
+  bool alive = true;  // the instance is not terminated
   bool on = true;
-  uint64_t life = 0;  // counts agents: one of an earlier life never acts again
+  uint64_t incarnation = 0;  // counts agent starts; an earlier agent never acts again
   Duration started{0};
   Duration frozen_until{0};
-  int side = 0;  // of a cut network; etcd is at 0
+  int side = 0;  // of a network partition; etcd is on side 0
   std::optional<EngineData> data;
   std::optional<node::SwarmRecord> record;
-  node::SwarmStanding standing;
-  std::set<std::string> reachable;  // managers, as it was told last
+  node::SwarmStatus status;
+  std::set<std::string> reachable;  // managers, as of its last poll
   node::SwarmAgent* agent = nullptr;
 };
 
-// The rules of a scenario that the seed draws.
+// The faults of a scenario, drawn from its seed.
 struct SwarmChaos {
   int managers = 3;
   int workers = 2;
@@ -64,44 +64,44 @@ struct SwarmChaos {
   bool freezes = false;
   bool cuts = false;
   bool etcd_outages = false;
-  bool snapshots = false;  // etcd goes back to one
+  bool snapshots = false;  // etcd is restored from one
   bool glitches = false;   // listings that lack a live instance
   bool departures = false;
   bool reboots = false;
   bool disasters = false;  // several managers at once
   bool early = false;      // faults begin before there is a swarm
-  double pace = 1;         // how often faults come
+  double pace = 1;         // relative fault rate
   double crash_chance = 0.002;
-  Duration calm = std::chrono::minutes(25);  // in which all must be well again
+  Duration calm = std::chrono::minutes(25);  // time allowed for recovery
 };
 
 class SwarmWorld {
  public:
-  // `focus` changes what the seed drew; null for nothing.
+  // `focus` adjusts the faults that the seed drew; it may be null.
   SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void (*focus)(SwarmChaos&) = nullptr);
   ~SwarmWorld();
-  // Runs the whole scenario; the sentences say which invariants did not hold.
+  // Runs the scenario. Returns the violated invariants.
   std::vector<std::string> run();
   int faults() const { return faults_; }
   int swarms() const { return swarms_; }
   int forces() const { return forces_; }
 
-  // What the models of the effects use.
+  // Used by the simulated effects.
   Loop& loop() { return loop_; }
   Duration now() const { return clock_.monotonic(); }
   double draw() { return random_.uniform(); }
   int draw_below(int n) { return static_cast<int>(random_.next_u64() % static_cast<uint64_t>(n)); }
   Duration draw_duration(double from_s, double to_s);
-  Task<void> travel(SwarmMachine& machine, uint64_t life);
+  Task<void> travel(SwarmMachine& machine, uint64_t incarnation);
   bool traces() const { return trace_; }
   void say(const std::string& what);
 
   // Docker (swarm_model.cpp).
   bool is_up(const SwarmMachine& machine) const;
   SwarmMachine* leader(Raft& raft);
-  // The leader, where this manager reaches one.
+  // Returns the leader if this manager reaches one.
   SwarmMachine* leader_for(const SwarmMachine& machine);
-  node::Engine look(SwarmMachine& machine);
+  node::Engine poll(SwarmMachine& machine);
   Status<std::string> init(SwarmMachine& machine, bool force);
   Status<std::string> join(SwarmMachine& machine, const std::vector<std::string>& addresses, const std::string& token);
   void leave(SwarmMachine& machine);
@@ -109,17 +109,17 @@ class SwarmWorld {
   Status<std::string> remove(SwarmMachine& machine, const std::string& entry);
 
   // etcd and the group.
-  bool etcd_answers(const SwarmMachine& machine) const { return machine.side == 0 && etcd_down_until_ <= now(); }
-  node::SwarmRegistry::Look registry() const;
+  bool etcd_responds(const SwarmMachine& machine) const { return machine.side == 0 && etcd_down_until_ <= now(); }
+  node::SwarmRegistry::Contents registry() const;
   bool write(SwarmMachine& machine, const node::SwarmState& state, uint64_t revision);
-  void tell(SwarmMachine& machine);
+  void report(SwarmMachine& machine);
   void renew(SwarmMachine& machine);
   node::GroupView listing() const;
   SwarmChaos chaos;
 
  private:
   struct Agent;
-  struct Place {
+  struct Registration {
     node::SwarmPeer peer;
     Duration until{0};
   };
@@ -127,26 +127,26 @@ class SwarmWorld {
   void violated(const std::string& what);
   SwarmMachine& launch(const std::string& role);
   void boot(SwarmMachine& machine);
-  void switch_off(SwarmMachine& machine, Duration away);
+  void switch_off(SwarmMachine& machine, Duration downtime);
   void terminate(SwarmMachine& machine);
   SwarmMachine* pick();
   SwarmMachine* machine_with(const std::string& entry);
   SwarmMachine* machine_at(const std::string& address);
   size_t count_returning(const Raft& raft) const;
   std::vector<std::shared_ptr<Raft>> rafts() const;
-  void let_managers_work(const std::shared_ptr<Raft>& raft);
-  void judge(const SwarmMachine& machine, const node::SwarmState& next);
+  void apply_roles(const std::shared_ptr<Raft>& raft);
+  void check_write(const SwarmMachine& machine, const node::SwarmState& next);
   bool has_quorum(const Raft& raft, const SwarmMachine& from) const;
 
   Task<void> play();
   Task<void> heartbeat();
   Task<void> autoscale();
-  Task<void> do_harm();
-  Task<void> mend(SwarmMachine& machine, uint64_t life, Duration after);
-  Task<void> depart(SwarmMachine& machine, uint64_t life, node::Leaving why);
-  void harm();
+  Task<void> inject_faults();
+  Task<void> restart(SwarmMachine& machine, uint64_t incarnation, Duration after);
+  Task<void> depart(SwarmMachine& machine, uint64_t incarnation, node::Leaving why);
+  void inject_fault();
   bool settled();
-  std::string picture();
+  std::string describe();
 
   VirtualClock clock_;
   VirtualWaiter waiter_{clock_};
@@ -163,8 +163,8 @@ class SwarmWorld {
   std::optional<node::SwarmState> state_;
   uint64_t revision_ = 0;
   uint64_t state_revision_ = 0;
-  std::vector<std::pair<node::SwarmState, std::map<std::string, Place>>> snapshots_;
-  std::map<std::string, Place> registry_;
+  std::vector<std::pair<node::SwarmState, std::map<std::string, Registration>>> snapshots_;
+  std::map<std::string, Registration> registry_;
   Duration etcd_down_until_{0};
   Duration glitch_until_{0};
   std::string glitch_;

@@ -10,8 +10,8 @@
 #include "node/apps/parameters.h"
 #include "node/apps/placement.h"
 #include "node/apps/repository.h"
-#include "node/runtime/api_words.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/api_error.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -71,23 +71,23 @@ void Applications::forget() {
   stamps_.clear();
 }
 
-Task<void> Applications::round(bool first) {
+Task<void> Applications::reconcile(bool first) {
   if (first) forget();
-  const Status<std::string> asked = co_await caught(read_wanted());
-  complaints_.check("reading the desired state", asked);
-  const Status<std::string> followed = co_await caught(follow_repository());
-  complaints_.check("the applications of the repository", followed);
-  const Status<std::string> looked = co_await caught(look());
-  complaints_.check("checking the services", looked);
+  const Status<std::string> asked = co_await catch_exceptions(read_wanted());
+  warnings_.check("reading the desired state", asked);
+  const Status<std::string> followed = co_await catch_exceptions(follow_repository());
+  warnings_.check("the applications of the repository", followed);
+  const Status<std::string> looked = co_await catch_exceptions(look());
+  warnings_.check("checking the services", looked);
   if (looked.ok() && listed_) {
-    const Status<std::string> done = co_await caught(take_step());
-    complaints_.check("the applications", done);
-    const Status<std::string> balanced = co_await caught(balance());
-    complaints_.check("rebalancing tasks", balanced);
-    const Status<std::string> sized = co_await caught(workers_.step(docker_));
-    complaints_.check("the size of the worker group", sized);
-    const Status<std::string> told = co_await caught(publish());
-    complaints_.check("publishing the applications' state", told);
+    const Status<std::string> done = co_await catch_exceptions(take_step());
+    warnings_.check("the applications", done);
+    const Status<std::string> balanced = co_await catch_exceptions(balance());
+    warnings_.check("rebalancing tasks", balanced);
+    const Status<std::string> sized = co_await catch_exceptions(workers_.reconcile(docker_));
+    warnings_.check("the size of the worker group", sized);
+    const Status<std::string> told = co_await catch_exceptions(publish());
+    warnings_.check("publishing the applications' state", told);
   }
 }
 
@@ -100,7 +100,7 @@ Task<Status<std::string>> Applications::read_wanted() {
   if (!bell.ok()) co_return Failure{bell.error()};
   const std::string rung = *bell ? (*bell)->content : "";
   if (listed_ && rung == bell_ && time - *listed_ < kListEvery) co_return Status<std::string>();
-  const std::string prefix = kAppsWanted;
+  const std::string prefix = kDesiredApps;
   const Result<std::vector<std::string>, std::string> keys = co_await parts_.store.list_keys(prefix);
   if (!keys.ok()) co_return Failure{keys.error()};
   std::map<std::string, WantedApp> wanted;
@@ -109,7 +109,7 @@ Task<Status<std::string>> Applications::read_wanted() {
     if (!object.ok()) co_return Failure{object.error()};
     if (!*object || !check_app_name(base_name(key)).ok()) continue;
     const Result<WantedApp, std::string> app = parse_wanted_app((*object)->content);
-    complaints_.check(key, app.ok() ? Status<std::string>() : Failure{app.error()});
+    warnings_.check(key, app.ok() ? Status<std::string>() : Failure{app.error()});
     if (app.ok()) wanted[base_name(key)] = *app;
   }
   wanted_ = std::move(wanted);
@@ -119,24 +119,24 @@ Task<Status<std::string>> Applications::read_wanted() {
   listed_ = time;
   if (!is_answering_) {
     is_answering_ = true;
-    parts_.loop.spawn(contained(parts_.log, answer_logs()));
+    parts_.loop.spawn(log_exceptions(parts_.log, answer_logs()));
   }
   co_return Status<std::string>();
 }
 
 Task<Status<std::string>> Applications::read_stamps_now() {
-  std::map<std::string, Stamps> stamps;
+  std::map<std::string, Stamps> secret_versions;
   const std::map<std::string, Known> records = records_;
   for (const auto& [app, known] : records) {
     std::set<std::string> keys;
-    for (const auto& [key, stamp] : known.record.secrets) keys.insert(key);
+    for (const auto& [key, secret_version] : known.record.secrets) keys.insert(key);
     if (keys.empty()) continue;
     Result<Stamps, std::string> read =
         co_await read_stamps(parts_.client, parts_.settings.cluster, app, std::move(keys));
     if (!read.ok()) co_return Failure{read.error()};
-    stamps[app] = std::move(*read);
+    secret_versions[app] = std::move(*read);
   }
-  stamps_ = std::move(stamps);
+  stamps_ = std::move(secret_versions);
   co_return Status<std::string>();
 }
 
@@ -176,9 +176,9 @@ Task<Status<std::string>> Applications::look() {
       {"/services", &docker.services}, {"/tasks", &docker.tasks}, {"/nodes", &docker.nodes}};
   for (const auto& [path, list] : lists) {
     const std::string from = path;
-    DockerEngine::Answer answer = co_await parts_.docker.get(from);
-    if (!answer.ok()) co_return Failure{answer.error().message};
-    *list = std::move(*answer);
+    DockerEngine::Response response = co_await parts_.docker.get(from);
+    if (!response.ok()) co_return Failure{response.error().message};
+    *list = std::move(*response);
   }
   const std::string prefix = kAppRecords;
   const Result<std::vector<KeyValue>, std::string> stored = co_await parts_.etcd.list(endpoint(), prefix);
@@ -188,7 +188,7 @@ Task<Status<std::string>> Applications::look() {
     const std::string app = each.key.substr(prefix.size());
     const Result<AppRecord, std::string> record = parse_app_record(each.value);
     if (record.ok()) records[app] = {*record, each.mod_revision};
-    complaints_.check("the record of " + app, record.ok() ? Status<std::string>() : Failure{record.error()});
+    warnings_.check("the record of " + app, record.ok() ? Status<std::string>() : Failure{record.error()});
   }
   docker_ = std::move(docker);
   records_ = std::move(records);
@@ -210,11 +210,11 @@ Task<std::string> Applications::alarm_of(std::string app) {
   Json params{{"AlarmNames", std::move(names)}, {"StateValue", "ALARM"}};
   const std::string service = "cloudwatch";
   const std::string operation = "DescribeAlarms";
-  const aws::ApiResult answer = co_await parts_.client.call_all(service, operation, std::move(params));
-  complaints_.check("alarms", answer.ok() ? Status<std::string>() : Failure{words_of(answer.error())});
-  if (!answer.ok()) co_return std::string();
+  const aws::ApiResult response = co_await parts_.client.call_all(service, operation, std::move(params));
+  warnings_.check("alarms", response.ok() ? Status<std::string>() : Failure{error_message(response.error())});
+  if (!response.ok()) co_return std::string();
   for (const char* kind : {"MetricAlarms", "CompositeAlarms"}) {
-    for (const Json& each : list_at(*answer, kind)) {
+    for (const Json& each : list_at(*response, kind)) {
       const std::optional<Duration> changed = aws::parse_timestamp(text_at(each, "StateUpdatedTimestamp"));
       if (changed && *changed >= since) co_return text_at(each, "AlarmName");
     }
@@ -235,8 +235,8 @@ Task<Status<std::string>> Applications::take_step() {
     const auto known = records_.find(app);
     if (known != records_.end()) {
       view.record = known->second.record;
-      const auto stamps = stamps_.find(app);
-      view.secrets = stamps == stamps_.end() ? view.record->secrets : stamps->second;
+      const auto secret_versions = stamps_.find(app);
+      view.secrets = secret_versions == stamps_.end() ? view.record->secrets : secret_versions->second;
     }
     view.alarm = co_await alarm_of(app);
     AppStep step = next_step(view);
@@ -255,19 +255,19 @@ Task<Status<std::string>> Applications::carry_out(std::string app, AppStep step)
     const Status<std::string> written = co_await write(app, record);
     if (!written.ok()) co_return written;
   }
-  if (step.move == AppMove::kNote && record.phase != AppPhase::kRunning) co_return Status<std::string>();
+  if (step.move == AppMove::kWriteRecord && record.phase != AppPhase::kRunning) co_return Status<std::string>();
   working_on_ = turn_ = app;
   Task<void> work;
   if (step.move == AppMove::kDeploy) work = deploy(app, record);
-  if (step.move == AppMove::kNote) work = tidy(app);
+  if (step.move == AppMove::kWriteRecord) work = prune(app);
   if (step.move == AppMove::kRemove) work = remove(app);
-  if (step.move == AppMove::kForget) work = drop(app);
+  if (step.move == AppMove::kDeleteRecord) work = drop(app);
   parts_.loop.spawn(finish(std::move(work)));
   co_return Status<std::string>();
 }
 
 Task<void> Applications::finish(Task<void> work) {
-  co_await contained(parts_.log, std::move(work));
+  co_await log_exceptions(parts_.log, std::move(work));
   working_on_.clear();
 }
 
@@ -291,45 +291,45 @@ Task<Status<std::string>> Applications::write(std::string app, AppRecord record)
 }
 
 Task<void> Applications::deploy(std::string app, AppRecord record) {
-  const Result<AppRecord, DeploymentFault> deployed = co_await deployment_.deploy(app, record);
-  if (!deployed.ok() && deployed.error().is_passing) {
-    complaints_.check("deploying " + app, Failure{deployed.error().why + "; retrying"});
+  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, record);
+  if (!deployed.ok() && deployed.error().is_retryable) {
+    warnings_.check("deploying " + app, Failure{deployed.error().why + "; retrying"});
     co_return;
   }
   const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;
   if (deployed.ok()) stamps_[app] = next.secrets;
   const Status<std::string> written = co_await write(app, next);
-  complaints_.check("deploying " + app, written);
+  warnings_.check("deploying " + app, written);
 }
 
 Task<void> Applications::remove(std::string app) {
   const Status<std::string> removed = co_await deployment_.remove(app);
-  complaints_.check("removing " + app, removed);
+  warnings_.check("removing " + app, removed);
 }
 
-Task<void> Applications::tidy(std::string app) {
-  const Status<std::string> tidied = co_await deployment_.tidy(app);
-  complaints_.check("removing what " + app + " used before", tidied);
+Task<void> Applications::prune(std::string app) {
+  const Status<std::string> tidied = co_await deployment_.prune(app);
+  warnings_.check("removing what " + app + " used before", tidied);
   AppRecord record = records_[app].record;
-  const Status<std::string> trimmed = co_await deployment_.trim(app, std::move(record));
-  complaints_.check("removing old versions of " + app, trimmed);
+  const Status<std::string> trimmed = co_await deployment_.prune_versions(app, std::move(record));
+  warnings_.check("removing old versions of " + app, trimmed);
 }
 
 // Its services are gone. Its versions stay in the bucket: a rollback brings it back.
 Task<void> Applications::drop(std::string app) {
   const Status<std::string> networks = co_await deployment_.remove(app);
-  complaints_.check("removing " + app, networks);
+  warnings_.check("removing " + app, networks);
   if (!networks.ok()) co_return;
   const std::string record = kAppRecords + app;
   const Status<std::string> forgotten = co_await parts_.etcd.erase(endpoint(), record);
-  complaints_.check("removing " + app, forgotten);
+  warnings_.check("removing " + app, forgotten);
 }
 
 void Applications::follow_nodes() {
   std::map<std::string, Duration> nodes;
   for (const Json& node : docker_.nodes) {
     const std::string id = text_at(node, "ID");
-    if (is_open(node)) nodes[id] = nodes_.contains(id) ? nodes_[id] : parts_.clock.monotonic();
+    if (is_schedulable(node)) nodes[id] = nodes_.contains(id) ? nodes_[id] : parts_.clock.monotonic();
   }
   nodes_ = std::move(nodes);
 }
@@ -338,7 +338,7 @@ void Applications::follow_nodes() {
 Task<Status<std::string>> Applications::balance() {
   const bool is_busy = !working_on_.empty() || std::any_of(records_.begin(), records_.end(), [](const auto& each) {
     const AppPhase phase = each.second.record.phase;
-    return phase == AppPhase::kDeploying || phase == AppPhase::kGoingBack || phase == AppPhase::kRemoving;
+    return phase == AppPhase::kDeploying || phase == AppPhase::kRollingBack || phase == AppPhase::kRemoving;
   });
   const bool is_updating = std::any_of(docker_.services.begin(), docker_.services.end(), [](const Json& service) {
     return text_at(object_at(service, "UpdateStatus"), "State") == "updating";
@@ -357,7 +357,7 @@ Task<Status<std::string>> Applications::balance() {
   parts_.log.write(LogLevel::kInfo, step->name + " is being rebalanced, because a node has no tasks");
   std::string path = step->path;
   Json spec = step->spec;
-  const DockerEngine::Answer updated = co_await parts_.docker.post(std::move(path), std::move(spec));
+  const DockerEngine::Response updated = co_await parts_.docker.post(std::move(path), std::move(spec));
   if (!updated.ok()) co_return Failure{updated.error().message};
   co_return Status<std::string>();
 }
@@ -375,7 +375,7 @@ AppsReport Applications::report() const {
   report.instances = instances_with_tasks(docker_);
   report.problems = absent_nodes(docker_.nodes);
   report.problems.insert(report.problems.end(), repository_problems_.begin(), repository_problems_.end());
-  if (!workers_.news().empty()) report.problems.push_back(workers_.news());
+  if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());
   return report;
 }
 

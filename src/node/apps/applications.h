@@ -18,7 +18,7 @@
 #include "node/apps/step.h"
 #include "node/apps/workers.h"
 #include "node/etcd/etcd_client.h"
-#include "node/runtime/complaints.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -41,7 +41,7 @@ class Applications {
 
   // Takes what is due and returns soon: what lasts goes on beside it. `first`: another node may have led since the last
   // one.
-  Task<void> round(bool first);
+  Task<void> reconcile(bool first);
   // As of the last round.
   AppsReport report() const;
 
@@ -67,7 +67,7 @@ class Applications {
   Task<void> finish(Task<void> work);
   Task<void> deploy(std::string app, AppRecord record);
   Task<void> remove(std::string app);
-  Task<void> tidy(std::string app);
+  Task<void> prune(std::string app);
   Task<void> drop(std::string app);
   // Another of these may go on beside it.
   Task<void> answer_logs();
@@ -95,7 +95,7 @@ class Applications {
   std::set<std::pair<std::string, std::string>> placed_;  // services that were placed again for a node
   std::vector<std::string> repository_problems_;
   std::string published_text_;
-  Complaints complaints_{parts_.log};
+  WarnOnce warnings_{parts_.log};
   std::map<std::string, Duration> answers_;  // to requests for logs: when each was given
   std::string turn_;                         // the application that was worked on last: the next one comes first
   std::string working_on_;                   // the application that is being deployed or removed

@@ -4,7 +4,7 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "node/apps/applications.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -36,34 +36,34 @@ std::string since_text(const std::string& time) {
 }  // namespace
 
 Task<void> Applications::answer_logs() {
-  co_await contained(parts_.log, answer_log_requests());
+  co_await log_exceptions(parts_.log, answer_log_requests());
   is_answering_ = false;
 }
 
 Task<void> Applications::answer_log_requests() {
   const std::string prefix = kLogRequests;
   const Result<std::vector<std::string>, std::string> keys = co_await parts_.store.list_keys(prefix);
-  complaints_.check("requests for logs", keys.ok() ? Status<std::string>() : Failure{keys.error()});
+  warnings_.check("requests for logs", keys.ok() ? Status<std::string>() : Failure{keys.error()});
   if (!keys.ok()) co_return;
   for (const std::string& key : *keys) {
     const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
     if (!object.ok() || !*object) continue;
     const Result<LogRequest, std::string> request = parse_log_request((*object)->content);
-    LogAnswer answer;
+    LogAnswer response;
     if (request.ok()) {
       LogRequest asked = *request;
-      answer = co_await logs_of(std::move(asked));
+      response = co_await logs_of(std::move(asked));
     } else {
-      answer.error = request.error();
+      response.error = request.error();
     }
     const std::string answer_key = kLogAnswers + key.substr(prefix.size());
-    const std::string text = to_text(answer);
+    const std::string text = to_text(response);
     const Status<std::string> put = co_await parts_.store.put(answer_key, text);
-    complaints_.check("answering a request for logs", put);
+    warnings_.check("answering a request for logs", put);
     if (!put.ok()) continue;
     answers_[answer_key] = parts_.clock.monotonic();
     const Status<std::string> erased = co_await parts_.store.erase(key);
-    complaints_.check("requests for logs", erased);
+    warnings_.check("requests for logs", erased);
   }
   const std::map<std::string, Duration> answers = answers_;
   for (const auto& [key, time] : answers) {
@@ -74,7 +74,7 @@ Task<void> Applications::answer_log_requests() {
 }
 
 Task<LogAnswer> Applications::logs_of(LogRequest request) {
-  LogAnswer answer;
+  LogAnswer response;
   const Json services = docker_.services;
   const Json tasks = docker_.tasks;
   const std::string wanted = request.app + "_" + request.service;
@@ -90,15 +90,16 @@ Task<LogAnswer> Applications::logs_of(LogRequest request) {
     const Result<std::string, DockerError> read = co_await parts_.docker.read(path, kMostServiceBytes);
     const std::string short_name = name.substr(request.app.size() + 1);
     if (!read.ok()) {
-      answer.error = short_name + ": " + read.error().message;
+      response.error = short_name + ": " + read.error().message;
       continue;
     }
     const std::vector<LogLine> lines = log_lines(*read, short_name, task_names(tasks, short_name, id));
-    answer.lines.insert(answer.lines.end(), lines.begin(), lines.end());
+    response.lines.insert(response.lines.end(), lines.begin(), lines.end());
   }
-  if (!is_found) answer.error = request.service.empty() ? "it has no services" : "it has no service " + request.service;
-  arrange(&answer.lines);
-  co_return answer;
+  if (!is_found)
+    response.error = request.service.empty() ? "it has no services" : "it has no service " + request.service;
+  sort_and_truncate(&response.lines);
+  co_return response;
 }
 
 }  // namespace terrace::node

@@ -23,8 +23,8 @@ bool is_quiet(const Json& service) {
          text_at(labels, kOptOut) != "false" && object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
 }
 
-// The service's own specification, to be placed again. Its ports on the nodes themselves can't be taken twice.
-Json placed_again(const Json& service) {
+// Returns the service's spec with a forced update. New tasks start first, unless they need a host port.
+Json rescheduled(const Json& service) {
   Json spec = service["Spec"];
   spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
   if (!has_host_ports(service)) spec["UpdateConfig"]["Order"] = "start-first";
@@ -41,7 +41,7 @@ std::optional<BalanceStep> next_balance_step(
     const std::string id = text_at(service, "ID");
     std::map<std::string, uint64_t> load;  // tasks by node
     for (const Json& node : docker.nodes) {
-      if (is_open(node) && allows(service, node)) load[text_at(node, "ID")] = 0;
+      if (is_schedulable(node) && allows(service, node)) load[text_at(node, "ID")] = 0;
     }
     uint64_t tasks = 0;
     for (const Json& task : docker.tasks) {
@@ -54,15 +54,15 @@ std::optional<BalanceStep> next_balance_step(
     if (load.size() < 2) continue;
     const auto by_load = [](const auto& a, const auto& b) { return a.second < b.second; };
     const uint64_t most = std::max_element(load.begin(), load.end(), by_load)->second;
-    const bool is_crowded = most * load.size() >= tasks + 2 * load.size();  // two more than the mean
-    const bool is_alone = tasks >= 2 && most == tasks;                      // one node's end would end the service
+    const bool is_crowded = most * load.size() >= tasks + 2 * load.size();  // two tasks above the mean
+    const bool is_alone = tasks >= 2 && most == tasks;                      // losing one node would stop the service
     if (!is_crowded && !is_alone) continue;
     for (const auto& [node, count] : load) {
       if (count > 0 || !is_settled(node) || was_tried(id, node)) continue;
       const uint64_t version = number_at(object_at(service, "Version"), "Index");
       return BalanceStep{id, text_at(object_at(service, "Spec"), "Name"), node,
                          fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", id, version),
-                         placed_again(service)};
+                         rescheduled(service)};
     }
   }
   return std::nullopt;

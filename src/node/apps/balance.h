@@ -1,5 +1,5 @@
-// New nodes get work: Docker never moves running tasks, so a node that joined later stays empty. A pure function of
-// what Docker says chooses the service whose tasks are to be placed again.
+// Rebalancing: Docker never moves running tasks, so a node that joins later stays empty. A pure function of Docker's
+// state chooses the service to reschedule.
 #pragma once
 
 #include <functional>
@@ -13,13 +13,13 @@ namespace terrace::node {
 struct BalanceStep {
   std::string service;  // id
   std::string name;
-  std::string node;     // that gets work, by its id
-  std::string path;     // of Docker's API, to post
-  nlohmann::json spec;  // to `path`
+  std::string node;     // id of the empty node
+  std::string path;     // of the update request in Docker's API
+  nlohmann::json spec;  // body of that request
 };
 
-// `is_settled` tells whether a node has been there for a while, `was_tried` whether placing this service again for this
-// node was tried.
+// Returns the next service to reschedule, if any. `is_settled` returns whether a node has been schedulable for long
+// enough. `was_tried` returns whether the service was already rescheduled for that node.
 std::optional<BalanceStep> next_balance_step(
     const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
     const std::function<bool(const std::string& service, const std::string& node)>& was_tried);

@@ -16,13 +16,13 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kWithoutPlace = std::chrono::minutes(1);
+constexpr Duration kPendingGracePeriod = std::chrono::minutes(1);
 
 bool is_worker(const Json& node) {
   return text_at(object_at(object_at(node, "Spec"), "Labels"), "role") == "worker";
 }
 
-// A worker that the group would start.
+// Returns a node like the next one that the group would launch.
 Json next_worker(const DockerView& docker) {
   for (const Json& node : docker.nodes) {
     if (is_worker(node)) return node;
@@ -39,21 +39,21 @@ const Json* service_of(const DockerView& docker, const Json& task) {
 
 struct Worker {
   std::string instance;
-  Room free;
-  std::vector<const Json*> services;  // of its tasks that can move; those that run on every node end with it
-  std::set<std::string> ports;        // services that hold ports of the node itself
+  Resources free;
+  std::vector<const Json*> services;  // one for each task that can move; global tasks cannot
+  std::set<std::string> ports;        // services that hold host ports
 };
 
 std::map<std::string, Worker> workers_of(const DockerView& docker) {
   std::map<std::string, Worker> workers;
   for (const Json& node : docker.nodes) {
-    if (!is_worker(node) || !is_open(node)) continue;
+    if (!is_worker(node) || !is_schedulable(node)) continue;
     workers[text_at(node, "ID")] = {instance_of_node(node), size_of(node), {}, {}};
   }
   for (const Json& task : docker.tasks) {
     const auto place = workers.find(text_at(task, "NodeID"));
     const Json* service = service_of(docker, task);
-    if (place == workers.end() || service == nullptr || !takes_place(task)) continue;
+    if (place == workers.end() || service == nullptr || !should_run(task)) continue;
     place->second.free -= reserved_by(*service);
     if (has_host_ports(*service)) place->second.ports.insert(text_at(*service, "ID"));
     if (!object_at(object_at(*service, "Spec"), "Mode").contains("Global")) place->second.services.push_back(service);
@@ -61,13 +61,13 @@ std::map<std::string, Worker> workers_of(const DockerView& docker) {
   return workers;
 }
 
-// Whether the others can take over all that runs on `leaving`, one task after the other.
+// Returns whether the other workers can take over all tasks of `leaving`, placed one by one.
 bool is_spare(const DockerView& docker, std::map<std::string, Worker> others, const std::string& leaving) {
   const std::vector<const Json*> services = others.at(leaving).services;
   others.erase(leaving);
   for (const Json* service : services) {
-    const Room needed = reserved_by(*service);
-    if (needed.cpu == 0 && needed.memory == 0) return false;  // nobody knows what it takes
+    const Resources needed = reserved_by(*service);
+    if (needed.cpu == 0 && needed.memory == 0) return false;  // the task reserves nothing, so its needs are unknown
     const std::string id = text_at(*service, "ID");
     const auto place = std::find_if(docker.nodes.begin(), docker.nodes.end(), [&](const Json& node) {
       const auto other = others.find(text_at(node, "ID"));
@@ -82,7 +82,7 @@ bool is_spare(const DockerView& docker, std::map<std::string, Worker> others, co
   return true;
 }
 
-// Two copies on one node are no better than one.
+// Returns whether any service has several replicas. These need two nodes to survive the loss of one.
 bool has_copies(const std::map<std::string, Worker>& workers) {
   std::set<const Json*> seen;
   for (const auto& [id, worker] : workers) {
@@ -95,30 +95,30 @@ bool has_copies(const std::map<std::string, Worker>& workers) {
 
 }  // namespace
 
-Need missing_workers(const DockerView& docker, Duration now) {
+WorkerShortage missing_workers(const DockerView& docker, Duration now) {
   const Json worker = next_worker(docker);
-  const Room size = size_of(worker);
-  Need need;
-  Room left;  // of the last of the new ones
+  const Resources size = size_of(worker);
+  WorkerShortage shortage;
+  Resources left;  // free on the last additional worker
   for (const Json& task : docker.tasks) {
     const Json& status = object_at(task, "Status");
     const std::string error = text_at(status, "Err");
     const Json* service = service_of(docker, task);
-    const bool is_waiting = text_at(status, "State") == "pending" && takes_place(task) && !error.empty();
-    // Its status is written again with each try to place it.
+    const bool is_waiting = text_at(status, "State") == "pending" && should_run(task) && !error.empty();
+    // Docker rewrites the status at each scheduling attempt, so the wait counts from the task's creation.
     const Duration since = aws::parse_timestamp(text_at(task, "CreatedAt")).value_or(now);
-    if (!is_waiting || service == nullptr || now - since < kWithoutPlace || !allows(*service, worker)) continue;
-    const Room needed = reserved_by(*service);
+    if (!is_waiting || service == nullptr || now - since < kPendingGracePeriod || !allows(*service, worker)) continue;
+    const Resources needed = reserved_by(*service);
     const bool is_known = size.memory > 0;
-    if (is_known && !size.holds(needed)) continue;  // no worker of this type would do
-    if (need.workers == 0 || (is_known && (!left.holds(needed) || has_host_ports(*service)))) {
-      ++need.workers;
+    if (is_known && !size.holds(needed)) continue;  // the task is too large for this instance type
+    if (shortage.workers == 0 || (is_known && (!left.holds(needed) || has_host_ports(*service)))) {
+      ++shortage.workers;
       left = size;
     }
     left -= needed;
-    need.why = fmt::format("{} has no place: {}", text_at(object_at(*service, "Spec"), "Name"), error);
+    shortage.why = fmt::format("{} has no place: {}", text_at(object_at(*service, "Spec"), "Name"), error);
   }
-  return need;
+  return shortage;
 }
 
 std::optional<std::string> spare_worker(const DockerView& docker) {

@@ -1,5 +1,4 @@
-// The number of workers follows what the services need. Pure functions of what Docker says; node/apps/workers.h
-// carries out what they decide.
+// Autoscaling decisions: pure functions of Docker's state. node/apps/workers.h applies them.
 #pragma once
 
 #include <cstdint>
@@ -10,15 +9,15 @@
 
 namespace terrace::node {
 
-// How many more workers the tasks need that have found no place for a minute; 0 where none would help. `why` names one
-// of their services and Docker's reason.
-struct Need {
+// The number of additional workers needed by tasks that have been pending for a minute; 0 if none would help. `why`
+// names one of their services and Docker's reason.
+struct WorkerShortage {
   uint64_t workers = 0;
   std::string why;
 };
-Need missing_workers(const DockerView& docker, Duration now);
+WorkerShortage missing_workers(const DockerView& docker, Duration now);
 
-// The worker that has least to do, where the others have room for all of its tasks: its instance.
+// Returns the instance of the least loaded worker, if the other workers have capacity for all of its tasks.
 std::optional<std::string> spare_worker(const DockerView& docker);
 
 }  // namespace terrace::node

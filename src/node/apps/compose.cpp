@@ -19,7 +19,7 @@ using Json = nlohmann::json;
 
 constexpr std::array kNames = {"compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"};
 constexpr std::array kParts = {"services", "networks", "volumes", "configs", "secrets"};
-constexpr size_t kLongestName = 32;
+constexpr size_t kMaxNameLength = 32;
 
 template <size_t N>
 bool is_one_of(const std::string& word, const std::array<const char*, N>& words) {
@@ -43,7 +43,7 @@ void put_in_variables(const std::string& app, const std::string& place, Json& va
   }
 }
 
-// ---- Numbers and booleans, which Compose has under these keys alone. Everything else is text. ----
+// ---- Numbers and booleans. Compose has them under these keys only; every other scalar is a string. ----
 
 constexpr std::array kBooleans = {"attachable", "disable",    "external",  "init",       "internal",
                                   "nocopy",     "privileged", "read_only", "stdin_open", "tty"};
@@ -59,7 +59,7 @@ constexpr std::array kNumbers = {"hard",
                                  "retries",
                                  "scale",
                                  "soft"};
-// Members of these are the user's own.
+// The user chooses the keys inside these mappings.
 constexpr std::array kFree = {"args", "driver_opts", "environment", "extra_hosts", "labels", "options", "sysctls"};
 
 bool is_number(const std::string& within, const std::string& key) {
@@ -69,7 +69,7 @@ bool is_number(const std::string& within, const std::string& key) {
   return (within == "tmpfs" && key == "size") || (within == "discrete_resource_spec" && key == "value");
 }
 
-// A mode is octal where it begins with 0, as everywhere. What can't be read stays, for Docker to refuse.
+// Parses a number; a leading 0 means octal. Invalid text is left for Docker to reject.
 Json number_of(const std::string& text) {
   const bool is_octal = text.size() > 1 && text[0] == '0' && text.find('.') == std::string::npos;
   const size_t skipped = text.starts_with("0o") ? 2 : 0;
@@ -106,7 +106,7 @@ void put_in_types(const std::string& within, Json& object) {
 
 // ---- The parts of the file ----
 
-// Whether Docker, or who runs it, has made it; its name there.
+// Returns whether the entry is created outside of the application.
 bool is_external(const Json& entry) {
   return flag_at(entry, "external") || !object_at(entry, "external").empty();
 }
@@ -184,14 +184,14 @@ Composition compose(const std::string& app, const FileReader& read, Variables va
   }
   for (const auto& [key, value] : parsed->items()) {
     const bool is_known = is_one_of(key, kParts) || key == "name" || key == "version" || key.starts_with("x-");
-    if (!is_known) document[key] = value;  // for Docker to refuse
+    if (!is_known) document[key] = value;  // Docker rejects it
   }
   const std::string title = text_at(*parsed, "name");
   if (!title.empty() && title != app)
     composition.warnings.push_back(
         fmt::format("The application is called {}: name: {} in the file is not used.", app, title));
   for (auto service = document["services"].begin(); service != document["services"].end();) {
-    // Compose starts these only for who asks for their profile.
+    // Compose starts such a service only when its profile is selected.
     const bool is_left_out = !list_at(*service, "profiles").empty();
     if (is_left_out) composition.warnings.push_back(service.key() + " is skipped, because it has profiles.");
     service = is_left_out ? document["services"].erase(service) : std::next(service);
@@ -228,13 +228,13 @@ Result<Composition, AppProblem> read_composition(const std::string& app, const F
 }
 
 Status<AppProblem> check_app_name(const std::string& name) {
-  const bool is_valid = !name.empty() && name.size() <= kLongestName && name[0] != '-' &&
+  const bool is_valid = !name.empty() && name.size() <= kMaxNameLength && name[0] != '-' &&
                         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
   if (is_valid) return {};
   return Failure{AppProblem{fmt::format("Invalid name \"{}\"", name),
                             fmt::format("An application's name must have 1 to {} lower-case letters, digits and "
                                         "hyphens, and must not begin with a hyphen.",
-                                        kLongestName)}};
+                                        kMaxNameLength)}};
 }
 
 Status<AppProblem> check_secret_key(const std::string& key) {

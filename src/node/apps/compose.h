@@ -1,6 +1,6 @@
-// An application's Compose file, read as Docker's swarm mode can use it: its variables put in, what people write and
-// Docker refuses put right, what can't work here refused with the fix. `terrace apps` checks with it before anything is
-// sent, the keeper deploys with it.
+// Reads an application's Compose file for Docker's swarm mode. It substitutes variables, converts common settings that
+// swarm mode rejects, and reports those that cannot work. `terrace apps` validates with it before uploading, and the
+// swarm leader deploys with it.
 #pragma once
 
 #include <map>
@@ -16,25 +16,25 @@ namespace terrace::node {
 
 struct AppSecret {
   std::string parameter;  // its key in `terrace apps secret`
-  std::string file;       // which gives its value when a person deploys; empty for none
+  std::string file;       // holds its value when an operator deploys; may be empty
   std::string template_driver;
 };
 
 struct Composition {
-  nlohmann::json document;                     // for Docker, but for the names of configs and secrets
-  std::map<std::string, std::string> configs;  // their texts, by key; those that Docker has already are not here
+  nlohmann::json document;                     // for Docker; render() adds the names of configs and secrets
+  std::map<std::string, std::string> configs;  // contents by key, without external configs
   std::map<std::string, AppSecret> secrets;    // by key
-  std::vector<std::string> warnings;           // sentences
+  std::vector<std::string> warnings;           // whole sentences
 };
 
-// `variables` come from outside: TERRACE_CLUSTER and the like. The folder's .env adds to them.
+// `variables` are the platform's, such as TERRACE_CLUSTER. The folder's .env file adds to them.
 Result<Composition, AppProblem> read_composition(const std::string& app, const FileReader& read,
                                                  const Variables& variables);
 
-// The Compose file of the folder; empty where there is none.
+// Returns the name of the folder's Compose file, or an empty string.
 std::string compose_file(const FileReader& read);
 
-// Whether an application, or a secret, may have this name.
+// Validate the name of an application and the key of a secret.
 Status<AppProblem> check_app_name(const std::string& name);
 Status<AppProblem> check_secret_key(const std::string& key);
 

@@ -8,7 +8,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/parameters.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -16,25 +16,25 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kDeployLimit = std::chrono::minutes(5);  // Docker asks each image's registry
-constexpr Duration kRemoveLimit = std::chrono::minutes(1);
+constexpr Duration kDeployTimeout = std::chrono::minutes(5);  // Docker queries each image's registry
+constexpr Duration kRemoveTimeout = std::chrono::minutes(1);
 constexpr size_t kVersionsKept = 10;
 
-DeploymentFault passing(std::string why) {
+DeploymentError retryable(std::string why) {
   return {std::move(why), true};
 }
 
-DeploymentFault lasting(const AppProblem& problem) {
+DeploymentError permanent(const AppProblem& problem) {
   return {problem.summary + ". " + problem.detail, false};
 }
 
-// Docker's words for a swarm without a leader, a busy one, or no answer at all.
-bool may_pass(const std::string& why) {
+// Recognizes Docker's messages for a swarm that has no leader, is busy or is unreachable. Docker has no codes for them.
+bool is_transient(const std::string& why) {
   constexpr std::array kWords = {"does not have a leader", "Cannot connect",  "context deadline", "DeadlineExceeded",
                                  "code = Unavailable",     "did not finish",  "out of sequence",  "connection refused",
                                  "not a swarm manager",    "connection reset"};
   return std::any_of(kWords.begin(), kWords.end(),
-                     [&](const char* words) { return why.find(words) != std::string::npos; });
+                     [&](const char* arguments) { return why.find(arguments) != std::string::npos; });
 }
 
 std::string last_line(const std::string& text) {
@@ -43,7 +43,7 @@ std::string last_line(const std::string& text) {
   return line == std::string::npos ? whole : whole.substr(line + 1);
 }
 
-// Names of the objects of one stack, with their ids.
+// Returns the ids of Docker objects by name.
 std::map<std::string, std::string> names_in(const Json& objects) {
   std::map<std::string, std::string> names;
   for (const Json& each : objects) names[text_at(object_at(each, "Spec"), "Name")] = text_at(each, "ID");
@@ -60,13 +60,13 @@ Variables platform_variables(const std::string& cluster, const std::string& acco
   return {{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
 }
 
-Task<Result<Composition, DeploymentFault>> AppDeployment::read(std::string app, std::string version) {
+Task<Result<Composition, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
   const std::string key = version_key(app, version);
   const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{passing(object.error())};
-  if (!*object) co_return Failure{DeploymentFault{"version " + version + " is not in the bucket any more"}};
+  if (!object.ok()) co_return Failure{retryable(object.error())};
+  if (!*object) co_return Failure{DeploymentError{"version " + version + " is not in the bucket any more"}};
   const Result<AppVersion, std::string> stored = parse_app_version((*object)->content);
-  if (!stored.ok()) co_return Failure{DeploymentFault{stored.error()}};
+  if (!stored.ok()) co_return Failure{DeploymentError{stored.error()}};
   const AppFiles& files = stored->files;
   const FileReader reader = [&files](const std::string& path) {
     const auto found = files.find(clean_path(path));
@@ -75,34 +75,35 @@ Task<Result<Composition, DeploymentFault>> AppDeployment::read(std::string app, 
   const Settings& settings = parts_.settings;
   Result<Composition, AppProblem> composition =
       read_composition(app, reader, platform_variables(settings.cluster, settings.account, settings.region));
-  if (!composition.ok()) co_return Failure{lasting(composition.error())};
+  if (!composition.ok()) co_return Failure{permanent(composition.error())};
   co_return std::move(*composition);
 }
 
-Task<Status<DeploymentFault>> AppDeployment::make_secrets(std::string app, std::vector<NewSecret> secrets) {
+Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std::vector<NewSecret> secrets) {
   const std::string path = list_path("/secrets", app);
-  const DockerEngine::Answer there = co_await parts_.docker.get(path);
-  if (!there.ok()) co_return Failure{passing(there.error().message)};
-  const std::map<std::string, std::string> names = names_in(*there);
+  const DockerEngine::Response existing = co_await parts_.docker.get(path);
+  if (!existing.ok()) co_return Failure{retryable(existing.error().message)};
+  const std::map<std::string, std::string> names = names_in(*existing);
   for (const NewSecret& each : secrets) {
     if (names.contains(each.name)) continue;
     const std::string parameter = secret_parameter(parts_.settings.cluster, app, each.parameter);
     const Result<std::optional<std::string>, std::string> value = co_await read_secret(parts_.client, parameter);
-    if (!value.ok()) co_return Failure{passing(value.error())};
-    if (!*value) co_return Failure{DeploymentFault{app + " has no secret " + each.parameter + " any more"}};
+    if (!value.ok()) co_return Failure{retryable(value.error())};
+    if (!*value) co_return Failure{DeploymentError{app + " has no secret " + each.parameter + " any more"}};
     Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode(**value)}};
     if (!each.template_driver.empty()) body["Templating"] = Json{{"Name", each.template_driver}};
     const std::string create = "/secrets/create";
-    const DockerEngine::Answer made = co_await parts_.docker.post(create, std::move(body));
-    if (!made.ok()) co_return Failure{DeploymentFault{made.error().message, may_pass(made.error().message)}};
+    const DockerEngine::Response created = co_await parts_.docker.post(create, std::move(body));
+    if (!created.ok())
+      co_return Failure{DeploymentError{created.error().message, is_transient(created.error().message)}};
   }
-  co_return Status<DeploymentFault>();
+  co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentFault>> AppDeployment::write_files(std::string folder, Rendering rendering) {
+Task<Status<DeploymentError>> AppDeployment::write_files(std::string folder, Rendering rendering) {
   const std::string parameter = registries_parameter(parts_.settings.cluster);
   const Result<std::optional<std::string>, std::string> logins = co_await read_secret(parts_.client, parameter);
-  if (!logins.ok()) co_return Failure{passing(logins.error())};
+  if (!logins.ok()) co_return Failure{retryable(logins.error())};
   AppFiles files = std::move(rendering.configs);
   files["compose.json"] = std::move(rendering.compose);
   files["config.json"] = logins->value_or("{}");
@@ -110,41 +111,41 @@ Task<Status<DeploymentFault>> AppDeployment::write_files(std::string folder, Ren
   for (const auto& [name, text] : files) {
     if (done.ok()) done = parts_.files.write_atomic(join_path(folder, name), text, 0600);
   }
-  if (!done.ok()) co_return Failure{passing(done.error().message)};
-  co_return Status<DeploymentFault>();
+  if (!done.ok()) co_return Failure{retryable(done.error().message)};
+  co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentFault>> AppDeployment::run_docker(std::string app, std::string folder) {
+Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::string folder) {
   if (!detaches_) {
-    std::vector<std::string> ask = {"stack", "deploy", "--help"};
-    const Result<std::string, std::string> help = co_await parts_.docker.run(std::move(ask), kRemoveLimit);
-    if (!help.ok()) co_return Failure{passing(help.error())};
+    std::vector<std::string> help_arguments = {"stack", "deploy", "--help"};
+    const Result<std::string, std::string> help = co_await parts_.docker.run(std::move(help_arguments), kRemoveTimeout);
+    if (!help.ok()) co_return Failure{retryable(help.error())};
     detaches_ = help->find("--detach") != std::string::npos;
   }
-  std::vector<std::string> words = {"--config", folder, "stack", "deploy", "--prune", "--with-registry-auth"};
-  if (*detaches_) words.emplace_back("--detach=true");
-  words.insert(words.end(), {"--compose-file", join_path(folder, "compose.json"), app});
-  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(words), kDeployLimit);
-  if (ran.ok()) co_return Status<DeploymentFault>();
-  co_return Failure{DeploymentFault{last_line(ran.error()), may_pass(ran.error())}};
+  std::vector<std::string> arguments = {"--config", folder, "stack", "deploy", "--prune", "--with-registry-auth"};
+  if (*detaches_) arguments.emplace_back("--detach=true");
+  arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
+  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(arguments), kDeployTimeout);
+  if (ran.ok()) co_return Status<DeploymentError>();
+  co_return Failure{DeploymentError{last_line(ran.error()), is_transient(ran.error())}};
 }
 
-Task<Result<AppRecord, DeploymentFault>> AppDeployment::deploy(std::string app, AppRecord record) {
-  Result<Composition, DeploymentFault> composition = co_await read(app, record.target.version);
+Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {
+  Result<Composition, DeploymentError> composition = co_await read(app, record.target.version);
   if (!composition.ok()) co_return Failure{composition.error()};
   std::set<std::string> keys;
   for (const auto& [key, secret] : composition->secrets) keys.insert(secret.parameter);
-  Result<Stamps, std::string> stamps =
+  Result<Stamps, std::string> secret_versions =
       co_await read_stamps(parts_.client, parts_.settings.cluster, app, std::move(keys));
-  if (!stamps.ok()) co_return Failure{passing(stamps.error())};
+  if (!secret_versions.ok()) co_return Failure{retryable(secret_versions.error())};
   Result<Rendering, AppProblem> rendering =
-      render(app, record.target.version, std::move(*composition), record.target.scales, *stamps);
-  if (!rendering.ok()) co_return Failure{lasting(rendering.error())};
+      render(app, record.target.version, std::move(*composition), record.target.scales, *secret_versions);
+  if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   record.deploy = rendering->deploy;
   record.services = rendering->services;
-  record.secrets = std::move(*stamps);
+  record.secrets = std::move(*secret_versions);
   std::vector<NewSecret> secrets = rendering->secrets;
-  Status<DeploymentFault> done = co_await make_secrets(app, std::move(secrets));
+  Status<DeploymentError> done = co_await create_secrets(app, std::move(secrets));
   const std::string folder = join_path(parts_.folder, app);
   if (done.ok()) {
     done = co_await write_files(folder, std::move(*rendering));
@@ -157,15 +158,15 @@ Task<Result<AppRecord, DeploymentFault>> AppDeployment::deploy(std::string app, 
 }
 
 Task<Status<std::string>> AppDeployment::remove(std::string app) {
-  std::vector<std::string> words = {"stack", "rm", app};
-  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(words), kRemoveLimit);
+  std::vector<std::string> arguments = {"stack", "rm", app};
+  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(arguments), kRemoveTimeout);
   if (!ran.ok()) co_return Failure{last_line(ran.error())};
   co_return Status<std::string>();
 }
 
-Task<Status<std::string>> AppDeployment::tidy(std::string app) {
+Task<Status<std::string>> AppDeployment::prune(std::string app) {
   const std::string path = list_path("/services", app);
-  const DockerEngine::Answer services = co_await parts_.docker.get(path);
+  const DockerEngine::Response services = co_await parts_.docker.get(path);
   if (!services.ok()) co_return Failure{services.error().message};
   std::set<std::string> used;
   for (const Json& service : *services) {
@@ -175,25 +176,25 @@ Task<Status<std::string>> AppDeployment::tidy(std::string app) {
   }
   for (const char* kind : {"/configs", "/secrets"}) {
     const std::string list = list_path(kind, app);
-    const DockerEngine::Answer there = co_await parts_.docker.get(list);
-    if (!there.ok()) co_return Failure{there.error().message};
-    const std::map<std::string, std::string> names = names_in(*there);
+    const DockerEngine::Response existing = co_await parts_.docker.get(list);
+    if (!existing.ok()) co_return Failure{existing.error().message};
+    const std::map<std::string, std::string> names = names_in(*existing);
     for (const auto& [name, id] : names) {
       if (used.contains(name)) continue;
       const std::string one = std::string(kind) + "/" + id;
-      const DockerEngine::Answer gone = co_await parts_.docker.erase(one);
-      if (!gone.ok()) co_return Failure{gone.error().message};
+      const DockerEngine::Response removed = co_await parts_.docker.erase(one);
+      if (!removed.ok()) co_return Failure{removed.error().message};
     }
   }
   co_return Status<std::string>();
 }
 
-Task<Status<std::string>> AppDeployment::trim(std::string app, AppRecord record) {
+Task<Status<std::string>> AppDeployment::prune_versions(std::string app, AppRecord record) {
   Json params{{"Bucket", parts_.settings.bucket}, {"Prefix", kAppVersions + app + "/"}};
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult listed = co_await parts_.client.call_all(service, operation, std::move(params));
-  if (!listed.ok()) co_return Failure{words_of(listed.error())};
+  if (!listed.ok()) co_return Failure{error_message(listed.error())};
   std::vector<std::pair<std::string, std::string>> versions;  // by time
   for (const Json& each : list_at(*listed, "Contents"))
     versions.emplace_back(text_at(each, "LastModified"), text_at(each, "Key"));
@@ -201,8 +202,8 @@ Task<Status<std::string>> AppDeployment::trim(std::string app, AppRecord record)
   for (size_t i = kVersionsKept; i < versions.size(); ++i) {
     const std::string key = versions[i].second;
     if (key == version_key(app, record.target.version) || key == version_key(app, record.good.version)) continue;
-    const Status<std::string> gone = co_await parts_.store.erase(key);
-    if (!gone.ok()) co_return gone;
+    const Status<std::string> removed = co_await parts_.store.erase(key);
+    if (!removed.ok()) co_return removed;
   }
   co_return Status<std::string>();
 }

@@ -1,5 +1,5 @@
-// Gives a version of an application to Docker, on the node of the swarm's leader: reads it from the bucket, makes its
-// secrets, runs `docker stack deploy`. The keeper calls it.
+// Deploys one version of an application on the swarm leader: reads it from the bucket, creates its secrets and runs
+// `docker stack deploy`.
 #pragma once
 
 #include <string>
@@ -13,9 +13,9 @@
 
 namespace terrace::node {
 
-struct DeploymentFault {
+struct DeploymentError {
   std::string why;
-  bool is_passing = false;  // the next try may go well: a service, or the swarm's leader, did not answer
+  bool is_retryable = false;  // an AWS service or the swarm leader did not respond
 };
 
 class AppDeployment {
@@ -26,30 +26,30 @@ class AppDeployment {
     BucketStore& store;
     DockerEngine& docker;
     const Settings& settings;
-    std::string folder;  // in memory: what Docker reads lies there as long as it does, readable by root alone
+    std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
   };
   explicit AppDeployment(const Parts& parts) : parts_(parts) {}
 
-  // Deploys the record's target, and gives the record with what was rendered.
-  Task<Result<AppRecord, DeploymentFault>> deploy(std::string app, AppRecord record);
-  // Takes services and networks away; volumes stay.
+  // Deploys the record's target. Returns the record, updated with the rendering.
+  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);
+  // Removes the services and networks. Volumes stay.
   Task<Status<std::string>> remove(std::string app);
   // Removes configs and secrets of `app` that no service uses.
-  Task<Status<std::string>> tidy(std::string app);
-  // Removes all versions from the bucket but the last ten and those that `record` names.
-  Task<Status<std::string>> trim(std::string app, AppRecord record);
+  Task<Status<std::string>> prune(std::string app);
+  // Deletes versions from the bucket, except the last ten and those that `record` names.
+  Task<Status<std::string>> prune_versions(std::string app, AppRecord record);
 
  private:
-  Task<Result<Composition, DeploymentFault>> read(std::string app, std::string version);
-  Task<Status<DeploymentFault>> make_secrets(std::string app, std::vector<NewSecret> secrets);
-  Task<Status<DeploymentFault>> write_files(std::string folder, Rendering rendering);
-  Task<Status<DeploymentFault>> run_docker(std::string app, std::string folder);
+  Task<Result<Composition, DeploymentError>> read(std::string app, std::string version);
+  Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
+  Task<Status<DeploymentError>> write_files(std::string folder, Rendering rendering);
+  Task<Status<DeploymentError>> run_docker(std::string app, std::string folder);
 
   Parts parts_;
-  std::optional<bool> detaches_;  // whether `docker stack deploy` has to be told not to wait
+  std::optional<bool> detaches_;  // whether `docker stack deploy` has the flag --detach
 };
 
-// What a Compose file may use without naming it in .env.
+// Returns the variables that every Compose file may use without setting them in .env.
 Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region);
 
 }  // namespace terrace::node

@@ -1,5 +1,5 @@
-// What is written down of applications: in the bucket which versions there are, which shall run and how they are, in
-// etcd how far the keeper is. `terrace apps` and the keeper read and write these.
+// The stored documents of applications. The bucket holds their versions, desired state and status; etcd holds the
+// progress of each rollout. `terrace apps` and the swarm leader read and write them.
 #pragma once
 
 #include <cstdint>
@@ -14,21 +14,21 @@ namespace terrace::node {
 
 inline constexpr const char* kAppsPrefix = "etcd/apps/";
 inline constexpr const char* kAppVersions = "etcd/apps/versions/";  // NAME/VERSION.json
-inline constexpr const char* kAppsWanted = "etcd/apps/wanted/";     // NAME.json
-inline constexpr const char* kAppsBell = "etcd/apps/bell.json";     // another text whenever something was asked for
+inline constexpr const char* kDesiredApps = "etcd/apps/wanted/";    // NAME.json
+inline constexpr const char* kAppsBell = "etcd/apps/bell.json";     // rewritten to notify the leader of a request
 inline constexpr const char* kAppsStatus = "etcd/apps/status.json";
 inline constexpr const char* kLogRequests = "etcd/apps/requests/";  // ID.json
 inline constexpr const char* kLogAnswers = "etcd/apps/answers/";    // ID.json
-inline constexpr const char* kAppRecords = "terrace/apps/";         // in etcd, with the name behind it
+inline constexpr const char* kAppRecords = "terrace/apps/";         // in etcd, followed by the name
 
 inline std::string version_key(const std::string& app, const std::string& version) {
   return kAppVersions + app + "/" + version + ".json";
 }
 inline std::string wanted_key(const std::string& app) {
-  return kAppsWanted + app + ".json";
+  return kDesiredApps + app + ".json";
 }
 
-// One version: it never changes.
+// One immutable version of an application.
 struct AppVersion {
   AppFiles files;
   std::string who;
@@ -37,41 +37,41 @@ struct AppVersion {
 std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);
 
-// What somebody asked for last.
+// The desired state of an application.
 struct WantedApp {
-  std::string request;  // another one each time
+  std::string request;  // a new id for each request
   std::string version;
   Scales scales;
   bool is_removed = false;
   std::string who;
   std::string time;
-  std::string repository;  // the version there, where the application comes from the repository
+  std::string repository;  // the repository's version, if the application comes from there
   bool operator==(const WantedApp&) const = default;
 };
 std::string to_text(const WantedApp& wanted);
 Result<WantedApp, std::string> parse_wanted_app(const std::string& text);
 
-enum class AppPhase : uint8_t { kDeploying, kGoingBack, kRunning, kRolledBack, kFailed, kRemoving };
+enum class AppPhase : uint8_t { kDeploying, kRollingBack, kRunning, kRolledBack, kFailed, kRemoving };
 std::string to_string(AppPhase phase);  // "rolled back"
 
-// What a deploy is of: a version with its scales.
+// The target of a rollout: a version and its replica counts.
 struct AppTarget {
   std::string version;
   Scales scales;
   bool operator==(const AppTarget&) const = default;
 };
 
-// How far the keeper is with one application.
+// The progress of an application's rollout.
 struct AppRecord {
-  std::string request;  // the one that it answers
+  std::string request;  // id of the request being processed
   AppPhase phase = AppPhase::kDeploying;
-  AppTarget target;                   // what was given to Docker last
-  std::string deploy;                 // its rendering; empty before
-  std::vector<std::string> services;  // of it
-  Stamps secrets;                     // that it was rendered with
-  int64_t since = 0;                  // of the phase, in seconds since 1970
-  AppTarget good;                     // what ran last; without a version for none
-  std::string failed;                 // the version that did not run, and why
+  AppTarget target;                   // last submitted to Docker
+  std::string deploy;                 // id of its rendering; empty until Docker accepts it
+  std::vector<std::string> services;  // names of the rendered services
+  Stamps secrets;                     // used for the rendering
+  int64_t since = 0;                  // start of the phase, in seconds since 1970
+  AppTarget good;                     // the last target that ran; its version is empty if none did
+  std::string failed;                 // the version that failed; `why` has the reason
   std::string why;
   bool operator==(const AppRecord&) const = default;
 };

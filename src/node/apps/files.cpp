@@ -10,7 +10,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr size_t kMostBytes = 4U << 20U;  // in all
+constexpr size_t kMaxFolderBytes = 4U << 20U;  // of all files together
 
 }  // namespace
 
@@ -25,11 +25,11 @@ std::optional<std::string> FolderReader::read(const std::string& path) {
   if (error || fs::path(path).is_absolute() || relative.empty() || *relative.begin() == "..") return std::nullopt;
   if (!fs::is_regular_file(file, error)) return std::nullopt;
   const uintmax_t size = fs::file_size(file, error);
-  if (error || size + size_ > kMostBytes)
+  if (error || size + size_ > kMaxFolderBytes)
     throw AppProblem{
         fmt::format("{} is too large", name),
         fmt::format("The limit for all files of an application is {} MiB. Put large data into the image or a volume.",
-                    kMostBytes >> 20U)};
+                    kMaxFolderBytes >> 20U)};
   Result<std::string, FileError> text = files_.read(file.string());
   if (!text.ok()) throw AppProblem{fmt::format("{} can't be read", name), text.error().message + "."};
   const auto [place, is_new] = taken_.emplace(name, std::move(*text));

@@ -1,5 +1,5 @@
-// The files of an application: its Compose file and what that names. The operator's command collects them from a
-// folder, the keeper from the applications repository and from the bucket.
+// The files of an application: its Compose file and the files that it refers to. `terrace apps` reads them from a
+// folder, the swarm leader from the applications repository and from the bucket.
 #pragma once
 
 #include <functional>
@@ -11,19 +11,19 @@
 
 namespace terrace::node {
 
-// By their paths in the application's folder.
+// File contents by path, relative to the application's folder.
 using AppFiles = std::map<std::string, std::string>;
 
-// What is wrong, and what to do about it: the first without a full stop.
+// An error in an application. `summary` has no full stop; `detail` explains the fix.
 struct AppProblem {
   std::string summary;
   std::string detail;
 };
 
-// Gives a file by its path in the folder; nothing where it is not in there. Throws AppProblem where it can't be read.
+// Returns a file of the folder, or nullopt if there is none at that path. Throws AppProblem if it cannot be read.
 using FileReader = std::function<std::optional<std::string>(const std::string& path)>;
 
-// Reads from the disk and remembers what was read. A link that leads out of the folder does not count as in it.
+// Reads files from disk and records them. A symbolic link that points outside the folder counts as missing.
 class FolderReader {
  public:
   FolderReader(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {}
@@ -37,7 +37,7 @@ class FolderReader {
   size_t size_ = 0;
 };
 
-// The first 12 digits of the SHA-256 of a text, and of all files.
+// Return the first 12 hex digits of the SHA-256 of a text, and of a set of files.
 std::string short_hash(const std::string& text);
 std::string version_of(const AppFiles& files);
 

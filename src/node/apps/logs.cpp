@@ -12,10 +12,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kMostLogBytes = 1U << 20U;
+constexpr size_t kMaxLogBytes = 1U << 20U;
 constexpr size_t kFrameHead = 8;  // stream, three zeros, length (Docker's API, "Attach to a container")
 
-// Docker sends the two streams of a program in frames, and that of a terminal as it is.
+// Removes the frame headers that multiplex stdout and stderr. The output of a terminal has none.
 std::string without_frames(const std::string& bytes) {
   std::string text;
   size_t at = 0;
@@ -30,7 +30,7 @@ std::string without_frames(const std::string& bytes) {
   return at == 0 ? bytes : text;
 }
 
-// "TIME KEY=VALUE,... TEXT"
+// Parses "TIME KEY=VALUE,... TEXT".
 LogLine line_of(std::string_view text, const std::string& service, const std::map<std::string, std::string>& tasks) {
   constexpr std::string_view kTask = "com.docker.swarm.task.id=";
   LogLine line;
@@ -69,19 +69,19 @@ Result<LogRequest, std::string> parse_log_request(const std::string& text) {
   }
 }
 
-std::string to_text(const LogAnswer& answer) {
+std::string to_text(const LogAnswer& response) {
   Json lines = Json::array();
-  for (const LogLine& each : answer.lines) lines.push_back(Json::array({each.time, each.task, each.text}));
-  return json_text(Json{{"lines", std::move(lines)}, {"error", answer.error}});
+  for (const LogLine& each : response.lines) lines.push_back(Json::array({each.time, each.task, each.text}));
+  return json_text(Json{{"lines", std::move(lines)}, {"error", response.error}});
 }
 
 Result<LogAnswer, std::string> parse_log_answer(const std::string& text) {
   try {
     const Json document = need_object(text);
-    LogAnswer answer;
-    for (const Json& each : document.at("lines")) answer.lines.push_back({each.at(0), each.at(1), each.at(2)});
-    answer.error = text_at(document, "error");
-    return answer;
+    LogAnswer response;
+    for (const Json& each : document.at("lines")) response.lines.push_back({each.at(0), each.at(1), each.at(2)});
+    response.error = text_at(document, "error");
+    return response;
   } catch (const std::exception& error) {
     return Failure{std::string("the logs can't be read: ") + error.what()};
   }
@@ -100,11 +100,11 @@ std::vector<LogLine> log_lines(const std::string& bytes, const std::string& serv
   return lines;
 }
 
-void arrange(std::vector<LogLine>* lines) {
+void sort_and_truncate(std::vector<LogLine>* lines) {
   std::stable_sort(lines->begin(), lines->end(), [](const LogLine& a, const LogLine& b) { return a.time < b.time; });
   size_t size = 0;
   size_t kept = lines->size();
-  while (kept > 0 && size + (*lines)[kept - 1].text.size() + (*lines)[kept - 1].task.size() <= kMostLogBytes) {
+  while (kept > 0 && size + (*lines)[kept - 1].text.size() + (*lines)[kept - 1].task.size() <= kMaxLogBytes) {
     --kept;
     size += (*lines)[kept].text.size() + (*lines)[kept].task.size();
   }

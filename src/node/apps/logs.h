@@ -1,5 +1,4 @@
-// The logs of services on their way to an operator: a request in the bucket, answered by the keeper out of Docker's
-// API.
+// The documents by which an operator gets service logs: a request in the bucket, and the swarm leader's response.
 #pragma once
 
 #include <string>
@@ -13,9 +12,9 @@ namespace terrace::node {
 
 struct LogRequest {
   std::string app;
-  std::string service;  // empty: all of them
+  std::string service;  // empty for all services
   uint64_t tail = 100;  // lines of each task
-  std::string since;    // RFC 3339, to the nanosecond: only what came later; empty for all
+  std::string since;    // RFC 3339 with nanoseconds: only later lines; empty for all
 };
 std::string to_text(const LogRequest& request);
 Result<LogRequest, std::string> parse_log_request(const std::string& text);
@@ -29,17 +28,17 @@ struct LogLine {
 
 struct LogAnswer {
   std::vector<LogLine> lines;  // the oldest first
-  std::string error;           // why there are none, or not all
+  std::string error;           // why lines are missing
 };
-std::string to_text(const LogAnswer& answer);
+std::string to_text(const LogAnswer& response);
 Result<LogAnswer, std::string> parse_log_answer(const std::string& text);
 
-// The lines in what Docker answers to GET /services/ID/logs with timestamps and details. `tasks` has the names of tasks
-// by their ids; others are called `service`.
+// Parses the response to GET /services/ID/logs with timestamps and details. `tasks` maps task ids to names; lines of
+// other tasks get the name `service`.
 std::vector<LogLine> log_lines(const std::string& bytes, const std::string& service,
                                const std::map<std::string, std::string>& tasks);
 
-// Sorts lines by time, and leaves out the oldest so that the others have 1 MiB at most.
-void arrange(std::vector<LogLine>* lines);
+// Sorts lines by time, and drops the oldest until at most 1 MiB is left.
+void sort_and_truncate(std::vector<LogLine>* lines);
 
 }  // namespace terrace::node

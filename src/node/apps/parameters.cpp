@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -11,7 +11,7 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr size_t kMostNames = 10;  // that SSM takes in one request
+constexpr size_t kMaxNames = 10;  // SSM's limit for one request
 
 }  // namespace
 
@@ -25,34 +25,35 @@ std::string registries_parameter(const std::string& cluster) {
 
 Task<Result<Stamps, std::string>> read_stamps(aws::Client& client, std::string cluster, std::string app,
                                               std::set<std::string> keys) {
-  Stamps stamps;
+  Stamps secret_versions;
   const std::string prefix = secret_parameter(cluster, app, "");
   while (!keys.empty()) {
     Json names = Json::array();
-    while (!keys.empty() && names.size() < kMostNames) names.push_back(prefix + keys.extract(keys.begin()).value());
+    while (!keys.empty() && names.size() < kMaxNames) names.push_back(prefix + keys.extract(keys.begin()).value());
     Json params{{"Names", std::move(names)}, {"WithDecryption", false}};
     const std::string service = "ssm";
     const std::string operation = "GetParameters";
-    const aws::ApiResult answer = co_await client.call(service, operation, std::move(params));
-    if (!answer.ok()) co_return Failure{words_of(answer.error())};
-    for (const Json& each : list_at(*answer, "Parameters")) {
-      // The version begins again where a parameter was deleted and made.
-      const std::string stamp = fmt::format("{} {}", number_at(each, "Version"), text_at(each, "LastModifiedDate"));
-      stamps[text_at(each, "Name").substr(prefix.size())] = stamp;
+    const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
+    if (!response.ok()) co_return Failure{error_message(response.error())};
+    for (const Json& each : list_at(*response, "Parameters")) {
+      // SSM's version number restarts when a parameter is deleted and created again, so the date is included.
+      const std::string secret_version =
+          fmt::format("{} {}", number_at(each, "Version"), text_at(each, "LastModifiedDate"));
+      secret_versions[text_at(each, "Name").substr(prefix.size())] = secret_version;
     }
   }
-  co_return stamps;
+  co_return secret_versions;
 }
 
 Task<Result<std::optional<std::string>, std::string>> read_secret(aws::Client& client, std::string parameter) {
-  using Answer = Result<std::optional<std::string>, std::string>;
+  using Response = Result<std::optional<std::string>, std::string>;
   Json params{{"Name", std::move(parameter)}, {"WithDecryption", true}};
   const std::string service = "ssm";
   const std::string operation = "GetParameter";
-  const aws::ApiResult answer = co_await client.call(service, operation, std::move(params));
-  if (answer.ok()) co_return Answer(text_at(object_at(*answer, "Parameter"), "Value"));
-  if (answer.error().code == "ParameterNotFound") co_return Answer(std::optional<std::string>());
-  co_return Answer(Failure{words_of(answer.error())});
+  const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
+  if (response.ok()) co_return Response(text_at(object_at(*response, "Parameter"), "Value"));
+  if (response.error().code == "ParameterNotFound") co_return Response(std::optional<std::string>());
+  co_return Response(Failure{error_message(response.error())});
 }
 
 }  // namespace terrace::node

@@ -1,5 +1,5 @@
-// The secrets of applications in SSM's Parameter Store: `terrace apps secret` and `login` write them, the keeper reads
-// them.
+// The secrets of applications in SSM Parameter Store. `terrace apps secret` and `terrace apps login` write them, and
+// the swarm leader reads them.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,14 @@
 namespace terrace::node {
 
 std::string secret_parameter(const std::string& cluster, const std::string& app, const std::string& key);
-// The passwords of private registries, as Docker's config.json has them.
+// Returns the name of the parameter with the credentials of private registries, in the format of Docker's config.json.
 std::string registries_parameter(const std::string& cluster);
 
-// What tells one value of each key from the next; those that are not there are left out.
+// Returns the current version of each secret in `keys`. Missing secrets are omitted.
 Task<Result<Stamps, std::string>> read_stamps(aws::Client& client, std::string cluster, std::string app,
                                               std::set<std::string> keys);
 
-// The decrypted value; nothing where there is no such parameter.
+// Returns the decrypted value, or nullopt if the parameter does not exist.
 Task<Result<std::optional<std::string>, std::string>> read_secret(aws::Client& client, std::string parameter);
 
 }  // namespace terrace::node

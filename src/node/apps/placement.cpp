@@ -11,7 +11,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// "node.labels.role == worker"
+// Evaluates a constraint such as "node.labels.role == worker".
 bool holds(const std::string& constraint, const Json& node) {
   const size_t differs = constraint.find("!=");
   const size_t sign = differs == std::string::npos ? constraint.find("==") : differs;
@@ -35,7 +35,7 @@ bool holds(const std::string& constraint, const Json& node) {
   return equal_ignoring_case(value, wanted) == (differs == std::string::npos);
 }
 
-Room room_in(const Json& resources) {
+Resources resources_in(const Json& resources) {
   return {static_cast<int64_t>(number_at(resources, "NanoCPUs")),
           static_cast<int64_t>(number_at(resources, "MemoryBytes"))};
 }
@@ -49,23 +49,23 @@ bool allows(const Json& service, const Json& node) {
                      [&](const Json& each) { return each.is_string() && holds(each.get<std::string>(), node); });
 }
 
-bool is_open(const Json& node) {
+bool is_schedulable(const Json& node) {
   return text_at(object_at(node, "Spec"), "Availability") == "active" &&
          text_at(object_at(node, "Status"), "State") == "ready";
 }
 
-bool takes_place(const Json& task) {
+bool should_run(const Json& task) {
   const std::string desired = text_at(task, "DesiredState");
   return desired == "running" || desired == "ready";
 }
 
-Room reserved_by(const Json& service) {
+Resources reserved_by(const Json& service) {
   const Json& resources = object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "Resources");
-  return room_in(object_at(resources, "Reservations"));
+  return resources_in(object_at(resources, "Reservations"));
 }
 
-Room size_of(const Json& node) {
-  return room_in(object_at(object_at(node, "Description"), "Resources"));
+Resources size_of(const Json& node) {
+  return resources_in(object_at(object_at(node, "Description"), "Resources"));
 }
 
 bool has_host_ports(const Json& service) {

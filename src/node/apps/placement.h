@@ -1,5 +1,4 @@
-// Where tasks may run and what room nodes have, as Docker's scheduler judges it. What gives nodes work and what changes
-// their number include it.
+// Placement constraints and node resources, as Docker's scheduler evaluates them. Rebalancing and autoscaling use this.
 #pragma once
 
 #include <cstdint>
@@ -8,29 +7,29 @@
 
 namespace terrace::node {
 
-// Whether the service's constraints let its tasks run on the node. What can't be judged counts as no.
+// Returns whether the service's constraints allow its tasks on the node. An unknown constraint allows nothing.
 bool allows(const nlohmann::json& service, const nlohmann::json& node);
 
-// Whether the node takes tasks now.
-bool is_open(const nlohmann::json& node);
+// Returns whether the node is active and ready.
+bool is_schedulable(const nlohmann::json& node);
 
-// Whether Docker wants the task to run, or to be ready to.
-bool takes_place(const nlohmann::json& task);
+// Returns whether the task's desired state is "running" or "ready".
+bool should_run(const nlohmann::json& task);
 
-struct Room {
-  int64_t cpu = 0;     // in billionths of a processor
+struct Resources {
+  int64_t cpu = 0;     // in billionths of a CPU
   int64_t memory = 0;  // bytes
-  bool holds(const Room& other) const { return cpu >= other.cpu && memory >= other.memory; }
-  Room& operator-=(const Room& other) {
+  bool holds(const Resources& other) const { return cpu >= other.cpu && memory >= other.memory; }
+  Resources& operator-=(const Resources& other) {
     cpu -= other.cpu;
     memory -= other.memory;
     return *this;
   }
 };
 
-// What a task of the service reserves, and what a node has in all.
-Room reserved_by(const nlohmann::json& service);
-Room size_of(const nlohmann::json& node);
+// Return the reservation of one task of the service, and the total resources of a node.
+Resources reserved_by(const nlohmann::json& service);
+Resources size_of(const nlohmann::json& node);
 
 bool has_host_ports(const nlohmann::json& service);
 

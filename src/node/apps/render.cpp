@@ -12,14 +12,14 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kMaxObjectName = 64;  // of a config or secret in Docker
+constexpr size_t kMaxNameLength = 64;  // of a config or secret in Docker
 
 std::string name_in_docker(const std::string& app, const std::string& key, const std::string& content) {
   const std::string hash = short_hash(content);
-  return fmt::format("{}_{}_{}", app, key.substr(0, kMaxObjectName - app.size() - hash.size() - 2), hash);
+  return fmt::format("{}_{}_{}", app, key.substr(0, kMaxNameLength - app.size() - hash.size() - 2), hash);
 }
 
-// Docker looks for variables, too: everything is put in already.
+// Escapes every $, because Docker would substitute variables a second time.
 void escape(Json& value) {
   if (value.is_string()) {
     std::string text;
@@ -30,7 +30,7 @@ void escape(Json& value) {
   }
 }
 
-// The oldest format of Compose files that has all that is used: engines refuse newer ones than they know.
+// Returns the oldest Compose format that supports the services. An engine rejects formats newer than its own.
 std::string format_of(const Json& services) {
   const bool is_new = std::any_of(services.begin(), services.end(), [](const Json& service) {
     const Json& networks = object_at(service, "networks");
@@ -47,7 +47,7 @@ std::string format_of(const Json& services) {
 
 void scale(const std::string& app, Json& services, const Scales& scales) {
   for (const auto& [name, count] : scales) {
-    if (!services.contains(name)) continue;  // a later version may have lost it
+    if (!services.contains(name)) continue;  // a later version may have removed the service
     Json& deploy = services[name]["deploy"];
     if (text_at(deploy, "mode") == "global")
       throw AppProblem{fmt::format("{} of {} can't be scaled", name, app),
@@ -61,7 +61,7 @@ void label(Json& services, const char* label, const std::string& value) {
 }
 
 Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
-                   const Stamps& stamps) {
+                   const Stamps& secret_versions) {
   Rendering rendering;
   Json& document = composition.document;
   Json& services = document["services"];
@@ -75,11 +75,11 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
     rendering.configs[file] = text;
   }
   for (const auto& [key, secret] : composition.secrets) {
-    const auto stamp = stamps.find(secret.parameter);
-    if (stamp == stamps.end())
+    const auto secret_version = secret_versions.find(secret.parameter);
+    if (secret_version == secret_versions.end())
       throw AppProblem{fmt::format("{} has no secret {}", app, secret.parameter),
                        fmt::format("Set it with \"terrace apps secret set {} {}\".", app, secret.parameter)};
-    const std::string name = name_in_docker(app, key, stamp->second);
+    const std::string name = name_in_docker(app, key, secret_version->second);
     document["secrets"][key] = Json{{"external", true}, {"name", name}};
     rendering.secrets.push_back({name, secret.parameter, secret.template_driver});
   }
@@ -95,9 +95,9 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
 }  // namespace
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const Stamps& stamps) {
+                                     const Scales& scales, const Stamps& secret_versions) {
   try {
-    return rendered(app, version, std::move(composition), scales, stamps);
+    return rendered(app, version, std::move(composition), scales, secret_versions);
   } catch (const AppProblem& problem) {
     return Failure{problem};
   } catch (const Json::exception& error) {

@@ -1,5 +1,5 @@
-// What `docker stack deploy` is given of an application: its Compose file as JSON, with names for configs and secrets
-// that change with their content, for Docker refuses a changed one under its old name.
+// Renders the input of `docker stack deploy`: the Compose file as JSON. The names of configs and secrets include a hash
+// of their content, because Docker rejects a changed one under its old name.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,10 @@ inline constexpr const char* kStackLabel = "com.docker.stack.namespace";  // Doc
 inline constexpr const char* kVersionLabel = "terrace.version";
 inline constexpr const char* kDeployLabel = "terrace.deploy";
 
-// How many tasks of a service, in place of what the file says.
+// Replica counts by service. They override the Compose file.
 using Scales = std::map<std::string, uint64_t>;
 
-// What tells one value of a parameter from the next, by parameter. It gives away nothing of the value.
+// Secret versions by parameter. A version changes with the value, but reveals nothing about it.
 using Stamps = std::map<std::string, std::string>;
 
 struct NewSecret {
@@ -28,14 +28,14 @@ struct NewSecret {
 };
 
 struct Rendering {
-  std::string compose;             // JSON, which Compose reads
-  AppFiles configs;                // to lie next to it
-  std::vector<NewSecret> secrets;  // to be made before
-  std::string deploy;              // names this very rendering: every service carries it in kDeployLabel
+  std::string compose;             // JSON, which is valid YAML
+  AppFiles configs;                // written next to the Compose file
+  std::vector<NewSecret> secrets;  // created before the deployment
+  std::string deploy;              // id of this rendering; every service has it in kDeployLabel
   std::vector<std::string> services;
 };
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const Stamps& stamps);
+                                     const Scales& scales, const Stamps& secret_versions);
 
 }  // namespace terrace::node

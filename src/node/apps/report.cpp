@@ -10,7 +10,7 @@ namespace {
 using Json = nlohmann::json;
 
 std::string state_of(const AppReport& report, AppPhase phase) {
-  if (phase == AppPhase::kGoingBack) return to_string(AppPhase::kDeploying);
+  if (phase == AppPhase::kRollingBack) return to_string(AppPhase::kDeploying);
   if (phase == AppPhase::kRunning && report.running() < report.wanted()) return "degraded";
   return to_string(phase);
 }
@@ -81,7 +81,7 @@ AppReport app_in(const Json& document) {
 
 }  // namespace
 
-// What has ended by design is not missing.
+// Counts the tasks of a completed one-off service as running.
 uint64_t AppReport::running() const {
   uint64_t sum = 0;
   for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.wanted : each.running;
@@ -110,10 +110,10 @@ AppReport report_of(const std::string& name, const WantedApp& wanted, const AppR
   report.why = record.why;
   report.scales = record.target.scales;
   report.services = std::move(services);
-  // Until Docker has taken the new version the services are those of the one before.
-  const bool is_under_way = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kGoingBack;
+  // Until Docker accepts the new version, the services still belong to the previous one.
+  const bool is_in_progress = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kRollingBack;
   for (ServiceView& each : report.services) {
-    if (!is_under_way || each.deploy == record.deploy) continue;
+    if (!is_in_progress || each.deploy == record.deploy) continue;
     each.phase = ServicePhase::kStarting;
     each.why.clear();
   }

@@ -1,4 +1,4 @@
-// How the applications are, as the keeper publishes it and `terrace apps` shows it.
+// The status of the applications, which the swarm leader publishes and `terrace apps` prints.
 #pragma once
 
 #include <cstdint>
@@ -12,15 +12,15 @@ namespace terrace::node {
 
 struct AppReport {
   std::string name;
-  std::string version;  // given to Docker last
+  std::string version;  // last submitted to Docker
   std::string state;    // "running", "deploying", "failed", "rolled back", "degraded", "removing"
-  std::string request;  // that this answers
+  std::string request;  // id of the request that this status belongs to
   std::string who;
   int64_t since = 0;      // seconds since 1970
-  Scales scales;          // in place of the Compose file's
-  std::string failed;     // the version that did not run
-  std::string why;        // it did not
-  bool is_ended = false;  // nothing more comes of the request
+  Scales scales;          // overrides of the Compose file
+  std::string failed;     // the version that failed
+  std::string why;        // the reason of that failure
+  bool is_ended = false;  // the request has reached a final state
   std::vector<ServiceView> services;
 
   uint64_t running() const;
@@ -30,12 +30,12 @@ struct AppReport {
 struct AppsReport {
   std::string time;  // RFC 3339
   std::vector<AppReport> applications;
-  std::vector<std::string> problems;        // sentences: what is away, what can't be read
-  std::vector<std::string> instances = {};  // on which tasks run
+  std::vector<std::string> problems;        // whole sentences about unreachable nodes and invalid input
+  std::vector<std::string> instances = {};  // that run tasks
 };
 
-// The entry of AppsReport::problems for a node that the swarm cannot reach. Readers compare it, also with what older
-// agents wrote, so its wording is part of the report's format.
+// Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text
+// alone, so the wording is part of the report's format.
 std::string node_down_text(const std::string& instance, bool is_manager);
 
 AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,

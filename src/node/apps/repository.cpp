@@ -16,7 +16,7 @@ constexpr const char* kStacks = "stacks";
 
 RepositoryView read_repository(FileSystem& files, const std::string& folder, const Variables& variables) {
   RepositoryView view;
-  view.is_there = files.exists(folder);
+  view.exists = files.exists(folder);
   const std::string stacks = join_path(folder, kStacks);
   const Result<std::vector<DirectoryEntry>, FileError> entries = files.list(stacks);
   if (!entries.ok()) return view;
@@ -46,7 +46,7 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder, con
 std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, WantedApp>& wanted,
                                          bool may_change, std::vector<std::string>* problems) {
   std::vector<RepositoryChange> changes;
-  if (!view.is_there) return changes;
+  if (!view.exists) return changes;
   for (const auto& [name, files] : view.applications) {
     const std::string version = version_of(files);
     const auto known = wanted.find(name);
@@ -75,7 +75,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
   for (const std::string& name : gone) {
     WantedApp next = wanted.at(name);
     next.is_removed = true;
-    next.repository.clear();  // who has a folder of that name may deploy it
+    next.repository.clear();  // an operator may now deploy an application of this name
     next.request = "repository without " + name;
     changes.push_back({name, std::move(next), {}});
   }

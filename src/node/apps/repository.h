@@ -1,5 +1,5 @@
-// The applications of the repository: each folder under stacks/ of the copy that the node keeps
-// (node/boot/application_sync.h). The keeper turns them into versions in the bucket, as if somebody had deployed them.
+// The applications of the repository: each folder under stacks/ in the node's checkout (node/boot/application_sync.h).
+// The swarm leader turns them into versions in the bucket, as if an operator had deployed them.
 #pragma once
 
 #include <map>
@@ -12,22 +12,23 @@
 namespace terrace::node {
 
 struct RepositoryView {
-  bool is_there = false;  // the copy; without it nothing can be told
+  bool exists = false;  // the checkout; nothing changes without one
   std::map<std::string, AppFiles> applications;
-  std::vector<std::string> problems;  // of folders that can't be deployed; those of `applications` that they had stay
-  std::vector<std::string> broken;    // their names
+  std::vector<std::string> problems;  // of invalid folders, whose deployed applications keep running
+  std::vector<std::string> broken;    // names of those folders
 };
 
-// `folder` is the link to the version that counts.
+// Reads the checkout. `folder` is the symbolic link to its current version.
 RepositoryView read_repository(FileSystem& files, const std::string& folder, const Variables& variables);
 
-// What has to be asked for so that the cluster runs what the repository has. `may_change` is false while this node's
-// copy may be older than the one that was deployed from last: then only what is new counts.
+// One change of the desired state that makes the cluster follow the repository.
 struct RepositoryChange {
   std::string name;
   WantedApp wanted;
-  AppFiles files;  // of the version; empty where the application is to be removed
+  AppFiles files;  // of the version; empty for a removal
 };
+// Returns the changes for `view`. `may_change` is false while this node's checkout may be older than the one that was
+// last deployed: then only new applications are added.
 std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, WantedApp>& wanted,
                                          bool may_change, std::vector<std::string>* problems);
 

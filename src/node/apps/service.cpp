@@ -14,7 +14,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// What Docker's swarm mode leaves out without a word, or refuses without naming it.
+// Keys that swarm mode silently ignores, or rejects without naming them.
 constexpr std::array kIgnored = {"blkio_config",
                                  "cgroup",
                                  "cgroup_parent",
@@ -50,7 +50,7 @@ constexpr std::array kIgnored = {"blkio_config",
                                  "userns_mode",
                                  "uts",
                                  "volume_driver"};
-// What means something to `docker compose` alone, or is always so here.
+// Keys that only `docker compose` uses, or whose effect is the default here.
 constexpr std::array kElsewhere = {"annotations", "attach", "container_name", "depends_on",  "develop",
                                    "expose",      "links",  "platform",       "pull_policy", "restart"};
 
@@ -62,7 +62,8 @@ Json take(Json& object, const char* key) {
   return value;
 }
 
-// A member that is an object, made where it is missing. What else stands there is left for Docker to refuse.
+// Returns the object under `key`, and creates it if it is missing. A value of another type is left for Docker to
+// reject.
 Json* member(Json& object, const char* key) {
   Json& value = object[key];
   if (value.is_null()) value = Json::object();
@@ -101,7 +102,7 @@ bool is_password(const std::string& variable, const Json& value) {
          name.ends_with("TOKEN");
 }
 
-// Files first, for what stands in the Compose file counts more.
+// Reads env files first, because values in the Compose file override them.
 void merge_environment(const std::string& name, Json& service, const ServiceReading& reading) {
   Json files = take(service, "env_file");
   if (!files.is_null() && !files.is_array()) files = Json::array({std::move(files)});
@@ -141,7 +142,7 @@ void merge_environment(const std::string& name, Json& service, const ServiceRead
   if (!environment.empty()) service["environment"] = std::move(environment);
 }
 
-// `docker compose` has a word of its own for what a swarm calls a restart policy.
+// Converts Compose's `restart` to swarm mode's restart policy.
 void adapt_restart(Json& service) {
   const std::string restart = text_at(service, "restart");
   if (restart.empty()) return;
@@ -154,7 +155,7 @@ void adapt_restart(Json& service) {
   (*deploy)["restart_policy"] = std::move(policy);
 }
 
-// Moves a value to where a swarm reads it, unless something is there already.
+// Moves a value to the key where swarm mode reads it, unless that key is already set.
 void move_to(Json& service, const char* key, std::initializer_list<const char*> place, const char* name) {
   Json value = take(service, key);
   if (value.is_null()) return;
@@ -171,7 +172,7 @@ void adapt_limits(Json& service) {
   move_to(service, "mem_reservation", {"deploy", "resources", "reservations"}, "memory");
 }
 
-// A swarm listens on all addresses of its nodes, whatever the file says.
+// Adapts published ports. A swarm listens on all addresses of its nodes, even if the file names one.
 void adapt_ports(const std::string& name, Json& service, std::vector<std::string>& warnings) {
   static const RE2 kWithAddress("(\\[.*\\]|[^:]*):([^:]*):([^:]+)");
   const auto ports = service.find("ports");
@@ -202,7 +203,7 @@ void refuse_sharing(const std::string& name, const Json& service) {
                      "Name the volume under volumes, in both services."};
 }
 
-// Other services find it by its own name alone.
+// Warns about other names of a service: only the service name resolves.
 void warn_of_names(const std::string& name, const Json& service, std::vector<std::string>& warnings) {
   std::vector<std::pair<std::string, std::string>> others = {{name, text_at(service, "container_name")}};
   for (const Json& link : list_at(service, "links")) {

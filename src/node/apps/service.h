@@ -1,4 +1,4 @@
-// One service of a Compose file, made fit for Docker's swarm mode. node/apps/compose.cpp calls it for each.
+// Adapts one service of a Compose file to Docker's swarm mode. node/apps/compose.cpp calls it for each service.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace terrace::node {
 
-// A list of NAME=VALUE or a mapping, as a mapping. What is neither stays, for Docker to refuse.
+// Converts a list of NAME=VALUE to a mapping. Any other value is returned unchanged, for Docker to validate.
 nlohmann::json as_mapping(nlohmann::json value);
 
 struct ServiceReading {
@@ -20,7 +20,7 @@ struct ServiceReading {
   std::vector<std::string>& warnings;
 };
 
-// Throws AppProblem for what can't work on a node.
+// Throws AppProblem for a setting that cannot work on a node.
 void adapt_service(const std::string& name, nlohmann::json& service, const ServiceReading& reading);
 
 }  // namespace terrace::node

@@ -8,7 +8,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr int64_t kSecondsToRun = 600;  // seconds for a version to run
+constexpr int64_t kRolloutTimeoutSeconds = 600;
 
 AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) {
   record.target = std::move(target);
@@ -18,17 +18,17 @@ AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) 
   return {AppMove::kDeploy, std::move(record)};
 }
 
-AppStep note(AppRecord record, AppPhase phase, int64_t now) {
+AppStep set_record_phase(AppRecord record, AppPhase phase, int64_t now) {
   record.phase = phase;
   record.since = now;
-  return {AppMove::kNote, std::move(record)};
+  return {AppMove::kWriteRecord, std::move(record)};
 }
 
-bool is_under_way(AppPhase phase) {
-  return phase == AppPhase::kDeploying || phase == AppPhase::kGoingBack;
+bool is_in_progress(AppPhase phase) {
+  return phase == AppPhase::kDeploying || phase == AppPhase::kRollingBack;
 }
 
-// Whether Docker has every service as it was rendered last.
+// Returns whether Docker has every service of the latest rendering.
 bool is_in_docker(const AppRecord& record, const std::vector<ServiceView>& services) {
   return !record.deploy.empty() && std::all_of(record.services.begin(), record.services.end(), [&](const auto& name) {
     return std::any_of(services.begin(), services.end(),
@@ -40,18 +40,19 @@ bool runs(const ServiceView& service) {
   return service.phase == ServicePhase::kRunning || service.phase == ServicePhase::kDone;
 }
 
-AppStep ran(AppRecord record, int64_t now) {
-  const bool is_back = !record.failed.empty() && record.failed != record.target.version;
-  if (is_back || record.phase == AppPhase::kGoingBack) return note(std::move(record), AppPhase::kRolledBack, now);
+AppStep succeeded(AppRecord record, int64_t now) {
+  const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
+  if (is_rolled_back || record.phase == AppPhase::kRollingBack)
+    return set_record_phase(std::move(record), AppPhase::kRolledBack, now);
   record.good = record.target;
   record.failed.clear();
   record.why.clear();
-  return note(std::move(record), AppPhase::kRunning, now);
+  return set_record_phase(std::move(record), AppPhase::kRunning, now);
 }
 
 AppStep watch(const AppView& view) {
   const AppRecord& record = *view.record;
-  const int64_t passed = view.now - record.since;
+  const int64_t elapsed = view.now - record.since;
   if (!view.alarm.empty())
     return step_after_failure(record, fmt::format("the alarm {} went off", view.alarm), view.now);
   std::string waiting;
@@ -59,16 +60,17 @@ AppStep watch(const AppView& view) {
   for (const ServiceView& each : view.services) {
     if (each.phase == ServicePhase::kFailed)
       return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now);
-    if (!each.alarm.empty() && std::chrono::seconds(passed) < each.watch) is_watched = true;
+    if (!each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch) is_watched = true;
     if (!runs(each))
-      waiting = fmt::format("{} is not running after {} minutes{}", each.name, kSecondsToRun / 60,
+      waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
                             each.why.empty() ? "" : ": " + each.why);
   }
-  if (!waiting.empty()) return passed < kSecondsToRun ? AppStep{} : step_after_failure(record, waiting, view.now);
-  return is_watched ? AppStep{} : ran(record, view.now);
+  if (!waiting.empty())
+    return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now);
+  return is_watched ? AppStep{} : succeeded(record, view.now);
 }
 
-// What was too slow may run in the end. Where an alarm has judged it that counts.
+// Returns whether a version that timed out is running now. A service with an alarm stays failed.
 bool runs_after_all(const AppView& view) {
   return is_in_docker(*view.record, view.services) &&
          std::all_of(view.services.begin(), view.services.end(),
@@ -79,15 +81,15 @@ bool runs_after_all(const AppView& view) {
 
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now) {
   AppRecord failed = record;
-  if (record.phase != AppPhase::kGoingBack) {
+  if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
     failed.why = why;
     if (!record.good.version.empty() && record.good != record.target)
-      return deploy(std::move(failed), record.good, AppPhase::kGoingBack, now);
+      return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
   } else {
     failed.why += "; the rollback also failed: " + why;
   }
-  return note(std::move(failed), AppPhase::kFailed, now);
+  return set_record_phase(std::move(failed), AppPhase::kFailed, now);
 }
 
 AppStep next_step(const AppView& view) {
@@ -99,7 +101,7 @@ AppStep next_step(const AppView& view) {
     if (record.phase != AppPhase::kRemoving) record.since = view.now;
     record.request = wanted.request;
     record.phase = AppPhase::kRemoving;
-    return {view.services.empty() ? AppMove::kForget : AppMove::kRemove, std::move(record)};
+    return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
   if (!view.record || view.record->request != wanted.request) {
     AppRecord record = view.record.value_or(AppRecord{});
@@ -109,23 +111,23 @@ AppStep next_step(const AppView& view) {
     return deploy(std::move(record), {wanted.version, wanted.scales}, AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;
-  if (is_under_way(record.phase)) {
-    // The agent ended between two steps, or Docker did not answer.
+  if (is_in_progress(record.phase)) {
+    // The agent stopped between two steps, or Docker did not respond.
     if (record.deploy.empty()) {
-      if (view.now - record.since >= kSecondsToRun)
+      if (view.now - record.since >= kRolloutTimeoutSeconds)
         return step_after_failure(record, "Docker did not accept it within 10 minutes", view.now);
       return {AppMove::kDeploy, record};
     }
-    // A swarm that was formed again has none. One that Docker turned back has failed, whatever its labels say.
+    // A newly formed swarm has no services. A service that Docker rolled back has failed, whatever its labels are.
     if (view.services.empty()) return deploy(record, record.target, record.phase, view.now);
     return watch(view);
   }
-  if (record.phase == AppPhase::kFailed && runs_after_all(view)) return ran(record, view.now);
-  // It is not tried again by itself, but for a new swarm, which gets what ran in the one before.
+  if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
+  // A failed version is not retried, unless it ran before and the swarm is new.
   if (record.phase == AppPhase::kFailed && (record.good != record.target || !view.services.empty())) return {};
   const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
   if (is_in_docker(record, view.services) && !has_new_secret) return {};
-  const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kGoingBack : AppPhase::kDeploying;
+  const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
   return deploy(record, record.target, phase, view.now);
 }
 

@@ -1,5 +1,5 @@
-// What the keeper does next about one application: a pure function of what is wanted, how far it is, and how Docker's
-// services are. node/apps/applications.cpp carries it out.
+// Decides the next step for one application: a pure function of its desired state, its record and its services in
+// Docker. node/apps/deployer.h performs the step.
 #pragma once
 
 #include <cstdint>
@@ -16,27 +16,27 @@ struct AppView {
   std::optional<WantedApp> wanted;
   std::optional<AppRecord> record;
   std::vector<ServiceView> services;
-  Stamps secrets;     // as the record's parameters are now; those that are gone are missing
-  std::string alarm;  // one that goes off now, of a service's label; empty for none
+  Stamps secrets;     // current versions of the record's secrets, without deleted ones
+  std::string alarm;  // a service's alarm that is firing; may be empty
   int64_t now = 0;    // seconds since 1970
 };
 
 enum class AppMove : uint8_t {
   kNothing,
-  kDeploy,  // give `next.target` to Docker
-  kNote,    // only write `next`
-  kRemove,  // take its services away
-  kForget,  // they are gone: drop what is written down
+  kDeploy,        // submit `next.target` to Docker
+  kWriteRecord,   // only write `next`
+  kRemove,        // remove the services
+  kDeleteRecord,  // the services are gone: delete the record
 };
 
 struct AppStep {
   AppMove move = AppMove::kNothing;
-  AppRecord next;  // for kDeploy without what only the rendering tells
+  AppRecord next;  // for kDeploy, still without the results of rendering
 };
 
 AppStep next_step(const AppView& view);
 
-// What follows where the target of `record` does not run: back to the last good version, or nothing more to do.
+// Returns the step after the target of `record` has failed: a rollback to the last good version, or the phase kFailed.
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now);
 
 }  // namespace terrace::node

@@ -18,12 +18,12 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's own, where a service names none
+constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
 constexpr Duration kWatch = std::chrono::minutes(5);
-constexpr Duration kPlacing = std::chrono::seconds(30);
-constexpr size_t kMostFaults = 5;
+constexpr Duration kSchedulingGracePeriod = std::chrono::seconds(30);
+constexpr size_t kMaxErrors = 5;
 
-Duration moment(const Json& object, const char* key) {
+Duration timestamp_at(const Json& object, const char* key) {
   return aws::parse_timestamp(text_at(object, key)).value_or(Duration{0});
 }
 
@@ -33,18 +33,19 @@ std::string ports_text(const Json& port) {
   return published == 0 ? at : fmt::format("{} -> {}", published, at);
 }
 
-// Why a task is not running; empty where nothing is said. One of an update may wait for the place of the one before.
-std::string fault_of(const Json& task, Duration now) {
+// Returns Docker's reason why a task is not running, if any. During an update a task may briefly be pending until its
+// predecessor stops, which is no error.
+std::string task_error(const Json& task, Duration now) {
   const Json& status = object_at(task, "Status");
   const std::string state = text_at(status, "State");
   const std::string error = text_at(status, "Err");
-  if (state == "pending" && now - moment(task, "CreatedAt") < kPlacing) return {};
+  if (state == "pending" && now - timestamp_at(task, "CreatedAt") < kSchedulingGracePeriod) return {};
   if (!error.empty()) return error;
   const uint64_t code = number_at(object_at(status, "ContainerStatus"), "ExitCode");
   return state == "failed" ? fmt::format("exit code {}", code) : std::string();
 }
 
-// Whether a task runs the program that its service has now. Docker gives the rest of the two in different forms.
+// Returns whether a task runs its service's current program. Docker formats the other fields of the two differently.
 bool is_of(const Json& task, const Json& service_spec) {
   const Json& mine = object_at(object_at(task, "Spec"), "ContainerSpec");
   const Json& wanted = object_at(service_spec, "ContainerSpec");
@@ -69,7 +70,7 @@ class Tasks {
     }
   }
 
-  // The newest of each place: a replica's number, or a node of a service that runs on all.
+  // Returns the newest task of each replica slot, or of each node for a global service.
   std::vector<const Json*> newest() const {
     std::map<std::string, const Json*> places;
     for (const Json* each : tasks_) places.emplace(place(*each), each);
@@ -85,23 +86,23 @@ class Tasks {
   std::vector<std::string> faults(const std::string& service) const {
     std::vector<std::string> found;
     for (const Json* each : tasks_) {
-      const std::string what = fault_of(*each, now_);
-      if (what.empty() || found.size() == kMostFaults) continue;
+      const std::string error = task_error(*each, now_);
+      if (error.empty() || found.size() == kMaxErrors) continue;
       const uint64_t slot = number_at(*each, "Slot");
       const auto node = nodes_.find(text_at(*each, "NodeID"));
-      found.push_back(fmt::format("{}{}{}, {}: {}", service, slot == 0 ? "" : fmt::format(".{}", slot),
-                                  node == nodes_.end() ? "" : " on " + node->second,
-                                  aws::iso8601(moment(object_at(*each, "Status"), "Timestamp")).substr(0, 19) + "Z",
-                                  what));
+      found.push_back(
+          fmt::format("{}{}{}, {}: {}", service, slot == 0 ? "" : fmt::format(".{}", slot),
+                      node == nodes_.end() ? "" : " on " + node->second,
+                      aws::iso8601(timestamp_at(object_at(*each, "Status"), "Timestamp")).substr(0, 19) + "Z", error));
     }
     return found;
   }
-  // Those of earlier versions stay in Docker's history.
-  std::string newest_fault(const Json& spec) const {
+  // Skips the tasks of earlier versions, which stay in Docker's history.
+  std::string newest_error(const Json& spec) const {
     for (const Json* each : tasks_) {
       if (!is_of(*each, spec)) continue;
-      const std::string what = fault_of(*each, now_);
-      if (!what.empty()) return what;
+      const std::string error = task_error(*each, now_);
+      if (!error.empty()) return error;
     }
     return {};
   }
@@ -116,7 +117,7 @@ class Tasks {
   std::map<std::string, std::string> nodes_;  // names by id
 };
 
-void judge(ServiceView& view, const Json& service, const Tasks& tasks, Duration now) {
+void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Duration now) {
   const Json& spec = object_at(service, "Spec");
   const Json& update = object_at(service, "UpdateStatus");
   const std::string state = text_at(update, "State");
@@ -127,30 +128,31 @@ void judge(ServiceView& view, const Json& service, const Tasks& tasks, Duration 
   const bool ends_by_design = restart == "none" || restart == "on-failure";
   uint64_t steady = 0, done = 0, lost = 0;
   for (const Json* each : tasks.newest()) {
-    const bool is_steady = Tasks::is_running(*each) && moment(object_at(*each, "Status"), "Timestamp") + monitor <= now;
+    const bool is_steady =
+        Tasks::is_running(*each) && timestamp_at(object_at(*each, "Status"), "Timestamp") + monitor <= now;
     steady += is_steady ? 1 : 0;
-    if (!ends_by_design || takes_place(*each)) continue;
+    if (!ends_by_design || should_run(*each)) continue;
     done += Tasks::is_complete(*each) ? 1 : 0;
     const std::string end = text_at(object_at(*each, "Status"), "State");
     lost += end == "failed" || end == "rejected" ? 1 : 0;
   }
-  const std::string fault = tasks.newest_fault(object_at(spec, "TaskTemplate"));
+  const std::string error = tasks.newest_error(object_at(spec, "TaskTemplate"));
   if (state == "paused" || state.starts_with("rollback")) {
     view.phase = ServicePhase::kFailed;
-    view.why = fault.empty() ? text_at(update, "Message") : fault;
+    view.why = error.empty() ? text_at(update, "Message") : error;
     return;
   }
   if (restart == "none" && lost > 0) {
     view.phase = ServicePhase::kFailed;
-    view.why = fault;
+    view.why = error;
     return;
   }
-  // Docker begins an update a moment after it has taken it.
-  const bool is_settled = state != "updating" && moment(service, "UpdatedAt") + monitor <= now;
+  // Docker starts an update shortly after accepting it.
+  const bool is_settled = state != "updating" && timestamp_at(service, "UpdatedAt") + monitor <= now;
   if (is_settled && steady + done >= view.wanted) {
     view.phase = done > 0 && done >= view.wanted ? ServicePhase::kDone : ServicePhase::kRunning;
   } else {
-    view.why = fault;
+    view.why = error;
   }
 }
 
@@ -174,10 +176,10 @@ ServiceView view_of(const std::string& app, const Json& service, const DockerVie
   view.wanted = number_at(replicated, "Replicas");
   for (const Json* each : tasks.newest()) {
     view.running += Tasks::is_running(*each) ? 1 : 0;
-    if (view.is_global && (takes_place(*each) || Tasks::is_complete(*each))) ++view.wanted;
+    if (view.is_global && (should_run(*each) || Tasks::is_complete(*each))) ++view.wanted;
   }
   view.faults = tasks.faults(view.name);
-  judge(view, service, tasks, now);
+  set_phase(view, service, tasks, now);
   return view;
 }
 
@@ -193,7 +195,7 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
   for (const Json& service : docker.services) {
     const Json& labels = object_at(object_at(service, "Spec"), "Labels");
     const std::string app = text_at(labels, kStackLabel);
-    // Stacks that somebody deployed by hand are theirs.
+    // Stacks that were deployed by hand are not managed.
     if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(app, service, docker, now));
   }
   for (auto& [app, services] : found) {

@@ -10,7 +10,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr int kMaxDefaultDepth = 20;  // defaults within defaults
+constexpr int kMaxDepth = 20;  // of nested defaults
 
 bool is_name(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
@@ -22,7 +22,7 @@ size_t name_end(const std::string& text, size_t at) {
   return at;
 }
 
-// Where the brace closes that was opened before `at`, or npos.
+// Returns the position of the brace that closes the one opened before `at`, or npos.
 size_t closing(const std::string& text, size_t at) {
   for (int open = 1; at < text.size(); ++at) {
     if (text[at] == '{' && text[at - 1] == '$') ++open;
@@ -33,12 +33,12 @@ size_t closing(const std::string& text, size_t at) {
 
 Result<std::string, std::string> expand(const std::string& text, const Variables& variables, int depth);
 
-// What stands between the braces of ${...}.
+// Evaluates the expression inside ${...}.
 Result<std::string, std::string> value_of(const std::string& inner, const Variables& variables, int depth) {
   const size_t end = name_end(inner, 0);
   const std::string name = inner.substr(0, end);
   std::string rest = inner.substr(end);
-  const bool counts_empty = rest.starts_with(':');  // an empty value is as good as none
+  const bool counts_empty = rest.starts_with(':');  // an empty value counts as unset
   if (counts_empty) rest.erase(0, 1);
   const char how = rest.empty() ? '\0' : rest[0];
   const bool is_known_form = how == '-' || how == '+' || how == '?' || (how == '\0' && !counts_empty);
@@ -54,7 +54,7 @@ Result<std::string, std::string> value_of(const std::string& inner, const Variab
 }
 
 Result<std::string, std::string> expand(const std::string& text, const Variables& variables, int depth) {
-  if (depth > kMaxDefaultDepth) return Failure{std::string("fewer defaults within defaults")};
+  if (depth > kMaxDepth) return Failure{std::string("fewer defaults within defaults")};
   std::string result;
   size_t at = 0;
   while (at < text.size()) {
@@ -86,7 +86,7 @@ Result<std::string, std::string> expand(const std::string& text, const Variables
   return result;
 }
 
-// The text between the quotes that `line` begins with; nothing where they are not closed.
+// Returns the quoted text at the start of `line`, or nullopt if the quote is not closed.
 std::optional<std::string> between_quotes(const std::string& line) {
   const char quote = line[0];
   std::string text;
@@ -122,7 +122,7 @@ Result<Variables, std::string> read_env_file(const std::string& text, const Vari
     const std::string name(trim(line.substr(0, equals)));
     if (name.empty() || name.find_first_of(" \t'\"") != std::string::npos)
       return Failure{fmt::format("line {} is not NAME=VALUE", number)};
-    if (equals == std::string::npos) {  // passed on from the surroundings
+    if (equals == std::string::npos) {  // inherits a known variable
       if (all.contains(name)) found[name] = all[name];
       continue;
     }

@@ -1,4 +1,4 @@
-// The variables of a Compose file: ${NAME} in its texts, and the files that give them values.
+// The variables of a Compose file: ${NAME} in its strings, and the env files that set them.
 #pragma once
 
 #include <map>
@@ -10,12 +10,12 @@ namespace terrace::node {
 
 using Variables = std::map<std::string, std::string>;
 
-// The NAME=VALUE lines of an .env file, with quotes, comments and "export" as Compose reads them. A value may use
-// `known` variables and those before it. The error names the line.
+// Parses the NAME=VALUE lines of an env file, with quotes, comments and "export" as in Compose. A value may use `known`
+// variables and those of earlier lines. The error names the line.
 Result<Variables, std::string> read_env_file(const std::string& text, const Variables& known);
 
-// `text` with its variables put in: $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:+other}, ${NAME+other},
-// ${NAME:?message}, ${NAME?message}; $$ stands for $. The error names the variable without a value: "${TAG}".
+// Substitutes the variables in `text`: $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:+other},
+// ${NAME+other}, ${NAME:?message}, ${NAME?message}; $$ stands for $. The error names the unset variable: "${TAG}".
 Result<std::string, std::string> with_variables(const std::string& text, const Variables& variables);
 
 }  // namespace terrace::node

@@ -1,5 +1,5 @@
-// The autoscaling group of the workers, where its size is left to the cluster (`automatic` in worker_size): it grows
-// when tasks find no place, and gives back what nobody needs. The keeper calls it.
+// Scales the workers' Auto Scaling group if worker_size is `automatic`. The group grows when tasks stay pending, and
+// shrinks when a worker is not needed. Runs on the swarm leader.
 #pragma once
 
 #include <optional>
@@ -17,10 +17,10 @@ class WorkerGroup {
   WorkerGroup(aws::Client& client, const Clock& clock, std::string name, Log& log)
       : client_(client), clock_(clock), name_(std::move(name)), log_(log) {}
 
-  // One look: at most one change in five minutes.
-  Task<Status<std::string>> step(const DockerView& docker);
-  // What was changed last, and why; a sentence. Empty after an hour.
-  std::string news() const;
+  // Runs one reconcile pass. Changes the group at most once in five minutes.
+  Task<Status<std::string>> reconcile(const DockerView& docker);
+  // Returns a sentence about the last change and its reason, or an empty string after an hour.
+  std::string last_change() const;
 
  private:
   struct Group {
@@ -30,19 +30,19 @@ class WorkerGroup {
     uint64_t desired = 0;
   };
   Task<Result<Group, std::string>> read();
-  Task<Status<std::string>> grow(Group group, Need need);
+  Task<Status<std::string>> grow(Group group, WorkerShortage shortage);
   Task<Status<std::string>> shrink(Group group, std::string instance);
-  void changed(std::string what);
+  void changed(std::string message);
 
   aws::Client& client_;
   const Clock& clock_;
   std::string name_;
   Log& log_;
-  std::optional<Duration> looked_;  // monotonic, as all of these
+  std::optional<Duration> polled_;  // all times are monotonic
   std::optional<Duration> changed_;
-  std::string spare_;  // the worker that the others could take over from, and since when
+  std::string spare_;  // the worker whose tasks fit on the others
   Duration spare_since_{0};
-  std::string news_;
+  std::string last_change_;
 };
 
 }  // namespace terrace::node

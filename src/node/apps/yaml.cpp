@@ -20,8 +20,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kLargestFile = 1U << 20U;
-constexpr size_t kDeepest = 50;
-constexpr size_t kMostValues = 100000;  // aliases of aliases make a few lines endless
+constexpr size_t kMaxDepth = 50;
+constexpr size_t kMaxValues = 100000;  // nested aliases can expand a few lines exponentially
 
 [[noreturn]] void refuse(const YAML::Mark& mark, const std::string& what) {
   throw YAML::Exception(mark, what);
@@ -61,7 +61,7 @@ class Builder final : public YAML::EventHandler {
     Json value;
     size_t count = 1;
     std::optional<std::string> key = {};  // of a mapping, whose value comes next
-    std::vector<Json> merged = {};        // what << brings in
+    std::vector<Json> merged = {};        // values of the merge key <<
   };
   struct Anchored {
     Json value;
@@ -69,13 +69,13 @@ class Builder final : public YAML::EventHandler {
   };
 
   void begin(const YAML::Mark& mark, YAML::anchor_t anchor, Json value) {
-    if (frames_.size() >= kDeepest) refuse(mark, fmt::format("values are nested more than {} levels deep", kDeepest));
+    if (frames_.size() >= kMaxDepth) refuse(mark, fmt::format("values are nested more than {} levels deep", kMaxDepth));
     frames_.push_back({mark, anchor, std::move(value)});
   }
   void end() {
     Frame frame = std::move(frames_.back());
     frames_.pop_back();
-    // What is written out counts more than what is merged.
+    // Explicit keys override merged ones.
     for (const Json& each : frame.merged) {
       if (!each.is_object()) refuse(frame.mark, "<< takes a mapping");
       for (const auto& [key, value] : each.items()) {
@@ -95,8 +95,8 @@ class Builder final : public YAML::EventHandler {
     }
     Frame& frame = frames_.back();
     frame.count += count;
-    if (frame.count > kMostValues)
-      refuse(mark, fmt::format("the file has more than {} values with its aliases written out", kMostValues));
+    if (frame.count > kMaxValues)
+      refuse(mark, fmt::format("the file has more than {} values with its aliases written out", kMaxValues));
     if (frame.value.is_array()) {
       frame.value.push_back(std::move(value));
     } else if (!frame.key) {
@@ -119,7 +119,7 @@ class Builder final : public YAML::EventHandler {
   std::map<YAML::anchor_t, Anchored> anchors_;
 };
 
-// What editors don't show and the parser does not name; empty for anything else.
+// Returns a hint about invisible characters that the parser's error does not name, or an empty string.
 std::string hidden_cause(const std::string& text) {
   std::istringstream lines(text);
   std::string line;
@@ -143,7 +143,7 @@ Result<Json, std::string> read_yaml(const std::string& text) {
   const bool is_wide = text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF");  // UTF-16, which the parser reads
   if (!is_wide && to_utf8(text) != text)
     return Failure{std::string("the file is not in UTF-8. Save it with that encoding")};
-  // yaml-cpp reports by exceptions; they end here.
+  // yaml-cpp throws on errors. No exception leaves this function.
   try {
     const bool ends_by_returns = !is_wide && text.find('\n') == std::string::npos;  // as on old Macs
     std::string plain = text;

@@ -1,5 +1,5 @@
-// A Compose file's YAML as JSON. Every scalar becomes text, as it was written: which of them are numbers is a matter of
-// the key (node/apps/compose.h), so that 1.10 stays a version and 0440 a mode.
+// Converts a Compose file's YAML to JSON. Every scalar becomes a string, exactly as written. The key decides later
+// which are numbers (node/apps/compose.h), so that 1.10 stays a version and 0440 a file mode.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace terrace::node {
 
-// One document with its aliases and merges written out. The error names the place: "line 3, column 5: ...".
+// Parses one document and expands its aliases and merge keys. The error has the location: "line 3, column 5: ...".
 Result<nlohmann::json, std::string> read_yaml(const std::string& text);
 
 }  // namespace terrace::node

@@ -10,9 +10,9 @@
 #include "base/text.h"
 #include "node/boot/hooks.h"
 #include "node/boot/ignition.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
+#include "node/runtime/background_task.h"
 #include "node/runtime/bucket_store.h"
-#include "node/runtime/duty.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::node {
@@ -62,7 +62,8 @@ Task<Status<std::string>> ApplicationSync::write_key() {
   const std::string service = "ssm";
   const std::string operation = "GetParameter";
   const aws::ApiResult found = co_await parts_.client.call(service, operation, std::move(params));
-  if (!found.ok()) co_return Failure{"the deploy key, parameter " + source_.parameter + ": " + words_of(found.error())};
+  if (!found.ok())
+    co_return Failure{"the deploy key, parameter " + source_.parameter + ": " + error_message(found.error())};
   std::string key = text_at(object_at(*found, "Parameter"), "Value");
   if (!key.ends_with('\n')) key += '\n';
   const Status<FileError> written = parts_.files.write_atomic(source_.state + "/deploy-key", key, 0600);
@@ -99,7 +100,7 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_objects() {
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult listed = co_await parts_.client.call_all(service, operation, std::move(params));
-  if (!listed.ok()) co_return Failure{words_of(listed.error())};
+  if (!listed.ok()) co_return Failure{error_message(listed.error())};
   objects_.clear();
   std::string identity;
   for (const Json& object : list_at(*listed, "Contents")) {
@@ -203,7 +204,7 @@ Task<Result<std::string, std::string>> ApplicationSync::step() {
 
 Task<void> ApplicationSync::keep() {
   while (true) {
-    const Result<std::string, std::string> done = co_await caught(step());
+    const Result<std::string, std::string> done = co_await catch_exceptions(step());
     const std::string problem = done.ok() ? "" : done.error();
     if (!problem.empty() && problem != problem_)
       parts_.log.write(LogLevel::kWarn, problem + "; the last good version stays");

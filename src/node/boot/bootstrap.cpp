@@ -9,8 +9,8 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/boot/hooks.h"
+#include "node/runtime/background_task.h"
 #include "node/runtime/bucket_store.h"
-#include "node/runtime/duty.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::node {
@@ -376,7 +376,7 @@ Task<void> Bootstrap::end_unit(std::string unit) {
 Task<void> Bootstrap::apply_after_boot() {
   const bool whole = !applied_.version.empty() && applied_.unsettled.empty();
   if (whole && applied_.boot == boot_identity(effects_.files)) co_return;
-  const Status<std::string> done = co_await caught(apply());
+  const Status<std::string> done = co_await catch_exceptions(apply());
   if (!done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + done.error());
 }
 
@@ -408,13 +408,13 @@ Task<std::string> Bootstrap::asked_for() {
 }
 
 Task<void> Bootstrap::follow() {
-  const Status<std::string> settled = co_await caught(settle());
+  const Status<std::string> settled = co_await catch_exceptions(settle());
   if (!settled.ok()) note(settled.error());
   std::string complaint;  // the last one
   while (true) {
     Duration pause = kMarkerPause + std::chrono::duration_cast<Duration>(kMarkerPause * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
-    const Status<std::string> done = co_await caught(look());
+    const Status<std::string> done = co_await catch_exceptions(look());
     const std::string say = done.ok() ? "" : done.error();
     if (say != complaint && !done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + say);
     complaint = say;

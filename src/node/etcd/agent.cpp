@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "node/etcd/documents.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -30,7 +30,7 @@ EtcdAgent::EtcdAgent(const AgentEffects& effects, Policy policy, Identity me)
 
 Task<void> EtcdAgent::run() {
   while (!ended_) {
-    const Status<std::string> stepped = co_await caught(round());
+    const Status<std::string> stepped = co_await catch_exceptions(round());
     if (!stepped.ok()) failed(stepped.error());
     const Action action = action_;
     Duration pause = kAfterStep;
@@ -147,7 +147,8 @@ Task<void> EtcdAgent::read_reports() {
     for (const Instance& instance : view_.group->instances) asked.insert(report_key(instance.id));
   TaskGroup group(effects_.loop);
   for (const std::string& each : *keys)
-    if (each != mine && (!view_.marker || asked.contains(each))) group.add(contained(effects_.log, read_report(each)));
+    if (each != mine && (!view_.marker || asked.contains(each)))
+      group.add(log_exceptions(effects_.log, read_report(each)));
   co_await group.join();
 }
 
@@ -200,7 +201,7 @@ Task<void> EtcdAgent::observe_etcd() {
     for (const auto& [address, endpoint] : known_) endpoints.insert(endpoint);
     endpoints.erase(own);
     TaskGroup group(effects_.loop);
-    for (const std::string& endpoint : endpoints) group.add(contained(effects_.log, ask_for_members(endpoint)));
+    for (const std::string& endpoint : endpoints) group.add(log_exceptions(effects_.log, ask_for_members(endpoint)));
     co_await group.join();
   }
   if (!view_.cluster) co_return;
@@ -209,7 +210,7 @@ Task<void> EtcdAgent::observe_etcd() {
   for (size_t i = 0; i < view_.cluster->members.size(); ++i) {
     const std::string& address = view_.cluster->members[i].address;
     known_[address] = client_endpoint(address);
-    group.add(contained(effects_.log, ask_for_health(i)));
+    group.add(log_exceptions(effects_.log, ask_for_health(i)));
   }
   co_await group.join();
 }

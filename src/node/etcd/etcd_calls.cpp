@@ -18,7 +18,7 @@ constexpr size_t kLargestHead = 1U << 16U;
 
 // Names of frames and flags are nghttp2's.
 struct Frame {
-  size_t length = 0;  // with its head
+  size_t length = 0;  // including the header
   uint8_t type = 0;
   uint8_t flags = 0;
   uint32_t stream = 0;
@@ -30,7 +30,7 @@ uint32_t number_in(std::string_view bytes) {
   return number;
 }
 
-// Nothing where not even its head is there.
+// Returns nullopt if the frame header is incomplete.
 std::optional<Frame> frame_at(std::string_view bytes) {
   if (bytes.size() < kFrameHead) return std::nullopt;
   Frame frame;
@@ -52,7 +52,7 @@ std::string frame_of(uint8_t type, uint8_t flags, uint32_t stream, const std::st
          bytes_of(stream, 4) + content;
 }
 
-// A header as a literal that no table keeps (RFC 7541, 6.2.2); shorter than 127 bytes each.
+// Encodes a header as a literal without indexing (RFC 7541, 6.2.2). Name and value must be shorter than 127 bytes.
 std::string literal(std::string_view name, std::string_view value) {
   std::string bytes(1, '\0');
   bytes += static_cast<char>(name.size());
@@ -66,7 +66,7 @@ constexpr const char* kWhy = "this endpoint is for applications: run it on a mem
 }  // namespace
 
 bool is_for_applications(std::string_view path) {
-  // The gateway would make another path of these.
+  // The gateway would normalize these to a different path.
   if (path.find("..") != std::string_view::npos || path.find('%') != std::string_view::npos ||
       path.find("//") != std::string_view::npos)
     return false;
@@ -108,13 +108,13 @@ std::optional<std::string> take_frames(std::string* bytes) {
 }
 
 struct EtcdCalls::Reader {
-  std::string rest;  // what has come and is not whole yet
+  std::string rest;  // received bytes that are still incomplete
   bool begun = false;
   bool grpc = false;
-  bool passed_head = false;  // of HTTP/1.1: one request a connection
-  bool refused = false;
-  uint32_t stream = 0;  // of the call that is refused
-  std::string block;    // of headers, until it is whole
+  bool passed_head = false;  // HTTP/1.1 gets one request per connection
+  bool rejected = false;
+  uint32_t stream = 0;  // of the rejected call
+  std::string block;    // an incomplete header block
   std::unique_ptr<nghttp2_hd_inflater, void (*)(nghttp2_hd_inflater*)> table{nullptr, &nghttp2_hd_inflate_del};
 
   Reader() {
@@ -122,7 +122,7 @@ struct EtcdCalls::Reader {
     if (nghttp2_hd_inflate_new(&made) == 0) table.reset(made);
   }
 
-  // The method that a block of headers asks for; empty for trailers, nothing where it cannot be read.
+  // Returns the method in a header block: an empty string for trailers, nullopt if the block is invalid.
   std::optional<std::string> path_in(const std::string& headers) const {
     std::string path;
     const auto* next = reinterpret_cast<const uint8_t*>(headers.data());
@@ -145,7 +145,7 @@ struct EtcdCalls::Reader {
     return path;
   }
 
-  // Without what surrounds the headers in their first frame (RFC 9113, 6.2).
+  // Returns the header block fragment, without padding and priority (RFC 9113, 6.2).
   static std::string_view fragment_of(const Frame& frame, std::string_view content) {
     if (frame.type != NGHTTP2_HEADERS) return content;
     size_t padding = 0;
@@ -158,7 +158,7 @@ struct EtcdCalls::Reader {
     return content;
   }
 
-  // Whether the frame may go on. One that holds a part of a call's headers counts for the whole.
+  // Returns whether the frame can be forwarded. The frames of one header block are accepted or rejected together.
   bool allows(const Frame& frame, std::string_view content) {
     const bool is_headers = frame.type == NGHTTP2_HEADERS || frame.type == NGHTTP2_CONTINUATION;
     if (!is_headers) return true;
@@ -170,21 +170,21 @@ struct EtcdCalls::Reader {
   }
 
   std::string take_grpc() {
-    size_t at = 0;       // how far it has been looked at
-    size_t allowed = 0;  // headers go on when they are whole
+    size_t at = 0;       // end of the parsed bytes
+    size_t allowed = 0;  // headers are forwarded only when complete
     while (const std::optional<Frame> frame = frame_at(std::string_view(rest).substr(at))) {
-      if (frame->length > kLargestFrame) refused = true;
-      if (refused || rest.size() - at < frame->length) break;
+      if (frame->length > kLargestFrame) rejected = true;
+      if (rejected || rest.size() - at < frame->length) break;
       const std::string_view content = std::string_view(rest).substr(at + kFrameHead, frame->length - kFrameHead);
       if (!allows(*frame, content)) {
-        refused = true;
+        rejected = true;
         stream = frame->stream;
         break;
       }
       at += frame->length;
       if (block.empty()) allowed = at;
     }
-    // A call whose headers are not whole yet is read again from its beginning.
+    // Incomplete headers are parsed again from their start.
     block.clear();
     std::string out = rest.substr(0, allowed);
     rest.erase(0, allowed);
@@ -196,16 +196,16 @@ struct EtcdCalls::Reader {
     const size_t end = rest.find("\r\n\r\n");
     const size_t line = rest.find("\r\n");
     if (end == std::string::npos) {
-      refused = rest.size() > kLargestHead;
+      rejected = rest.size() > kLargestHead;
       return {};
     }
     const size_t space = rest.find(' ');
     const size_t after = rest.find(' ', space == std::string::npos ? space : space + 1);
     const bool is_request = space < line && after < line;
-    refused = !is_request || !is_for_applications(std::string_view(rest).substr(space + 1, after - space - 1));
-    if (refused) return {};
+    rejected = !is_request || !is_for_applications(std::string_view(rest).substr(space + 1, after - space - 1));
+    if (rejected) return {};
     passed_head = true;
-    // A next request comes by a connection of its own.
+    // Makes the client open a new connection for its next request.
     rest.insert(line + 2, "Connection: close\r\n");
     return std::exchange(rest, {});
   }
@@ -216,7 +216,7 @@ EtcdCalls::~EtcdCalls() = default;
 
 std::string EtcdCalls::take(std::string_view bytes) {
   Reader& reader = *reader_;
-  if (reader.refused) return {};
+  if (reader.rejected) return {};
   reader.rest += bytes;
   std::string out;
   if (!reader.begun) {
@@ -235,8 +235,8 @@ bool EtcdCalls::is_grpc() const {
   return reader_->grpc;
 }
 
-std::optional<std::string> EtcdCalls::refusal(bool begun) const {
-  if (!reader_->refused) return std::nullopt;
+std::optional<std::string> EtcdCalls::rejection(bool begun) const {
+  if (!reader_->rejected) return std::nullopt;
   if (!reader_->grpc) {
     const std::string body = fmt::format("{{\"code\":7,\"message\":\"{}\"}}\n", "this endpoint is for applications");
     return fmt::format(

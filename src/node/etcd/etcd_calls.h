@@ -1,5 +1,5 @@
-// What passes through the endpoint for etcd on a node that is no member. Whoever is on that node may use it, so it
-// carries what applications need and no administration of the cluster. The forwarder reads each connection with it.
+// Filters the requests to the local etcd endpoint of a node that is not a member. Any process on the node can use that
+// endpoint, so it allows application calls and rejects cluster administration.
 #pragma once
 
 #include <memory>
@@ -9,13 +9,14 @@
 
 namespace terrace::node {
 
-// Whether the endpoint carries it: a gRPC method as "/etcdserverpb.KV/Range", or a path of the JSON gateway.
+// Returns whether a gRPC method, such as "/etcdserverpb.KV/Range", or a path of the JSON gateway is allowed.
 bool is_for_applications(std::string_view path);
 
-// The whole frames at the beginning of `bytes`, which lose them (RFC 9113). The error of too large a one is nothing.
+// Removes the complete HTTP/2 frames (RFC 9113) from the start of `bytes` and returns them. Returns nullopt if a frame
+// is too large.
 std::optional<std::string> take_frames(std::string* bytes);
 
-// What a client sends on one connection, by HTTP/2 (gRPC) or HTTP/1.1 (JSON), as it comes.
+// Parses the bytes that a client sends on one connection, as HTTP/2 (gRPC) or HTTP/1.1 (JSON).
 class EtcdCalls {
  public:
   EtcdCalls();
@@ -23,11 +24,12 @@ class EtcdCalls {
   EtcdCalls(const EtcdCalls&) = delete;
   EtcdCalls& operator=(const EtcdCalls&) = delete;
 
-  // Takes what has come, and gives what may go on now: it ends before a call that is refused.
+  // Consumes received bytes and returns those that can be forwarded now. Stops before a rejected call.
   std::string take(std::string_view bytes);
   bool is_grpc() const;
-  // The bytes to answer with and end, where a call was refused. `begun`: the client has had bytes of a member before.
-  std::optional<std::string> refusal(bool begun) const;
+  // Returns the final response to a rejected call, or nullopt if none was rejected. `begun` means that the client has
+  // already received bytes from a member.
+  std::optional<std::string> rejection(bool begun) const;
 
  private:
   struct Reader;

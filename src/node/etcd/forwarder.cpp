@@ -1,18 +1,18 @@
 #include "node/etcd/forwarder.h"
 
 #include "node/etcd/etcd_calls.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
 namespace {
 
 constexpr int kClientPort = 2379;
-constexpr Duration kConnecting = std::chrono::seconds(1);
-constexpr Duration kHandshake = std::chrono::seconds(3);
-constexpr Duration kIdle = std::chrono::hours(24);  // a watch may be silent for long
-constexpr Duration kWriting = std::chrono::minutes(1);
-constexpr Duration kLingering = std::chrono::seconds(2);
+constexpr Duration kMemberConnectTimeout = std::chrono::seconds(1);
+constexpr Duration kHandshakeTimeout = std::chrono::seconds(3);
+constexpr Duration kIdleTimeout = std::chrono::hours(24);  // a watch can be idle for a long time
+constexpr Duration kWriteTimeout = std::chrono::minutes(1);
+constexpr Duration kLingerTimeout = std::chrono::seconds(2);
 constexpr Duration kAfterFailure = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -34,7 +34,7 @@ Task<void> Forwarder::serve() {
       co_await loop_.sleep(kAfterFailure);
       continue;
     }
-    loop_.spawn(contained(log_, carry(std::move(client))));
+    loop_.spawn(log_exceptions(log_, carry(std::move(client))));
   }
 }
 
@@ -42,38 +42,39 @@ Task<std::shared_ptr<Stream>> Forwarder::reach(std::string protocol) {
   const std::vector<std::string> addresses = addresses_();
   for (const std::string& address : addresses) {
     SocketAddress to{address, kClientPort};
-    Result<std::unique_ptr<Stream>, std::string> connected = co_await connect_stream(readiness_, to, kConnecting);
+    Result<std::unique_ptr<Stream>, std::string> connected =
+        co_await connect_stream(readiness_, to, kMemberConnectTimeout);
     if (!connected.ok()) continue;
     std::shared_ptr<Stream> stream = std::move(*connected);
-    const Status<std::string> secured = co_await stream->secure(tls_, address, protocol, kHandshake);
+    const Status<std::string> secured = co_await stream->secure(tls_, address, protocol, kHandshakeTimeout);
     if (secured.ok()) co_return stream;
     log_.write(LogLevel::kWarn, "a member cannot be used: " + secured.error());
   }
   co_return nullptr;
 }
 
-// One client's connection, and the member that it was carried to.
+// A client's connection, and the member that it is forwarded to.
 struct Forwarder::Connection {
   std::shared_ptr<Stream> client;
   std::shared_ptr<Stream> member;
   EtcdCalls calls;
-  bool answered = false;  // the client has had something from the member
+  bool has_responded = false;  // the client has received bytes from the member
 };
 
 Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
   auto connection = std::make_shared<Connection>();
   connection->client = std::move(client);
   std::string first;
-  while (first.empty() && !connection->calls.refusal(false)) {
-    const Result<std::string, std::string> piece = co_await connection->client->read(kIdle);
+  while (first.empty() && !connection->calls.rejection(false)) {
+    const Result<std::string, std::string> piece = co_await connection->client->read(kIdleTimeout);
     if (!piece.ok() || piece->empty()) co_return;
     first = connection->calls.take(*piece);
   }
   if (first.empty()) {
-    co_await refuse(connection);
+    co_await reject(connection);
     co_return;
   }
-  // etcd's server tells gRPC from JSON by the protocol that TLS settles, and the client's first bytes say which it is.
+  // etcd distinguishes gRPC from JSON by ALPN. The client's first bytes show which protocol to request.
   std::string protocol = connection->calls.is_grpc() ? "h2" : "http/1.1";
   connection->member = co_await reach(protocol);
   if (connection->member == nullptr) {
@@ -82,34 +83,34 @@ Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
     co_return;
   }
   ++connections_;
-  const Status<std::string> passed = co_await connection->member->write(first, kWriting);
+  const Status<std::string> passed = co_await connection->member->write(first, kWriteTimeout);
   if (!passed.ok()) co_return;
-  loop_.spawn(contained(log_, answer(connection)));
-  co_await ask(connection);
+  loop_.spawn(log_exceptions(log_, forward_responses(connection)));
+  co_await forward_requests(connection);
 }
 
-// From the client to the member, until a call is none of an application's.
-Task<void> Forwarder::ask(std::shared_ptr<Connection> connection) {
-  while (!connection->calls.refusal(false)) {
-    const Result<std::string, std::string> piece = co_await connection->client->read(kIdle);
+// Copies from the client to the member, until a call is rejected.
+Task<void> Forwarder::forward_requests(std::shared_ptr<Connection> connection) {
+  while (!connection->calls.rejection(false)) {
+    const Result<std::string, std::string> piece = co_await connection->client->read(kIdleTimeout);
     if (!piece.ok()) break;
     if (piece->empty()) {
       connection->member->finish();
       co_return;
     }
     const std::string allowed = connection->calls.take(*piece);
-    const Status<std::string> passed = co_await connection->member->write(allowed, kWriting);
+    const Status<std::string> passed = co_await connection->member->write(allowed, kWriteTimeout);
     if (!passed.ok()) break;
   }
-  connection->member->abort();  // answer() then tells the client why, or ends it
+  connection->member->abort();  // forward_responses() then sends the rejection or closes the client
 }
 
-// From the member to the client, by whole frames: a refusal goes between two.
-Task<void> Forwarder::answer(std::shared_ptr<Connection> connection) {
+// Copies whole frames from the member to the client, so that a rejection never lands inside a frame.
+Task<void> Forwarder::forward_responses(std::shared_ptr<Connection> connection) {
   std::string rest;
   bool whole = false;
   while (true) {
-    const Result<std::string, std::string> piece = co_await connection->member->read(kIdle);
+    const Result<std::string, std::string> piece = co_await connection->member->read(kIdleTimeout);
     whole = piece.ok() && piece->empty();
     if (!piece.ok() || piece->empty()) break;
     rest += *piece;
@@ -119,12 +120,12 @@ Task<void> Forwarder::answer(std::shared_ptr<Connection> connection) {
       ready = take_frames(&rest);
     }
     if (!ready) break;
-    connection->answered = connection->answered || !ready->empty();
-    const Status<std::string> passed = co_await connection->client->write(*ready, kWriting);
+    connection->has_responded = connection->has_responded || !ready->empty();
+    const Status<std::string> passed = co_await connection->client->write(*ready, kWriteTimeout);
     if (!passed.ok()) break;
   }
-  if (connection->calls.refusal(false)) {
-    co_await refuse(connection);
+  if (connection->calls.rejection(false)) {
+    co_await reject(connection);
   } else if (whole) {
     connection->client->finish();
   } else {
@@ -133,13 +134,13 @@ Task<void> Forwarder::answer(std::shared_ptr<Connection> connection) {
   }
 }
 
-Task<void> Forwarder::refuse(std::shared_ptr<Connection> connection) {
-  const std::string words = connection->calls.refusal(connection->answered).value_or("");
-  const Status<std::string> told = co_await connection->client->write(words, kWriting);
+Task<void> Forwarder::reject(std::shared_ptr<Connection> connection) {
+  const std::string rejection = connection->calls.rejection(connection->has_responded).value_or("");
+  const Status<std::string> sent = co_await connection->client->write(rejection, kWriteTimeout);
   connection->client->finish();
-  // What the client still sends is read, or its end would overtake the words.
-  Result<std::string, std::string> piece = co_await connection->client->read(kLingering);
-  while (told.ok() && piece.ok() && !piece->empty()) piece = co_await connection->client->read(kLingering);
+  // Drains the client's remaining bytes. Otherwise a TCP reset could overtake the rejection.
+  Result<std::string, std::string> piece = co_await connection->client->read(kLingerTimeout);
+  while (sent.ok() && piece.ok() && !piece->empty()) piece = co_await connection->client->read(kLingerTimeout);
 }
 
 }  // namespace terrace::node

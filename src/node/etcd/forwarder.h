@@ -29,9 +29,9 @@ class Forwarder {
   Task<void> carry(std::shared_ptr<Stream> client);
   Task<std::shared_ptr<Stream>> reach(std::string protocol);
   struct Connection;
-  Task<void> ask(std::shared_ptr<Connection> connection);
-  Task<void> answer(std::shared_ptr<Connection> connection);
-  Task<void> refuse(std::shared_ptr<Connection> connection);
+  Task<void> forward_requests(std::shared_ptr<Connection> connection);
+  Task<void> forward_responses(std::shared_ptr<Connection> connection);
+  Task<void> reject(std::shared_ptr<Connection> connection);
 
   Loop& loop_;
   Readiness& readiness_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/etcd/documents.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -53,7 +53,7 @@ Task<void> MemberList::refresh() {
 
 Task<void> MemberList::follow() {
   while (true) {
-    const Status<std::string> done = co_await caught(refresh());
+    const Status<std::string> done = co_await catch_exceptions(refresh());
     if (!done.ok()) reached_ = false;
     co_await loop_.sleep(kMembersLook);
   }

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 #include "base/json_fields.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::node {
@@ -274,7 +274,7 @@ Task<void> RebootLock::round() {
 Task<void> RebootLock::keep() {
   std::string said;
   while (true) {
-    const Status<std::string> done = co_await caught(round());
+    const Status<std::string> done = co_await catch_exceptions(round());
     if (!done.ok()) problem_ = done.error();
     if (!problem_.empty() && problem_ != said) parts_.log.write(LogLevel::kWarn, "the reboot lock: " + problem_);
     said = problem_;

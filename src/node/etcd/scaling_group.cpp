@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -23,7 +23,7 @@ Task<Status<std::string>> ScalingGroup::learn_addresses(std::vector<std::string>
   const std::string service = "ec2";
   const std::string operation = "DescribeInstances";
   const aws::ApiResult answer = co_await client_.call_all(service, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   for (const Json& reservation : list_at(*answer, "Reservations")) {
     for (const Json& instance : list_at(reservation, "Instances")) {
       const std::string address = text_at(instance, "PrivateIpAddress");
@@ -37,7 +37,7 @@ Task<Result<GroupView, std::string>> ScalingGroup::list() {
   Json params{{"AutoScalingGroupNames", Json::array({name_})}};
   const std::string operation = "DescribeAutoScalingGroups";
   const aws::ApiResult answer = co_await client_.call(kAutoscaling, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   const Json& groups = list_at(*answer, "AutoScalingGroups");
   if (groups.empty()) co_return Failure{fmt::format("there is no autoscaling group {}", name_)};
   GroupView view;
@@ -77,7 +77,7 @@ Task<Status<std::string>> ScalingGroup::release() {
   Json params{{"AutoScalingGroupName", name_}};
   const std::string describe = "DescribeLifecycleHooks";
   const aws::ApiResult hooks = co_await client_.call(kAutoscaling, describe, std::move(params));
-  if (!hooks.ok()) co_return Failure{words_of(hooks.error())};
+  if (!hooks.ok()) co_return Failure{error_message(hooks.error())};
   for (const Json& hook : list_at(*hooks, "LifecycleHooks")) {
     if (text_at(hook, "LifecycleTransition") != "autoscaling:EC2_INSTANCE_TERMINATING") continue;
     Json completion{{"AutoScalingGroupName", name_},
@@ -88,7 +88,7 @@ Task<Status<std::string>> ScalingGroup::release() {
     const aws::ApiResult done = co_await client_.call(kAutoscaling, complete, std::move(completion));
     // "No active Lifecycle Action found": it has been completed, or has run out.
     const bool over = !done.ok() && done.error().code == "ValidationError";
-    if (!done.ok() && !over) co_return Failure{words_of(done.error())};
+    if (!done.ok() && !over) co_return Failure{error_message(done.error())};
   }
   co_return Status<std::string>();
 }

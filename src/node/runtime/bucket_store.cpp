@@ -2,7 +2,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -29,7 +29,7 @@ Task<Result<std::optional<StoredObject>, std::string>> BucketStore::get(std::str
     // A bucket that is not there is a fault, not an absent object.
     const bool absent = answer.error().code == "NoSuchKey";
     if (absent) co_return Answer(std::optional<StoredObject>());
-    co_return Answer(Failure{words_of(answer.error())});
+    co_return Answer(Failure{error_message(answer.error())});
   }
   StoredObject object;
   object.content = base64_decode(text_at(*answer, "Body")).value_or("");
@@ -49,7 +49,7 @@ Task<Result<bool, std::string>> BucketStore::write(std::string key, std::string 
   const std::string& code = answer.error().code;
   const bool condition = code == "PreconditionFailed" || code == "ConditionalRequestConflict";
   if (!header.empty() && (condition || code == "NoSuchKey")) co_return false;
-  co_return Failure{words_of(answer.error())};
+  co_return Failure{error_message(answer.error())};
 }
 
 Task<Status<std::string>> BucketStore::put(std::string key, std::string content) {
@@ -75,7 +75,7 @@ Task<Status<std::string>> BucketStore::put_file(std::string key, std::string pat
   options.body_file = std::move(path);
   options.body_sha256 = std::move(sha256);
   const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   co_return Status<std::string>();
 }
 
@@ -93,7 +93,7 @@ Task<Status<std::string>> BucketStore::get_file(std::string key, FileSystem& fil
     if (written.ok()) written = (*file)->append(bytes);
   };
   const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   if (!written.ok()) co_return Failure{written.error().message};
   co_return Status<std::string>();
 }
@@ -113,7 +113,7 @@ Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list(std::stri
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult answer = co_await client_.call_all(service, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   std::vector<ListedObject> objects;
   for (const Json& each : list_at(*answer, "Contents")) {
     const std::string storage_class = text_at(each, "StorageClass");
@@ -128,7 +128,7 @@ Task<Status<std::string>> BucketStore::erase(std::string key) {
   const std::string service = "s3";
   const std::string operation = "DeleteObject";
   const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   co_return Status<std::string>();
 }
 

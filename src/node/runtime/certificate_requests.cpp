@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -52,7 +52,7 @@ Task<Status<std::string>> CertificateRequester::ask() {
     const std::string operation = "GetCallerIdentity";
     Json nothing = Json::object();
     const aws::ApiResult answer = co_await client_.call(service, operation, std::move(nothing));
-    if (!answer.ok()) co_return Failure{words_of(answer.error())};
+    if (!answer.ok()) co_return Failure{error_message(answer.error())};
     const std::string user = text_at(*answer, "UserId");
     role_id_ = user.substr(0, user.find(':'));
   }
@@ -86,7 +86,7 @@ Task<Result<bool, std::string>> CertificateSigner::is_ours(std::string instance)
   const std::string service = "ec2";
   const std::string operation = "DescribeInstances";
   const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  if (!answer.ok()) co_return Failure{error_message(answer.error())};
   co_return !list_at(*answer, "Reservations").empty();
 }
 

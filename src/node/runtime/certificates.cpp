@@ -4,7 +4,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
+#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -128,7 +128,7 @@ Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::st
       if (published && clock.wall() - *published >= kChangeLasts) authority->end_change();
       co_return authority;
     }
-    if (answer.error().code != "ParameterNotFound" || !make || made) co_return Failure{words_of(answer.error())};
+    if (answer.error().code != "ParameterNotFound" || !make || made) co_return Failure{error_message(answer.error())};
     Result<std::string, std::string> text = make_authority(cluster, clock, random);
     if (!text.ok()) co_return Failure{text.error()};
     Json creation{{"Name", name},
@@ -138,7 +138,8 @@ Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::st
                   {"Value", std::move(*text)}};
     const aws::ApiResult created = co_await client.call(service, put, std::move(creation));
     // Another node may have been first: what counts is what stands there then.
-    if (!created.ok() && created.error().code != "ParameterAlreadyExists") co_return Failure{words_of(created.error())};
+    if (!created.ok() && created.error().code != "ParameterAlreadyExists")
+      co_return Failure{error_message(created.error())};
   }
 }
 

@@ -2,8 +2,8 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_words.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/api_error.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -13,11 +13,11 @@ Task<Status<std::string>> ImageAges::read() {
     params["AutoScalingGroupNames"].push_back(cluster_ + "-" + role);
   const std::string service = "autoscaling";
   const std::string operation = "DescribeAutoScalingGroups";
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
-  if (!answer.ok()) co_return Failure{words_of(answer.error())};
+  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
+  if (!response.ok()) co_return Failure{error_message(response.error())};
   std::map<std::string, std::string> launched;  // by role
   nlohmann::json filter{{"Name", "image-id"}};
-  for (const nlohmann::json& group : list_at(*answer, "AutoScalingGroups")) {
+  for (const nlohmann::json& group : list_at(*response, "AutoScalingGroups")) {
     for (const nlohmann::json& tag : list_at(group, "Tags")) {
       if (text_at(tag, "Key") != "LaunchImage") continue;
       launched[text_at(group, "AutoScalingGroupName").substr(cluster_.size() + 1)] = text_at(tag, "Value");
@@ -28,12 +28,12 @@ Task<Status<std::string>> ImageAges::read() {
     created_.clear();
     co_return Status<std::string>();
   }
-  // By a filter: an image that is gone is no error then.
+  // With a filter, a deregistered image is not an error.
   nlohmann::json query{{"Filters", nlohmann::json::array({std::move(filter)})}, {"IncludeDeprecated", true}};
   const std::string ec2 = "ec2";
   const std::string describe = "DescribeImages";
   const aws::ApiResult images = co_await client_.call(ec2, describe, std::move(query));
-  if (!images.ok()) co_return Failure{words_of(images.error())};
+  if (!images.ok()) co_return Failure{error_message(images.error())};
   created_.clear();
   for (const auto& [role, id] : launched) {
     std::optional<Duration>& created = created_[role];
@@ -46,8 +46,8 @@ Task<Status<std::string>> ImageAges::read() {
 
 Task<void> ImageAges::poll() {
   while (true) {
-    const Status<std::string> done = co_await caught(read());
-    complaints_.check("reading the age of the images", done);
+    const Status<std::string> done = co_await catch_exceptions(read());
+    warnings_.check("reading the age of the images", done);
     Duration pause = std::chrono::minutes(done.ok() ? 60 : 5);
     co_await loop_.sleep(pause);
   }

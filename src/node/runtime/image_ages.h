@@ -1,4 +1,4 @@
-// When the images that the cluster's groups launch were created, for a metric. Each etcd node has one.
+// Provides the creation times of the images that the cluster's groups launch, for a metric. Runs on each etcd node.
 #pragma once
 
 #include <map>
@@ -8,18 +8,18 @@
 #include "aws/client.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "node/runtime/complaints.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
 class ImageAges {
  public:
   ImageAges(Loop& loop, aws::Client& client, std::string cluster, Log& log)
-      : loop_(loop), client_(client), cluster_(std::move(cluster)), complaints_(log) {}
+      : loop_(loop), client_(client), cluster_(std::move(cluster)), warnings_(log) {}
 
-  // Reads the groups' tag LaunchImage, and those images, once an hour, for as long as this lives.
+  // Reads the groups' LaunchImage tags and those images once an hour, until this object is destroyed.
   Task<void> poll();
-  // Wall time by role; empty for an image that was withdrawn. A group without the tag is missing.
+  // Returns wall times by role: nullopt for a deregistered image, and no entry for a group without the tag.
   const std::map<std::string, std::optional<Duration>>& created() const { return created_; }
 
  private:
@@ -28,7 +28,7 @@ class ImageAges {
   Loop& loop_;
   aws::Client& client_;
   std::string cluster_;
-  Complaints complaints_;
+  WarnOnce warnings_;
   std::map<std::string, std::optional<Duration>> created_;
 };
 

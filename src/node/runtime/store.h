@@ -1,4 +1,4 @@
-// The bucket in which nodes store what must outlive them.
+// The interface of the bucket that holds the data that must outlive the nodes.
 #pragma once
 
 #include <optional>
@@ -15,17 +15,17 @@ struct StoredObject {
   std::string etag;
 };
 
-// S3. An error may mean that the request was carried out all the same.
+// A request that returns an error may still have taken effect.
 class DurableStore {
  public:
   virtual ~DurableStore() = default;
-  virtual Task<Result<std::optional<StoredObject>, std::string>> get(std::string key) = 0;  // nothing: not there
+  virtual Task<Result<std::optional<StoredObject>, std::string>> get(std::string key) = 0;  // nullopt if missing
   virtual Task<Status<std::string>> put(std::string key, std::string content) = 0;
-  // False: something is there already.
+  // Returns false if the object already exists.
   virtual Task<Result<bool, std::string>> put_if_absent(std::string key, std::string content) = 0;
-  // False: what is there is not `etag` any more.
+  // Returns false if the object's ETag is no longer `etag`.
   virtual Task<Result<bool, std::string>> put_if_match(std::string key, std::string content, std::string etag) = 0;
-  // All keys that begin with `prefix`.
+  // Returns all keys that start with `prefix`.
   virtual Task<Result<std::vector<std::string>, std::string>> list_keys(std::string prefix) = 0;
 };
 

@@ -9,26 +9,26 @@ namespace terrace::node {
 
 using Json = nlohmann::json;
 
-Task<Leaving> end_of_instance(InstanceMetadata& metadata) {
-  // There from two minutes before AWS takes a spot instance back; it is not there on others.
+Task<Leaving> termination_notice(InstanceMetadata& metadata) {
+  // This path exists only in the two minutes before AWS interrupts a spot instance.
   const std::string spot = "meta-data/spot/instance-action";
   const Result<std::optional<std::string>, std::string> notice = co_await metadata.get(spot);
   if (notice.ok() && *notice) co_return Leaving::kSpot;
   const std::string lifecycle = "meta-data/autoscaling/target-lifecycle-state";
   const Result<std::optional<std::string>, std::string> target = co_await metadata.get(lifecycle);
-  const bool is_let_go = target.ok() && target->value_or("") == "Terminated";
-  co_return is_let_go ? Leaving::kScaleIn : Leaving::kNo;
+  const bool is_terminating = target.ok() && target->value_or("") == "Terminated";
+  co_return is_terminating ? Leaving::kScaleIn : Leaving::kNo;
 }
 
 Task<bool> is_empty(DockerEngine& docker) {
   const std::string path = docker_path("/containers/json", {{"label", {"com.docker.swarm.service.id"}}});
-  const DockerEngine::Answer running = co_await docker.get(path);
+  const DockerEngine::Response running = co_await docker.get(path);
   co_return running.ok() && running->empty();
 }
 
 Task<Result<bool, std::string>> Departures::has_tasks(std::string entry) {
   const std::string path = docker_path("/tasks", {{"node", {entry}}});
-  const DockerEngine::Answer tasks = co_await docker_.get(path);
+  const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   co_return std::any_of(tasks->begin(), tasks->end(), [](const Json& task) {
     const std::string state = text_at(object_at(task, "Status"), "State");
@@ -36,7 +36,7 @@ Task<Result<bool, std::string>> Departures::has_tasks(std::string entry) {
   });
 }
 
-Task<Status<std::string>> Departures::round(std::vector<SwarmPeer> peers) {
+Task<Status<std::string>> Departures::reconcile(std::vector<SwarmPeer> peers) {
   const SwarmPolicy policy;
   const Duration now = clock_.monotonic();
   std::map<std::string, Duration> since;
@@ -47,13 +47,13 @@ Task<Status<std::string>> Departures::round(std::vector<SwarmPeer> peers) {
   }
   since_ = since;
   for (const SwarmPeer& each : peers) {
-    const auto going = since.find(each.instance);
-    if (going == since.end()) continue;
-    if (now - going->second < policy.drain_limit && each.claim && !each.claim->node.empty()) {
-      const Result<bool, std::string> busy = co_await has_tasks(each.claim->node);
+    const auto leaving = since.find(each.instance);
+    if (leaving == since.end()) continue;
+    if (now - leaving->second < policy.drain_timeout && each.membership && !each.membership->node.empty()) {
+      const Result<bool, std::string> busy = co_await has_tasks(each.membership->node);
       if (!busy.ok()) co_return Failure{busy.error()};
-      // The keeper's last look may be older than the notice: it drains the node in the next one.
-      const bool is_drained = now - going->second > std::chrono::seconds(10);
+      // The leader's last poll may predate the notice. It drains the node in its next pass.
+      const bool is_drained = now - leaving->second > std::chrono::seconds(10);
       if (*busy || !is_drained) continue;
     }
     ScalingGroup group(client_, metadata_, cluster_ + "-" + each.role, Instance{each.instance, each.address, {}});

@@ -1,5 +1,5 @@
-// Nodes that go, or reboot, give their tasks away first: each finds out by itself, and the swarm's keeper lets the
-// groups of workers know when a node is empty. node/containers.cpp uses both.
+// Draining of nodes before a termination or reboot. Each node detects its own termination, and the swarm leader
+// completes a worker's lifecycle hook once the worker is drained.
 #pragma once
 
 #include <map>
@@ -13,21 +13,21 @@
 
 namespace terrace::node {
 
-// What instance metadata tell of this instance's end.
-Task<Leaving> end_of_instance(InstanceMetadata& metadata);
+// Returns the termination that instance metadata announces, or kNo.
+Task<Leaving> termination_notice(InstanceMetadata& metadata);
 
-// Whether no task of a service runs on this node.
+// Returns whether no service task runs on this node.
 Task<bool> is_empty(DockerEngine& docker);
 
-// The keeper's part. The nodes of etcd let themselves go.
+// Releases drained workers. Runs on the swarm leader; etcd nodes complete their own lifecycle hooks.
 class Departures {
  public:
   Departures(aws::Client& client, InstanceMetadata& metadata, const Clock& clock, DockerEngine& docker,
              std::string cluster, Log& log)
       : client_(client), metadata_(metadata), clock_(clock), docker_(docker), cluster_(std::move(cluster)), log_(log) {}
 
-  // Completes the lifecycle hooks of those that are empty, or have tried for long enough.
-  Task<Status<std::string>> round(std::vector<SwarmPeer> peers);
+  // Completes the lifecycle hooks of nodes that are drained or have reached the drain timeout.
+  Task<Status<std::string>> reconcile(std::vector<SwarmPeer> peers);
 
  private:
   Task<Result<bool, std::string>> has_tasks(std::string entry);
@@ -38,7 +38,7 @@ class Departures {
   DockerEngine& docker_;
   std::string cluster_;
   Log& log_;
-  std::map<std::string, Duration> since_;  // by instance; those that were let go have no time any more
+  std::map<std::string, Duration> since_;  // when each unreleased instance began to leave
   std::set<std::string> released_;
 };
 

@@ -65,21 +65,21 @@ Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, st
                   method, path, body.size(), body);
   const Status<std::string> written = co_await stream.write(request, kPatience);
   if (!written.ok()) co_return Failure{no_answer("Docker: " + written.error())};
-  std::string answer;
+  std::string response;
   size_t head = std::string::npos;
-  while (head == std::string::npos || answer.size() - head < limit + 4) {
+  while (head == std::string::npos || response.size() - head < limit + 4) {
     const Result<std::string, std::string> piece = co_await stream.read(kPatience);
     if (!piece.ok()) co_return Failure{no_answer("Docker: " + piece.error())};
     if (piece->empty()) break;
-    answer += *piece;
-    if (head == std::string::npos) head = answer.find("\r\n\r\n");
+    response += *piece;
+    if (head == std::string::npos) head = response.find("\r\n\r\n");
   }
-  const size_t space = answer.find(' ');
+  const size_t space = response.find(' ');
   int status = 0;
-  if (head != std::string::npos && answer.starts_with("HTTP/") && space < head)
-    std::from_chars(answer.data() + space + 1, answer.data() + head, status);
+  if (head != std::string::npos && response.starts_with("HTTP/") && space < head)
+    std::from_chars(response.data() + space + 1, response.data() + head, status);
   if (status == 0) co_return Failure{no_answer("Docker closed the connection without an answer")};
-  std::string content = answer.substr(head + 4, limit);
+  std::string content = response.substr(head + 4, limit);
   if (status >= 200 && status < 300) co_return content;
   const Json document = checked_json(content);
   std::string message = text_at(document, "message");
@@ -87,25 +87,25 @@ Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, st
   co_return Failure{DockerError{status, std::move(message)}};
 }
 
-Task<DockerEngine::Answer> DockerEngine::call(std::string method, std::string path, Json body) {
+Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string path, Json body) {
   const std::string text = body.is_null() ? "" : json_text(body);
-  const Result<std::string, DockerError> answer = co_await send(std::move(method), path, text, kLargestAnswer);
-  if (!answer.ok()) co_return Answer(Failure{answer.error()});
-  if (answer->empty()) co_return Answer(Json());
-  Json document = checked_json(*answer);
-  if (document.is_discarded()) co_return Answer(Failure{no_answer("Docker's answer to " + path + " is not JSON")});
-  co_return Answer(std::move(document));
+  const Result<std::string, DockerError> response = co_await send(std::move(method), path, text, kLargestAnswer);
+  if (!response.ok()) co_return Response(Failure{response.error()});
+  if (response->empty()) co_return Response(Json());
+  Json document = checked_json(*response);
+  if (document.is_discarded()) co_return Response(Failure{no_answer("Docker's answer to " + path + " is not JSON")});
+  co_return Response(std::move(document));
 }
 
-Task<DockerEngine::Answer> DockerEngine::get(std::string path) {
+Task<DockerEngine::Response> DockerEngine::get(std::string path) {
   return call("GET", std::move(path), Json());
 }
 
-Task<DockerEngine::Answer> DockerEngine::post(std::string path, Json body) {
+Task<DockerEngine::Response> DockerEngine::post(std::string path, Json body) {
   return call("POST", std::move(path), std::move(body));
 }
 
-Task<DockerEngine::Answer> DockerEngine::erase(std::string path) {
+Task<DockerEngine::Response> DockerEngine::erase(std::string path) {
   return call("DELETE", std::move(path), Json());
 }
 

@@ -22,15 +22,15 @@ struct DockerError {
 class DockerEngine {
  public:
   using Json = nlohmann::json;
-  using Answer = Result<Json, DockerError>;
+  using Response = Result<Json, DockerError>;
 
   // `socket` is a path, as in "/run/docker.sock".
   DockerEngine(Readiness& readiness, std::string socket) : readiness_(readiness), socket_(std::move(socket)) {}
 
   // A path has no version, and its query is escaped: docker_path() makes one. What answers nothing gives null.
-  Task<Answer> get(std::string path);
-  Task<Answer> post(std::string path, Json body);
-  Task<Answer> erase(std::string path);
+  Task<Response> get(std::string path);
+  Task<Response> post(std::string path, Json body);
+  Task<Response> erase(std::string path);
   // An answer that is not JSON, as it came: logs. What is beyond `limit` bytes is left out.
   Task<Result<std::string, DockerError>> read(std::string path, size_t limit);
 
@@ -40,7 +40,7 @@ class DockerEngine {
 
  private:
   Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit);
-  Task<Answer> call(std::string method, std::string path, Json body);
+  Task<Response> call(std::string method, std::string path, Json body);
 
   Readiness& readiness_;
   std::string socket_;

@@ -40,7 +40,7 @@ Engine engine_of(const Json& info) {
   engine.node = text_at(swarm, "NodeID");
   engine.manager = flag_at(swarm, "ControlAvailable");
   for (const Json& each : list_at(swarm, "RemoteManagers")) engine.managers.push_back(host_of(text_at(each, "Addr")));
-  // Without a leader the managers know neither.
+  // Without a leader, a manager reports neither the swarm's id nor its number of nodes.
   engine.swarm = text_at(object_at(swarm, "Cluster"), "ID");
   engine.has_leader = engine.manager && !engine.swarm.empty() && number_at(swarm, "Nodes") > 0;
   return engine;
@@ -68,38 +68,38 @@ std::vector<SwarmEntry> entries_of(const Json& nodes) {
   return entries;
 }
 
-Task<Status<std::string>> DockerSwarm::look_at_swarm(Engine* engine) {
+Task<Status<std::string>> DockerSwarm::read_swarm(Engine* engine) {
   const std::string nodes_path = "/nodes";
-  const DockerEngine::Answer nodes = co_await docker_.get(nodes_path);
+  const DockerEngine::Response nodes = co_await docker_.get(nodes_path);
   if (!nodes.ok()) co_return Failure{nodes.error().message};
   const std::string swarm_path = "/swarm";
-  const DockerEngine::Answer swarm = co_await docker_.get(swarm_path);
+  const DockerEngine::Response swarm = co_await docker_.get(swarm_path);
   if (!swarm.ok()) co_return Failure{swarm.error().message};
   engine->entries = entries_of(*nodes);
   engine->token = text_at(object_at(*swarm, "JoinTokens"), "Worker");
   co_return Status<std::string>();
 }
 
-Task<Result<Engine, std::string>> DockerSwarm::look() {
+Task<Result<Engine, std::string>> DockerSwarm::poll() {
   const std::string path = "/info";
-  const DockerEngine::Answer info = co_await docker_.get(path);
+  const DockerEngine::Response info = co_await docker_.get(path);
   if (!info.ok()) co_return Failure{info.error().message};
   Engine engine = engine_of(*info);
   if (engine.has_leader) {
-    const Status<std::string> seen = co_await look_at_swarm(&engine);
-    engine.has_leader = seen.ok();  // it was lost meanwhile
+    const Status<std::string> seen = co_await read_swarm(&engine);
+    engine.has_leader = seen.ok();  // the leader may have been lost since
   }
   co_return engine;
 }
 
 Task<Status<std::string>> DockerSwarm::post(std::string path, Json body) {
-  const DockerEngine::Answer answer = co_await docker_.post(std::move(path), std::move(body));
-  if (!answer.ok()) co_return Failure{answer.error().message};
+  const DockerEngine::Response response = co_await docker_.post(std::move(path), std::move(body));
+  if (!response.ok()) co_return Failure{response.error().message};
   co_return Status<std::string>();
 }
 
 Task<Status<std::string>> DockerSwarm::init(bool force) {
-  // Never all addresses: etcd may need a port of the loopback's.
+  // Listens on the node's address only, because etcd may need a port on the loopback interface.
   Json body{{"ListenAddr", with_port(address_)}, {"AdvertiseAddr", with_port(address_)},
             {"DataPathAddr", address_},          {"Availability", "drain"},
             {"ForceNewCluster", force},          {"Spec", Json::object()}};
@@ -112,7 +112,7 @@ Task<Status<std::string>> DockerSwarm::init(bool force) {
 }
 
 Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, std::string token) {
-  // Docker tries one address for twenty seconds, and goes on trying behind its answer.
+  // Passes only reachable managers: Docker tries one address for twenty seconds, and keeps trying after it responds.
   Json living = Json::array();
   for (const std::string& address : addresses) {
     SocketAddress to{address, kPort};
@@ -132,8 +132,8 @@ Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, 
 }
 
 Task<Status<std::string>> DockerSwarm::leave() {
-  const std::string look = "/info";
-  const DockerEngine::Answer info = co_await docker_.get(look);
+  const std::string info_path = "/info";
+  const DockerEngine::Response info = co_await docker_.get(info_path);
   if (!info.ok()) co_return Failure{info.error().message};
   if (engine_of(*info).in_swarm()) {
     const std::string path = "/swarm/leave?force=true";
@@ -148,9 +148,9 @@ Task<Status<std::string>> DockerSwarm::leave() {
 
 Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
   const std::string path = "/nodes/" + entry.id;
-  const DockerEngine::Answer node = co_await docker_.get(path);
+  const DockerEngine::Response node = co_await docker_.get(path);
   if (!node.ok()) co_return Failure{node.error().message};
-  // What others have set stays.
+  // Preserves the fields and labels that others have set.
   Json spec = object_at(*node, "Spec");
   for (const auto& [key, value] : entry.labels) spec["Labels"][key] = value;
   spec["Role"] = entry.promoted ? "manager" : "worker";
@@ -162,7 +162,7 @@ Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
 
 Task<Status<std::string>> DockerSwarm::remove(std::string entry) {
   const std::string path = "/nodes/" + entry + "?force=true";
-  const DockerEngine::Answer removed = co_await docker_.erase(path);
+  const DockerEngine::Response removed = co_await docker_.erase(path);
   if (!removed.ok()) co_return Failure{removed.error().message};
   co_return Status<std::string>();
 }

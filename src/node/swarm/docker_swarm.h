@@ -1,4 +1,4 @@
-// Docker's engine as the swarm's agent uses it (swarm_agent.h), over its API. The node's program makes one.
+// Implements SwarmEngine (swarm_agent.h) with Docker's API.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace terrace::node {
 
 class DockerSwarm final : public SwarmEngine {
  public:
-  // `networks`: what the networks of a new swarm are cut from. `record`: the path of the engine's record.
+  // `networks` is the address pool for the networks of a new swarm. `record` is the path of the engine's SwarmRecord.
   DockerSwarm(DockerEngine& docker, Readiness& readiness, FileSystem& files, std::string address, std::string networks,
               std::string record)
       : docker_(docker),
@@ -22,7 +22,7 @@ class DockerSwarm final : public SwarmEngine {
         networks_(std::move(networks)),
         record_(std::move(record)) {}
 
-  Task<Result<Engine, std::string>> look() override;
+  Task<Result<Engine, std::string>> poll() override;
   Task<Status<std::string>> init(bool force) override;
   Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) override;
   Task<Status<std::string>> leave() override;
@@ -32,7 +32,7 @@ class DockerSwarm final : public SwarmEngine {
   Status<std::string> write_record(const SwarmRecord& record) override;
 
  private:
-  Task<Status<std::string>> look_at_swarm(Engine* engine);
+  Task<Status<std::string>> read_swarm(Engine* engine);
   Task<Status<std::string>> post(std::string path, nlohmann::json body);
 
   DockerEngine& docker_;
@@ -43,7 +43,7 @@ class DockerSwarm final : public SwarmEngine {
   std::string record_;
 };
 
-// What GET /info and GET /nodes say.
+// Parse the responses to GET /info and GET /nodes.
 Engine engine_of(const nlohmann::json& info);
 std::vector<SwarmEntry> entries_of(const nlohmann::json& nodes);
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
@@ -13,20 +13,20 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kLeaseSeconds = 60;
-constexpr Duration kRenewal = std::chrono::seconds(15);
+constexpr Duration kRenewalInterval = std::chrono::seconds(15);
 constexpr Duration kLeaseRetry = std::chrono::seconds(2);
 constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for a monitor that polls each minute
 
 Json machine_json(const Machine& machine) {
   Json json{{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}};
-  write_standing(machine.swarm, &json);
+  write_swarm_status(machine.swarm, &json);
   if (machine.restarted) json["restarted"] = true;
   if (machine.clock_ahead_s != 0) json["clock_ahead_seconds"] = machine.clock_ahead_s;
   return json;
 }
 
 Machine machine_of(const Json& json) {
-  Machine machine{need_text(json, "id"), need_text(json, "address"), {}, read_standing(json)};
+  Machine machine{need_text(json, "id"), need_text(json, "address"), {}, read_swarm_status(json)};
   for (const auto& [key, value] : object_at(json, "metadata").items())
     if (value.is_string()) machine.metadata[key] = value;
   machine.restarted = flag_at(json, "restarted");
@@ -96,7 +96,7 @@ Task<Status<std::string>> Registration::write(std::string endpoint) {
   co_return written;
 }
 
-// Updates what only the node itself can see. An outage that is shorter than the lease leaves no other trace.
+// Updates the fields that only the node itself can observe. An outage shorter than the lease leaves no other trace.
 Task<Status<std::string>> Registration::observe_self(std::string endpoint) {
   if (!restarted_until_) {
     const std::string key = kMachinePrefix + me_.id;
@@ -128,11 +128,11 @@ Task<Status<std::string>> Registration::renew(std::string endpoint) {
   co_return written;
 }
 
-Task<Status<std::string>> Registration::tell(SwarmStanding standing) {
-  me_.swarm = standing;
+Task<Status<std::string>> Registration::report(SwarmStatus status) {
+  me_.swarm = status;
   if (me_.metadata.contains("containers")) {
-    const bool joined = standing.claim && !standing.claim->node.empty();
-    const bool works = joined && (standing.claim->manager || role_of(me_) != "etcd");
+    const bool joined = status.membership && !status.membership->node.empty();
+    const bool works = joined && (status.membership->manager || role_of(me_) != "etcd");
     me_.metadata["containers"] = works ? "active" : "joining";
   }
   const std::vector<std::string> endpoints = endpoints_();
@@ -142,18 +142,18 @@ Task<Status<std::string>> Registration::tell(SwarmStanding standing) {
 }
 
 Task<void> Registration::keep() {
-  std::string said;
+  std::string logged;
   while (true) {
-    std::string say = "etcd is not known yet";
+    std::string error = "etcd is not known yet";
     const std::vector<std::string> endpoints = endpoints_();
     for (const std::string& endpoint : endpoints) {
-      const Status<std::string> renewed = co_await caught(renew(endpoint));
-      say = renewed.ok() ? "" : renewed.error();
+      const Status<std::string> renewed = co_await catch_exceptions(renew(endpoint));
+      error = renewed.ok() ? "" : renewed.error();
       if (renewed.ok()) break;
     }
-    if (say != said) log_.write(LogLevel::kInfo, say.empty() ? "registered" : "not registered: " + say);
-    said = say;
-    Duration pause = say.empty() ? kRenewal : kLeaseRetry;
+    if (error != logged) log_.write(LogLevel::kInfo, error.empty() ? "registered" : "not registered: " + error);
+    logged = error;
+    Duration pause = error.empty() ? kRenewalInterval : kLeaseRetry;
     co_await loop_.sleep(pause);
   }
 }

@@ -21,7 +21,7 @@ struct Machine {
   std::string address;
   // env, platform, provider, region, role, zone; containers where the node is to run some: "joining", then "active"
   std::map<std::string, std::string> metadata;
-  SwarmStanding swarm = {};
+  SwarmStatus swarm = {};
   bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
   int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
   bool operator==(const Machine&) const = default;
@@ -46,8 +46,8 @@ class Registration {
       : loop_(loop), etcd_(etcd), aws_(aws), endpoints_(std::move(endpoints)), me_(std::move(me)), log_(log) {}
   Task<void> keep();
   bool registered() const { return lease_ != 0; }
-  // Adds what this node says of its containers, at once where it is registered.
-  Task<Status<std::string>> tell(SwarmStanding standing);
+  // Adds the swarm status to this node's entry. Writes it immediately if the node is registered.
+  Task<Status<std::string>> report(SwarmStatus status);
 
  private:
   Task<Status<std::string>> renew(std::string endpoint);

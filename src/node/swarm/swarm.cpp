@@ -59,7 +59,7 @@ const char* to_string(SwarmStep::Kind kind) {
       return "remove";
     case Kind::kChange:
       return "change";
-    case Kind::kKeep:
+    case Kind::kReconcile:
       return "keep";
   }
   return "";
@@ -68,51 +68,51 @@ const char* to_string(SwarmStep::Kind kind) {
 namespace {
 
 bool is_manager_of(const SwarmPeer& peer, const std::string& swarm) {
-  return peer.claim && peer.claim->manager && peer.claim->record.id == swarm;
+  return peer.membership && peer.membership->manager && peer.membership->record.id == swarm;
 }
 
-// Whether an instance that the state lists as a manager may still be one, or be one again: all may but those that are
-// gone, and those that say themselves that they are none.
-bool can_come_back(const SwarmView& view, const std::string& instance) {
+// Returns whether a listed manager can still be one. It cannot if its instance is gone, or if it reports that it is not
+// a manager.
+bool can_return(const SwarmView& view, const std::string& instance) {
   const SwarmPeer* peer = view.find(instance);
-  if (peer != nullptr && peer->claim) return is_manager_of(*peer, view.state->id);
+  if (peer != nullptr && peer->membership) return is_manager_of(*peer, view.state->id);
   return !view.gone.contains(instance);
 }
 
-size_t count_who_can_come_back(const SwarmView& view) {
+size_t count_returning_managers(const SwarmView& view) {
   return static_cast<size_t>(std::count_if(view.state->managers.begin(), view.state->managers.end(),
-                                           [&](const auto& each) { return can_come_back(view, each.first); }));
+                                           [&](const auto& each) { return can_return(view, each.first); }));
 }
 
-bool is_outnumbered(const SwarmPolicy& policy, const SwarmView& view) {
+bool is_quorum_lost(const SwarmPolicy& policy, const SwarmView& view) {
   if (!view.state || !view.engine.manager || view.engine.has_leader) return false;
-  return !policy.wait_for_managers || 2 * count_who_can_come_back(view) <= view.state->managers.size();
+  return !policy.wait_for_managers || 2 * count_returning_managers(view) <= view.state->managers.size();
 }
 
-// Whether nobody else is left who can lead the swarm: none that the state lists, and none that it should list. After a
-// restore etcd may know older managers than there are.
-bool is_hopeless(const SwarmView& view) {
-  if (!view.state || view.state->id.empty() || count_who_can_come_back(view) > 0) return false;
+// Returns whether no other node can lead the swarm, whether the state lists it or not. After a restore, etcd's list of
+// managers may be outdated.
+bool has_no_other_manager(const SwarmView& view) {
+  if (!view.state || view.state->id.empty() || count_returning_managers(view) > 0) return false;
   return std::none_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
     return each.instance != view.me && is_manager_of(each, view.state->id);
   });
 }
 
-// Whether all managers that can come back are there, and have no leader: after a restore etcd may list fewer than there
-// are, and the others are waited for in vain.
+// Returns whether all managers that can return are up and still have no leader. After a restore etcd may list too few
+// managers, and raft would wait for the others forever.
 bool is_stuck(const SwarmView& view) {
   if (!view.state || !view.engine.manager || view.engine.has_leader) return false;
   return std::all_of(view.state->managers.begin(), view.state->managers.end(), [&](const auto& each) {
     const SwarmPeer* peer = view.find(each.first);
-    return (peer != nullptr && peer->claim) || !can_come_back(view, each.first);
+    return (peer != nullptr && peer->membership) || !can_return(view, each.first);
   });
 }
 
-// Whether my engine is in no state to work in the swarm that the state names.
+// Returns whether this engine is unable to work in the swarm that the state names.
 bool is_lost(const SwarmView& view) {
   const Engine& engine = view.engine;
   const bool is_listed = view.state && view.state->managers.contains(view.me);
-  if (engine.manager) return view.state && !is_listed && !engine.has_leader && !is_hopeless(view);
+  if (engine.manager) return view.state && !is_listed && !engine.has_leader && !has_no_other_manager(view);
   if (view.state && view.state->forming == view.me) return engine.in_swarm();
   if (engine.state != Engine::State::kActive) return engine.in_swarm();
   if (!view.state || view.state->managers.empty()) return false;
@@ -125,53 +125,55 @@ bool is_lost(const SwarmView& view) {
 
 const SwarmPeer* owner_of(const SwarmView& view, const SwarmEntry& entry) {
   for (const SwarmPeer& each : view.peers)
-    if (each.claim && each.claim->node == entry.id && each.claim->record.id == view.engine.swarm) return &each;
+    if (each.membership && each.membership->node == entry.id && each.membership->record.id == view.engine.swarm)
+      return &each;
   return nullptr;
 }
 
 bool lacks_entry(const SwarmView& view, const SwarmPeer& peer) {
-  return peer.claim && !peer.claim->node.empty() && peer.claim->record.id == view.engine.swarm &&
-         view.engine.find(peer.claim->node) == nullptr;
+  return peer.membership && !peer.membership->node.empty() && peer.membership->record.id == view.engine.swarm &&
+         view.engine.find(peer.membership->node) == nullptr;
 }
 
-void SwarmMemory::observe(const SwarmPolicy& policy, Duration now, SwarmView* view) {
-  if (!view->docker_answers || !view->etcd_answers) return;
-  if (now - last_ > policy.gap) since_.clear();
+void SwarmTimers::observe(const SwarmPolicy& policy, Duration now, SwarmView* view) {
+  if (!view->docker_responds || !view->etcd_responds) return;
+  if (now - last_ > policy.max_poll_gap) since_.clear();
   last_ = now;
   std::map<std::string, Duration> since;
-  const auto lasts = [&](const std::string& what, bool holds) {
+  const auto duration_of = [&](const std::string& condition, bool holds) {
     if (!holds) return Duration{0};
-    const auto known = since_.find(what);
+    const auto known = since_.find(condition);
     const Duration begin = known == since_.end() ? now : known->second;
-    since.emplace(what, begin);
+    since.emplace(condition, begin);
     return now - begin;
   };
-  // What was decided by an older state has to be so for as long again under the new one.
+  // Timers that depend on the state restart when the state changes.
   const std::string state = std::to_string(view->revision);
-  const bool has_manager = std::any_of(view->peers.begin(), view->peers.end(),
-                                       [](const SwarmPeer& each) { return each.claim && each.claim->manager; });
-  view->without_managers = lasts("without managers", !has_manager);
-  view->lost = lasts("lost", is_lost(*view));
-  view->hopeless = lasts("hopeless " + state, is_hopeless(*view));
-  view->outnumbered = lasts("outnumbered " + state, is_outnumbered(policy, *view));
-  view->stuck = lasts("stuck " + state, is_stuck(*view));
+  const bool has_manager = std::any_of(view->peers.begin(), view->peers.end(), [](const SwarmPeer& each) {
+    return each.membership && each.membership->manager;
+  });
+  view->without_managers = duration_of("without managers", !has_manager);
+  view->lost = duration_of("lost", is_lost(*view));
+  view->no_other_manager = duration_of("hopeless " + state, has_no_other_manager(*view));
+  view->quorum_lost = duration_of("outnumbered " + state, is_quorum_lost(policy, *view));
+  view->stuck = duration_of("stuck " + state, is_stuck(*view));
   if (view->engine.leads()) {
-    const Duration patience = policy.wait_for_claims ? policy.patience : Duration{0};
+    const Duration grace_period = policy.wait_for_owners ? policy.grace_period : Duration{0};
     for (const SwarmEntry& each : view->engine.entries) {
       const bool is_dead = !each.ready && owner_of(*view, each) == nullptr;
-      const Duration dead = lasts("dead " + each.id, is_dead);
-      if (is_dead && dead >= patience) view->dead.insert(each.id);
+      const Duration dead = duration_of("dead " + each.id, is_dead);
+      if (is_dead && dead >= grace_period) view->dead.insert(each.id);
     }
     for (const SwarmPeer& each : view->peers) {
-      const Duration missing = lasts("missing " + each.instance, lacks_entry(*view, each));
-      if (missing >= policy.patience) view->missing.insert(each.instance);
+      const Duration missing = duration_of("missing " + each.instance, lacks_entry(*view, each));
+      if (missing >= policy.grace_period) view->missing.insert(each.instance);
     }
   }
   since_ = std::move(since);
 }
 
 std::map<std::string, std::string> managers_of(const SwarmView& view) {
-  // By its address where nobody has told of it: the group's listings know that, too.
+  // Falls back to the address if the instance is unknown. The group's listing can be searched by either.
   const auto name_of = [&](const std::string& address) {
     for (const SwarmPeer& each : view.peers)
       if (each.address == address) return each.instance;
@@ -202,21 +204,21 @@ std::map<std::string, std::string> managers_of(const SwarmView& view) {
 
 namespace {
 
-// One decision over one view; the functions are rows of the table.
+// Decides for one view. Each function covers some rows of the table.
 class Decision {
  public:
   Decision(const SwarmPolicy& policy, const SwarmView& view) : policy_(policy), view_(view), engine_(view.engine) {}
 
   SwarmStep decide() const {
-    if (!view_.docker_answers) return wait("Docker does not answer");
-    if (!view_.etcd_answers) return wait("etcd does not answer with a quorum");
+    if (!view_.docker_responds) return wait("Docker does not answer");
+    if (!view_.etcd_responds) return wait("etcd does not answer with a quorum");
     const bool is_newer = view_.record && (!view_.state || view_.state->generation < view_.record->generation);
-    if (is_newer) return write_again();
+    if (is_newer) return rewrite_state();
     if (!view_.state) return begin();
     const SwarmState& state = *view_.state;
-    if (state.forming == view_.me) return state.id.empty() ? form() : go_on_alone();
+    if (state.forming == view_.me) return state.id.empty() ? form() : continue_alone();
     if (view_.is_etcd && view_.gone.contains(state.forming))
-      return form_anew(state.forming + " was forming the swarm and is gone");
+      return form_new_swarm(state.forming + " was forming the swarm and is gone");
     if (state.id.empty()) return wait(state.forming + " forms the swarm");
     if (engine_.in_swarm()) return member();
     if (!state.forming.empty()) return wait(state.forming + " continues as the only manager");
@@ -247,19 +249,19 @@ class Decision {
     uint64_t newest = view_.state ? view_.state->generation : 0;
     if (view_.record) newest = std::max(newest, view_.record->generation);
     for (const SwarmPeer& each : view_.peers)
-      if (each.claim) newest = std::max(newest, each.claim->record.generation);
+      if (each.membership) newest = std::max(newest, each.membership->record.generation);
     return newest + 1;
   }
 
-  SwarmStep form_anew(std::string why) const {
+  SwarmStep form_new_swarm(std::string why) const {
     SwarmState state;
     state.generation = next_generation();
     state.forming = view_.me;
     return write(std::move(state), std::move(why));
   }
 
-  // What etcd says is older than my data: it went back to a snapshot.
-  SwarmStep write_again() const {
+  // Handles a state that is older than this engine's data, which means that etcd was restored from a snapshot.
+  SwarmStep rewrite_state() const {
     if (!engine_.manager) return wait("etcd knows an older swarm than this node: its managers write it again");
     SwarmState state;
     state.id = view_.record->id;
@@ -273,23 +275,24 @@ class Decision {
   SwarmStep begin() const {
     if (!view_.is_etcd) return wait("there is no swarm yet");
     if (view_.leaving != Leaving::kNo) return wait("this node is leaving");
-    // After a restore from a time before the swarm its last managers may take a while to come.
+    // If etcd was restored from before the swarm existed, the swarm's managers may need time to register again.
     const bool is_forgotten = std::any_of(view_.peers.begin(), view_.peers.end(), [](const SwarmPeer& each) {
-      return each.claim && !each.claim->record.id.empty();
+      return each.membership && !each.membership->record.id.empty();
     });
-    const Duration patience = is_forgotten ? policy_.unlisted_limit : policy_.forming_patience;
-    if (view_.without_managers < patience) return wait("checking for a manager");
-    return form_anew("there is no swarm yet");
+    const Duration grace_period = is_forgotten ? policy_.unlisted_timeout : policy_.forming_grace_period;
+    if (view_.without_managers < grace_period) return wait("checking for a manager");
+    return form_new_swarm("there is no swarm yet");
   }
 
-  // The new swarm is mine to begin.
+  // Creates the new swarm, which the state assigns to this node.
   SwarmStep form() const {
     const SwarmState& state = *view_.state;
     if (!engine_.in_swarm())
       return with_record(Kind::kInit, SwarmRecord{"", state.generation}, "this node forms the swarm");
     const bool has_begun = view_.record && view_.record->generation == state.generation;
     if (!has_begun) return leave("a new swarm is needed");
-    if (!engine_.leads()) return view_.lost >= policy_.patience ? leave("the new swarm has not started") : starting();
+    if (!engine_.leads())
+      return view_.lost >= policy_.grace_period ? leave("the new swarm has not started") : starting();
     SwarmState formed;
     formed.id = view_.record->id;
     formed.generation = state.generation;
@@ -300,41 +303,41 @@ class Decision {
 
   static SwarmStep starting() { return wait("the engine is starting"); }
 
-  // The other managers are lost, and this one has their data.
-  SwarmStep go_on_alone() const {
+  // Recovers the swarm from this manager's data, after the other managers were lost.
+  SwarmStep continue_alone() const {
     const SwarmState& state = *view_.state;
-    const bool is_of_it = engine_.in_swarm() && view_.record && view_.record->id == state.id;
-    if (!is_of_it) return form_anew("the last manager's data is lost");
+    const bool is_in_it = engine_.in_swarm() && view_.record && view_.record->id == state.id;
+    if (!is_in_it) return form_new_swarm("the last manager's data is lost");
     if (!engine_.manager) {
-      // An engine that starts says late that it is one.
-      if (view_.lost < policy_.patience) return starting();
-      return form_anew("the last manager is no longer a manager");
+      // A starting engine reports its manager role late.
+      if (view_.lost < policy_.grace_period) return starting();
+      return form_new_swarm("the last manager is no longer a manager");
     }
     if (view_.record->generation < state.generation || !engine_.has_leader)
       return with_record(Kind::kForce, SwarmRecord{state.id, state.generation}, "the other managers are lost");
     SwarmState alone = state;
     alone.forming.clear();
-    alone.strays.clear();
+    alone.orphans.clear();
     alone.token = engine_.token;
     alone.managers = {{view_.me, view_.address}};
     return write(std::move(alone), "this manager continues alone");
   }
 
-  // My engine is in a swarm.
+  // Decides for an engine that is in a swarm.
   SwarmStep member() const {
     const SwarmState& state = *view_.state;
     if (!view_.record || view_.record->id != state.id) return leave("this engine is not in the cluster's swarm");
     if (view_.record->generation < state.generation) {
-      // Its engine may have a lost manager's data, even where it does not say so.
+      // The engine may hold a lost manager's data even if it does not report that role.
       if (view_.is_etcd) return leave("the swarm continued without this manager");
       return with_record(Kind::kRecord, SwarmRecord{state.id, state.generation},
                          "the swarm continued with one manager");
     }
-    if (policy_.tell_strays && state.strays.contains(view_.me)) return leave("no manager knows this node");
-    if (policy_.leave_when_lost && view_.lost >= (engine_.manager ? policy_.unlisted_limit : policy_.patience))
+    if (policy_.notify_orphans && state.orphans.contains(view_.me)) return leave("no manager knows this node");
+    if (policy_.leave_when_lost && view_.lost >= (engine_.manager ? policy_.unlisted_timeout : policy_.grace_period))
       return leave("this engine finds no manager of the swarm");
     if (engine_.manager && !engine_.has_leader) return without_leader();
-    if (engine_.leads()) return keep(policy_, view_);
+    if (engine_.leads()) return decide_as_leader(policy_, view_);
     const bool is_demoted = view_.is_etcd && engine_.state == Engine::State::kActive && !engine_.manager;
     if (is_demoted && view_.leaving == Leaving::kScaleIn) return leave("this node is leaving");
     if (view_.lost > Duration{0}) return wait("this engine looks for a manager of the swarm");
@@ -344,13 +347,13 @@ class Decision {
   SwarmStep without_leader() const {
     const SwarmState& state = *view_.state;
     if (!state.managers.contains(view_.me)) {
-      if (view_.hopeless < policy_.patience) return wait("the swarm continued without this manager");
+      if (view_.no_other_manager < policy_.grace_period) return wait("the swarm continued without this manager");
       SwarmState known = state;
       known.managers = managers_of(view_);
       return write(std::move(known), "no manager that etcd knows is left, and this node is one");
     }
-    const size_t left = count_who_can_come_back(view_);
-    if (view_.outnumbered < policy_.patience && view_.stuck < policy_.stuck_limit)
+    const size_t left = count_returning_managers(view_);
+    if (view_.quorum_lost < policy_.grace_period && view_.stuck < policy_.stuck_timeout)
       return wait(fmt::format("the swarm has no leader: {} of {} managers can come back", left, state.managers.size()));
     SwarmState alone = state;
     alone.forming = view_.me;
@@ -361,8 +364,9 @@ class Decision {
   SwarmStep join() const {
     const SwarmState& state = *view_.state;
     if (view_.leaving != Leaving::kNo) return wait("this node is leaving");
-    if (view_.is_etcd && view_.hopeless >= policy_.patience) return form_anew("no manager of the swarm is left");
-    if (state.strays.contains(view_.me)) return wait("the swarm's leader still lists this node's old entry");
+    if (view_.is_etcd && view_.no_other_manager >= policy_.grace_period)
+      return form_new_swarm("no manager of the swarm is left");
+    if (state.orphans.contains(view_.me)) return wait("the swarm's leader still lists this node's old entry");
     SwarmStep step = with_record(Kind::kJoin, SwarmRecord{state.id, state.generation}, "this node is not in a swarm");
     for (const auto& [instance, address] : state.managers)
       if (view_.find(instance) != nullptr) step.addresses.push_back(address);

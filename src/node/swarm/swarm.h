@@ -1,6 +1,5 @@
-// What a node knows of the swarm that runs the cluster's containers, and the one next step that follows from it: the
-// table of docs/swarm-design.md as a pure function. The agent and the simulation of it include this; nothing here
-// waits, reads or writes.
+// A node's view of the swarm, and the next step that follows from it: the table in docs/swarm-design.md as a pure
+// function, without any I/O. The agent and its simulation both use it.
 #pragma once
 
 #include <cstdint>
@@ -14,71 +13,71 @@
 
 namespace terrace::node {
 
-// Of which swarm an engine's data are. It lies among them and is lost with them.
+// Identifies the swarm that an engine's data belongs to. It is stored with that data, and lost with it.
 struct SwarmRecord {
   std::string id;
-  uint64_t generation = 0;  // one more with each swarm, and each time that one manager goes on alone
+  uint64_t generation = 0;  // grows with each new swarm, and when a manager continues alone
   bool operator==(const SwarmRecord&) const = default;
 };
 
-// The key of etcd that says which swarm there is, changed by compare-and-swap alone.
+// The cluster's current swarm, stored in one etcd key and changed only by compare-and-swap.
 struct SwarmState {
   std::string id;  // empty while a new one is formed
   uint64_t generation = 0;
-  std::string forming;                          // the instance that forms it, or goes on alone; empty for none
+  std::string forming;                          // the instance that forms it or continues alone, if any
   std::string token;                            // to join as a worker
   std::map<std::string, std::string> managers;  // addresses by instance
-  std::set<std::string> strays;                 // instances whose engines believe to be in it, and are not
+  std::set<std::string> orphans;                // instances that report an entry that the swarm does not have
   bool operator==(const SwarmState&) const = default;
 };
 
-// Why a node gives its tasks away.
+// The reason why a node is being drained.
 enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot };
 
-// What a node tells of its engine.
-struct SwarmClaim {
+// The swarm membership that a node reports for its engine.
+struct SwarmMembership {
   SwarmRecord record;
-  std::string node;  // the engine's id in the swarm; empty where it is in none
+  std::string node;  // the engine's node id; empty outside a swarm
   bool manager = false;
-  bool operator==(const SwarmClaim&) const = default;
+  bool operator==(const SwarmMembership&) const = default;
 };
 
-// What a node adds to its place in the registry.
-struct SwarmStanding {
-  std::optional<SwarmClaim> claim;  // nothing until its engine has told
+// The swarm status that a node reports in the registry.
+struct SwarmStatus {
+  std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
   Leaving leaving = Leaving::kNo;
-  bool operator==(const SwarmStanding&) const = default;
+  bool operator==(const SwarmStatus&) const = default;
 };
 
-// A node of the registry.
-struct SwarmPeer : SwarmStanding {
+// A node as the registry lists it.
+struct SwarmPeer : SwarmStatus {
   std::string instance;
   std::string address;
   std::string role;
   std::string zone;
 };
 
-// An entry of the swarm's list of nodes.
+// An entry in Docker's list of swarm nodes.
 struct SwarmEntry {
   std::string id;
   std::string address;
   std::map<std::string, std::string> labels;
   bool drained = false;
   bool ready = false;
-  bool promoted = false;  // it has a manager's role; lost managers keep that after a force
-  bool manager = false;   // it is a member of raft
+  bool promoted = false;  // has the role "manager", even if a force removed it from raft
+  bool manager = false;   // is a member of raft
   bool reachable = false;
   bool leader = false;
 };
 
-// Docker's engine on this node.
+// The state of Docker's engine on this node.
 struct Engine {
   enum class State : uint8_t { kNone, kPending, kActive, kError, kLocked };
   State state = State::kNone;
   std::string node;  // its id in the swarm
   bool manager = false;
-  std::vector<std::string> managers;  // addresses that it knows
-  // Of a manager that reaches a leader:
+  std::vector<std::string> managers;  // addresses known to the engine
+  // Set only on a manager that reaches a leader:
   bool has_leader = false;
   std::string swarm;
   std::string token;
@@ -88,60 +87,59 @@ struct Engine {
   const SwarmEntry* find(const std::string& id) const;
 };
 
-// The rules' numbers, and the rules themselves. A node never turns a rule off: the simulation does, to show that each
-// is needed.
+// Timeouts and safety rules. Only the simulation turns a rule off, to show that it is needed.
 struct SwarmPolicy {
-  Duration patience = std::chrono::seconds(60);
-  Duration unlisted_limit = std::chrono::minutes(3);  // longer than a restored etcd believes in nodes that are gone
-  Duration forming_patience = std::chrono::seconds(10);
-  Duration stuck_limit = std::chrono::minutes(10);
-  Duration gap = std::chrono::seconds(60);  // without a look for longer, waiting begins anew
-  Duration drain_limit = std::chrono::minutes(4);
-  Duration spot_limit = std::chrono::seconds(90);
-  Duration reboot_limit = std::chrono::minutes(2);
+  Duration grace_period = std::chrono::seconds(60);
+  Duration unlisted_timeout = std::chrono::minutes(3);  // outlasts the stale leases of a restored etcd
+  Duration forming_grace_period = std::chrono::seconds(10);
+  Duration stuck_timeout = std::chrono::minutes(10);
+  Duration max_poll_gap = std::chrono::seconds(60);  // a longer gap between polls restarts all timers
+  Duration drain_timeout = std::chrono::minutes(4);
+  Duration spot_timeout = std::chrono::seconds(90);
+  Duration reboot_timeout = std::chrono::minutes(2);
 
   bool raise_generation_first = true;
   bool wait_for_managers = true;
   bool form_until_forced = true;
-  bool wait_for_claims = true;
-  bool tell_strays = true;
+  bool wait_for_owners = true;
+  bool notify_orphans = true;
   bool count_members = true;
   bool keep_quorum = true;
   bool one_manager_an_address = true;
   bool leave_when_lost = true;
 };
 
-// Everything the decision looks at.
+// The input of the decision.
 struct SwarmView {
   std::string me;
   std::string address;
-  bool is_etcd = false;  // a node of the etcd group: its engine is to be a manager
+  bool is_etcd = false;  // the engines of etcd nodes become managers
   Leaving leaving = Leaving::kNo;
 
-  bool docker_answers = false;
+  bool docker_responds = false;
   Engine engine;
   std::optional<SwarmRecord> record;
 
-  bool etcd_answers = false;
+  bool etcd_responds = false;
   std::optional<SwarmState> state;
-  uint64_t revision = 0;         // of etcd, when the state was changed last
-  std::vector<SwarmPeer> peers;  // all nodes in the registry, this one among them
-  std::set<std::string> gone;    // instances of the etcd group that are gone for the grace period
+  uint64_t revision = 0;         // etcd's revision of the last change of the state
+  std::vector<SwarmPeer> peers;  // all registered nodes, including this one
+  std::set<std::string> gone;    // etcd instances missing from their group for the grace period
 
-  // How long it has been so, over looks that followed each other (SwarmMemory).
-  Duration without_managers{0};   // no registered node is one
-  Duration lost{0};               // my engine does not get into the swarm, or back to it
-  Duration hopeless{0};           // no other manager is left
-  Duration outnumbered{0};        // half or fewer of the managers can come back
-  Duration stuck{0};              // all that can come back are there, and have no leader
-  std::set<std::string> dead;     // entries that are not ready, and that nobody has claimed for the patience's time
-  std::set<std::string> missing;  // instances whose entry has not been there for as long
+  // How long each condition has held over consecutive polls (SwarmTimers).
+  Duration without_managers{0};   // no registered node is a manager
+  Duration lost{0};               // this engine cannot join or rejoin the swarm
+  Duration no_other_manager{0};   // no other manager is left
+  Duration quorum_lost{0};        // at most half of the managers can return
+  Duration stuck{0};              // all managers that can return are up, but have no leader
+  std::set<std::string> dead;     // entries that were not ready and had no owner for the grace period
+  std::set<std::string> missing;  // instances whose entry was missing for the grace period
 
   const SwarmPeer* find(const std::string& instance) const;
 };
 
-// Remembers since when each of these has been so, and writes it into a view. One for the life of an agent.
-class SwarmMemory {
+// Tracks how long each condition of a SwarmView has held, and writes the durations into the view.
+class SwarmTimers {
  public:
   void observe(const SwarmPolicy& policy, Duration now, SwarmView* view);
 
@@ -152,16 +150,16 @@ class SwarmMemory {
 
 struct SwarmStep {
   enum class Kind : uint8_t {
-    kWait,    // nothing to do; `why` says for what
-    kWrite,   // `state` into etcd, in the place of the one that was seen
-    kRecord,  // `record` among the engine's data
-    kInit,    // begin a swarm; then the record
-    kForce,   // go on with this manager alone; then the record
-    kJoin,    // as a worker, drained, by one of `addresses`; then the record
-    kLeave,   // whatever the engine is in
-    kRemove,  // `entry` from the list
-    kChange,  // `entry`: its labels, availability and role
-    kKeep,    // all is as it should be, and this node looks after the applications
+    kWait,       // do nothing; `why` has the reason
+    kWrite,      // replace the observed state in etcd with `state`
+    kRecord,     // store `record` with the engine's data
+    kInit,       // create a swarm, then store `record`
+    kForce,      // force a new cluster of this manager alone, then store `record`
+    kJoin,       // join as a drained worker through one of `addresses`, then store `record`
+    kLeave,      // leave the engine's current swarm
+    kRemove,     // remove `entry` from the swarm
+    kChange,     // update the labels, availability and role of `entry`
+    kReconcile,  // the swarm is healthy: reconcile the applications
   };
   Kind kind = Kind::kWait;
   std::string why;
@@ -174,18 +172,19 @@ struct SwarmStep {
 const char* to_string(SwarmStep::Kind kind);
 const char* to_string(Leaving leaving);  // "scale-in"; empty for kNo
 
-// The one next step.
+// Returns the next step.
 SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view);
 
-// The keeper's part of it, on the node whose engine leads (swarm_keeper.cpp).
-SwarmStep keep(const SwarmPolicy& policy, const SwarmView& view);
+// Returns the next step of the swarm leader (swarm_leader.cpp).
+SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view);
 
-// The node whose engine has that entry, by what it says itself.
+// Returns the node that reports `entry` as its own, or null.
 const SwarmPeer* owner_of(const SwarmView& view, const SwarmEntry& entry);
-// Whether that node claims an entry that the leader's list does not have.
+// Returns whether `peer` reports an entry that is missing from the leader's list.
 bool lacks_entry(const SwarmView& view, const SwarmPeer& peer);
 
-// The managers that the state should list: those of raft as the leader knows them, else those that my engine knows.
+// Returns the managers that the state should list: raft's members if there is a leader, otherwise those known to this
+// engine.
 std::map<std::string, std::string> managers_of(const SwarmView& view);
 
 }  // namespace terrace::node

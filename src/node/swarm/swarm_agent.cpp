@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/runtime/duty.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -10,9 +10,9 @@ namespace {
 
 using Kind = SwarmStep::Kind;
 
-constexpr Duration kLook = std::chrono::seconds(2);
-constexpr Duration kAfterStep = std::chrono::milliseconds(200);
-constexpr Duration kGroupLook = std::chrono::seconds(5);
+constexpr Duration kPollInterval = std::chrono::seconds(2);
+constexpr Duration kPauseAfterStep = std::chrono::milliseconds(200);
+constexpr Duration kGroupPollInterval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -20,32 +20,32 @@ SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string insta
     : parts_(parts), policy_(policy), instance_(std::move(instance)), address_(std::move(address)) {}
 
 Task<void> SwarmAgent::run() {
-  if (parts_.group != nullptr) parts_.loop.spawn(follow_group());
+  if (parts_.group != nullptr) parts_.loop.spawn(watch_group());
   while (!ended_) {
-    const Status<std::string> stepped = co_await caught(round());
+    const Status<std::string> stepped = co_await catch_exceptions(reconcile());
     if (!stepped.ok()) check(stepped);
-    const bool rests = step_.kind == Kind::kWait || step_.kind == Kind::kKeep || !error_.empty();
-    Duration pause = rests ? kLook : kAfterStep;
+    const bool is_idle = step_.kind == Kind::kWait || step_.kind == Kind::kReconcile || !error_.empty();
+    Duration pause = is_idle ? kPollInterval : kPauseAfterStep;
     co_await parts_.loop.sleep(pause);
   }
 }
 
-Task<void> SwarmAgent::round() {
+Task<void> SwarmAgent::reconcile() {
   (void)co_await step();
 }
 
-Task<void> SwarmAgent::follow_group() {
+Task<void> SwarmAgent::watch_group() {
   while (!ended_) {
-    co_await contained(parts_.log, look_at_group());
-    Duration pause = kGroupLook;
+    co_await log_exceptions(parts_.log, poll_group());
+    Duration pause = kGroupPollInterval;
     co_await parts_.loop.sleep(pause);
   }
 }
 
-Task<void> SwarmAgent::look_at_group() {
+Task<void> SwarmAgent::poll_group() {
   const Result<GroupView, std::string> group = co_await parts_.group->list();
   if (!group.ok()) co_return;
-  // Everybody who is, or was, a manager or about to be one.
+  // Watches every instance that is, was or will be a manager.
   std::map<std::string, std::string> watched;
   if (seen_.state) {
     watched = seen_.state->managers;
@@ -71,19 +71,19 @@ Task<void> SwarmAgent::look_at_group() {
 
 void SwarmAgent::check(const Status<std::string>& status) {
   if (!status.ok()) error_ = status.error();
-  complaints_.check(to_string(step_.kind), status);
+  warnings_.check(to_string(step_.kind), status);
 }
 
-// What an engine is that does not answer, or that is starting, is what it was.
-Task<void> SwarmAgent::tell() {
+// Reports this node's status. An engine that is starting or does not respond keeps its last membership.
+Task<void> SwarmAgent::report() {
   const Engine& engine = view_.engine;
   const bool is_settled = !engine.in_swarm() || engine.state == Engine::State::kActive || engine.manager;
-  if (view_.docker_answers && is_settled)
-    claim_ = SwarmClaim{view_.record.value_or(SwarmRecord{}), engine.node, engine.manager};
-  const SwarmStanding standing{claim_, leaving_};
-  if (told_ == standing) co_return;
-  const Status<std::string> told = co_await parts_.registry.tell(standing);
-  if (told.ok()) told_ = standing;
+  if (view_.docker_responds && is_settled)
+    membership_ = SwarmMembership{view_.record.value_or(SwarmRecord{}), engine.node, engine.manager};
+  const SwarmStatus status{membership_, leaving_};
+  if (reported_ == status) co_return;
+  const Status<std::string> reported = co_await parts_.registry.report(status);
+  if (reported.ok()) reported_ = status;
 }
 
 Task<void> SwarmAgent::observe() {
@@ -92,24 +92,24 @@ Task<void> SwarmAgent::observe() {
   view_.address = address_;
   view_.is_etcd = parts_.group != nullptr;
   view_.leaving = leaving_;
-  // The engine first: a call may take it many seconds, and what etcd says shall be new.
-  const Result<Engine, std::string> engine = co_await parts_.engine.look();
+  // Polls the engine first: that can take many seconds, and the data from etcd must be fresh.
+  const Result<Engine, std::string> engine = co_await parts_.engine.poll();
   const Result<std::optional<SwarmRecord>, std::string> record = parts_.engine.record();
-  view_.docker_answers = engine.ok() && record.ok();
-  if (view_.docker_answers) {
+  view_.docker_responds = engine.ok() && record.ok();
+  if (view_.docker_responds) {
     view_.engine = *engine;
     if (engine->in_swarm()) view_.record = *record;
   }
-  co_await tell();
-  const Result<SwarmRegistry::Look, std::string> registry = co_await parts_.registry.read();
-  view_.etcd_answers = registry.ok();
+  co_await report();
+  const Result<SwarmRegistry::Contents, std::string> registry = co_await parts_.registry.read();
+  view_.etcd_responds = registry.ok();
   if (registry.ok()) {
     view_.state = registry->state;
     view_.revision = registry->revision;
     view_.peers = registry->peers;
-    // etcd may have gone back to a snapshot, in which this node says what it said then.
+    // After a restore, etcd may hold an old status of this node.
     const SwarmPeer* mine = view_.find(instance_);
-    if (mine != nullptr && told_ != static_cast<const SwarmStanding&>(*mine)) told_.reset();
+    if (mine != nullptr && reported_ != static_cast<const SwarmStatus&>(*mine)) reported_.reset();
   }
   const Policy policy;
   if (view_.state) {
@@ -121,7 +121,7 @@ Task<void> SwarmAgent::observe() {
     const auto label = each.labels.find("instance");
     if (label != each.labels.end() && absences_.gone(label->second, policy)) view_.gone.insert(label->second);
   }
-  memory_.observe(policy_, parts_.loop.clock().monotonic(), &view_);
+  timers_.observe(policy_, parts_.loop.clock().monotonic(), &view_);
 }
 
 Task<SwarmStep> SwarmAgent::step() {
@@ -129,13 +129,13 @@ Task<SwarmStep> SwarmAgent::step() {
   co_await observe();
   seen_ = view_;
   step_ = decide(policy_, view_);
-  if (const std::string say = fmt::format("{}: {}", to_string(step_.kind), step_.why); say != said_) {
-    said_ = say;
-    parts_.log.write(LogLevel::kInfo, say);
+  if (const std::string message = fmt::format("{}: {}", to_string(step_.kind), step_.why); message != logged_) {
+    logged_ = message;
+    parts_.log.write(LogLevel::kInfo, message);
   }
   const SwarmStep step = step_;
   co_await perform(step);
-  keeps_ = view_.engine.leads() && view_.etcd_answers;
+  was_leader_ = view_.engine.leads() && view_.etcd_responds;
   co_return step;
 }
 
@@ -145,7 +145,7 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       break;
     case Kind::kWrite: {
       const Result<bool, std::string> written = co_await parts_.registry.write(step.state, view_.revision);
-      // Where another node was quicker the next look sees what it wrote.
+      // If another node wrote first, the next poll reads its state.
       if (!written.ok()) check(Failure{written.error()});
       break;
     }
@@ -156,8 +156,8 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       const Status<std::string> begun = co_await parts_.engine.init(false);
       check(begun);
       if (!begun.ok()) break;
-      const Result<Engine, std::string> engine = co_await parts_.engine.look();
-      if (!engine.ok() || engine->swarm.empty()) break;  // it is begun again
+      const Result<Engine, std::string> engine = co_await parts_.engine.poll();
+      if (!engine.ok() || engine->swarm.empty()) break;  // the next pass starts over
       step.record.id = engine->swarm;
       check(parts_.engine.write_record(step.record));
       break;
@@ -181,7 +181,7 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       if (joined.ok()) {
         check(parts_.engine.write_record(step.record));
       } else {
-        // An engine goes on trying by itself, at an address that may be dead.
+        // Otherwise the engine keeps retrying an address that may be dead.
         (void)co_await parts_.engine.leave();
       }
       break;
@@ -201,11 +201,11 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       check(changed);
       break;
     }
-    case Kind::kKeep: {
+    case Kind::kReconcile: {
       if (!parts_.applications) break;
-      const bool first = !keeps_;
-      Task<void> round = parts_.applications(first);
-      const Status<std::string> done = co_await caught(std::move(round));
+      const bool became_leader = !was_leader_;
+      Task<void> pass = parts_.applications(became_leader);
+      const Status<std::string> done = co_await catch_exceptions(std::move(pass));
       if (!done.ok()) parts_.log.write(LogLevel::kError, "the applications: " + done.error());
       break;
     }

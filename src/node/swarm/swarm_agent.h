@@ -1,5 +1,5 @@
-// The swarm's agent of one node: looks, decides (node/swarm/swarm.h), takes one step, again and again. The node's
-// program and the simulation run it.
+// The swarm agent of one node: polls, decides (node/swarm/swarm.h) and performs one step, in a loop. terraced and the
+// simulation both run it.
 #pragma once
 
 #include <functional>
@@ -11,44 +11,44 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "node/etcd/effects.h"
-#include "node/runtime/complaints.h"
+#include "node/runtime/warn_once.h"
 #include "node/swarm/swarm.h"
 
 namespace terrace::node {
 
-// Docker's engine on this node, and its data. Errors are in Docker's words.
+// Docker's engine on this node, and its data. Errors are Docker's messages.
 class SwarmEngine {
  public:
   virtual ~SwarmEngine() = default;
-  virtual Task<Result<Engine, std::string>> look() = 0;
-  // Begins a swarm; with `force` goes on with the one there is, without its other managers.
+  virtual Task<Result<Engine, std::string>> poll() = 0;
+  // Creates a swarm. With `force`, continues the current one without its other managers.
   virtual Task<Status<std::string>> init(bool force) = 0;
-  // As a worker that gets no tasks, by one of `addresses`.
+  // Joins as a drained worker, through one of `addresses`.
   virtual Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) = 0;
-  // Whatever it is in; the record goes, too. What ran for the swarm ends.
+  // Leaves the current swarm and deletes the record. The node's tasks stop.
   virtual Task<Status<std::string>> leave() = 0;
-  // Those of the leader.
+  // Only the leader calls these two.
   virtual Task<Status<std::string>> change(SwarmEntry entry) = 0;
   virtual Task<Status<std::string>> remove(std::string entry) = 0;
 
   virtual Result<std::optional<SwarmRecord>, std::string> record() = 0;
-  virtual Status<std::string> write_record(const SwarmRecord& record) = 0;  // synced when it returns
+  virtual Status<std::string> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
 };
 
-// What all nodes know of the swarm and of each other: etcd.
+// The swarm's state and the nodes' status, shared through etcd.
 class SwarmRegistry {
  public:
-  struct Look {
+  struct Contents {
     std::optional<SwarmState> state;
-    uint64_t revision = 0;  // of the state's last change; 0 where there is none
+    uint64_t revision = 0;  // of the state's last change; 0 without a state
     std::vector<SwarmPeer> peers;
   };
   virtual ~SwarmRegistry() = default;
-  virtual Task<Result<Look, std::string>> read() = 0;
-  // False where the state was changed after `revision`.
+  virtual Task<Result<Contents, std::string>> read() = 0;
+  // Returns false if the state was changed after `revision`.
   virtual Task<Result<bool, std::string>> write(SwarmState state, uint64_t revision) = 0;
-  // What this node says of itself.
-  virtual Task<Status<std::string>> tell(SwarmStanding standing) = 0;
+  // Publishes this node's status.
+  virtual Task<Status<std::string>> report(SwarmStatus status) = 0;
 };
 
 class SwarmAgent {
@@ -57,34 +57,34 @@ class SwarmAgent {
     Loop& loop;
     SwarmEngine& engine;
     SwarmRegistry& registry;
-    Group* group;  // the one of etcd; none on other nodes, whose engines are never managers
+    Group* group;  // the etcd group; null on other nodes, which are never managers
     Log& log;
-    // The applications' turn, while this node keeps the swarm and has nothing else to do; true the first time since it
-    // does.
+    // Reconciles the applications while this node leads a healthy swarm. The argument is true on the first call after
+    // it became the leader.
     std::function<Task<void>(bool)> applications;
   };
   SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address);
 
-  // Steps until end() is called.
+  // Runs steps until end() is called.
   Task<void> run();
   void end() { ended_ = true; }
-  // One look and one step. Gives what was done.
+  // Polls once and performs one step, which it returns.
   Task<SwarmStep> step();
-  // One look at the group, which goes on while Docker keeps a call waiting.
-  Task<void> look_at_group();
+  // Polls the group once. Runs apart from step(), which a slow Docker call can block.
+  Task<void> poll_group();
 
-  // This node is to go, or to reboot.
+  // Sets whether this node is about to terminate or reboot.
   void leave_for(Leaving why) { leaving_ = why; }
 
-  const SwarmView& view() const { return seen_; }      // the last whole look
-  const SwarmStep& last() const { return step_; }      // what followed from it
-  const std::string& error() const { return error_; }  // of that step; empty where it went well
+  const SwarmView& view() const { return seen_; }      // the last complete poll
+  const SwarmStep& last() const { return step_; }      // the step decided from it
+  const std::string& error() const { return error_; }  // of that step; empty on success
 
  private:
-  Task<void> round();
-  Task<void> follow_group();
+  Task<void> reconcile();
+  Task<void> watch_group();
   Task<void> observe();
-  Task<void> tell();
+  Task<void> report();
   Task<void> perform(SwarmStep step);
   void check(const Status<std::string>& status);
 
@@ -94,17 +94,17 @@ class SwarmAgent {
   std::string address_;
   bool ended_ = false;
   Leaving leaving_ = Leaving::kNo;
-  SwarmView view_;  // the look that is under way
+  SwarmView view_;  // the poll in progress
   SwarmView seen_;
   SwarmStep step_;
   std::string error_;
-  std::string said_;
-  bool keeps_ = false;
-  std::optional<SwarmStanding> told_;
-  std::optional<SwarmClaim> claim_;
-  SwarmMemory memory_;
+  std::string logged_;
+  bool was_leader_ = false;
+  std::optional<SwarmStatus> reported_;
+  std::optional<SwarmMembership> membership_;
+  SwarmTimers timers_;
   Absences absences_;
-  Complaints complaints_{parts_.log};
+  WarnOnce warnings_{parts_.log};
 };
 
 }  // namespace terrace::node

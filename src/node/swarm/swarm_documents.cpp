@@ -42,7 +42,7 @@ std::string to_text(const SwarmState& state) {
                         {"forming", state.forming},
                         {"token", state.token},
                         {"managers", state.managers},
-                        {"strays", state.strays}});
+                        {"strays", state.orphans}});
 }
 
 Result<SwarmState, std::string> parse_swarm_state(const std::string& text) {
@@ -56,30 +56,30 @@ Result<SwarmState, std::string> parse_swarm_state(const std::string& text) {
     for (const auto& [instance, address] : object_at(document, "managers").items())
       if (address.is_string()) state.managers[instance] = address;
     for (const Json& each : list_at(document, "strays"))
-      if (each.is_string()) state.strays.insert(each);
+      if (each.is_string()) state.orphans.insert(each);
     return state;
   } catch (const std::exception& error) {
     return Failure{std::string(kSwarmKey) + " in etcd cannot be read: " + error.what()};
   }
 }
 
-void write_standing(const SwarmStanding& standing, Json* document) {
-  if (standing.claim) {
-    (*document)["swarm"] = json_of(standing.claim->record);
-    (*document)["swarm_node"] = standing.claim->node;
-    (*document)["manager"] = standing.claim->manager;
+void write_swarm_status(const SwarmStatus& status, Json* document) {
+  if (status.membership) {
+    (*document)["swarm"] = json_of(status.membership->record);
+    (*document)["swarm_node"] = status.membership->node;
+    (*document)["manager"] = status.membership->manager;
   }
-  if (standing.leaving != Leaving::kNo) (*document)["leaving"] = to_string(standing.leaving);
+  if (status.leaving != Leaving::kNo) (*document)["leaving"] = to_string(status.leaving);
 }
 
-SwarmStanding read_standing(const Json& document) {
-  SwarmStanding standing;
-  standing.leaving = leaving_of(text_at(document, "leaving"));
+SwarmStatus read_swarm_status(const Json& document) {
+  SwarmStatus status;
+  status.leaving = leaving_of(text_at(document, "leaving"));
   const Json& record = object_at(document, "swarm");
-  if (!record.contains("id")) return standing;
-  standing.claim = SwarmClaim{SwarmRecord{text_at(record, "id"), number_at(record, "generation")},
-                              text_at(document, "swarm_node"), flag_at(document, "manager")};
-  return standing;
+  if (!record.contains("id")) return status;
+  status.membership = SwarmMembership{SwarmRecord{text_at(record, "id"), number_at(record, "generation")},
+                                      text_at(document, "swarm_node"), flag_at(document, "manager")};
+  return status;
 }
 
 }  // namespace terrace::node

@@ -1,5 +1,5 @@
-// What is stored of the swarm, as JSON text: the state in etcd, the record among an engine's data, and what a node says
-// of itself in the registry.
+// The swarm's stored JSON documents: its state in etcd, the record in an engine's data, and a node's status in the
+// registry.
 #pragma once
 
 #include <string>
@@ -16,13 +16,13 @@ inline constexpr const char* kSwarmRecord = "docker/terrace-swarm.json";  // bel
 
 std::string to_text(const SwarmState& state);
 std::string to_text(const SwarmRecord& record);
-// Each error says what is wrong with the text.
+// An error describes why the text is invalid.
 Result<SwarmState, std::string> parse_swarm_state(const std::string& text);
 Result<SwarmRecord, std::string> parse_swarm_record(const std::string& text);
 
-// Members of a node's document in the registry: "swarm", "swarm_node", "manager" and "leaving". Those that say nothing
-// are left out.
-void write_standing(const SwarmStanding& standing, nlohmann::json* document);
-SwarmStanding read_standing(const nlohmann::json& document);
+// Write and read the members "swarm", "swarm_node", "manager" and "leaving" of a node's registry entry. Unset members
+// are omitted.
+void write_swarm_status(const SwarmStatus& status, nlohmann::json* document);
+SwarmStatus read_swarm_status(const nlohmann::json& document);
 
 }  // namespace terrace::node

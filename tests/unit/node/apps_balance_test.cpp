@@ -1,4 +1,4 @@
-// Which service is placed again for a node without work.
+// Tests which service is rescheduled for an empty node.
 #include "node/apps/balance.h"
 
 #include <gmock/gmock.h>
@@ -11,7 +11,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Workers with so many tasks of one service each.
+// Returns workers that run the given numbers of tasks of one service.
 DockerView docker_with(const std::vector<int>& tasks) {
   DockerView docker;
   docker.services.push_back({{"ID", "s"},
@@ -39,7 +39,7 @@ std::optional<BalanceStep> step(const DockerView& docker, bool is_settled = true
       [&](const std::string&, const std::string&) { return was_tried; });
 }
 
-TEST(AppsBalance, GivesAnEmptyNodeWorkWhereOthersHaveTooMuch) {
+TEST(AppsBalance, ReschedulesForAnEmptyNodeIfOthersAreCrowded) {
   const std::optional<BalanceStep> found = step(docker_with({2, 0}));
   ASSERT_TRUE(found);
   EXPECT_EQ(found->node, "n1");
@@ -49,7 +49,7 @@ TEST(AppsBalance, GivesAnEmptyNodeWorkWhereOthersHaveTooMuch) {
   EXPECT_TRUE(step(docker_with({6, 6, 0})));
 }
 
-TEST(AppsBalance, RestartsNothingForLittle) {
+TEST(AppsBalance, IgnoresASmallImbalance) {
   EXPECT_FALSE(step(docker_with({1, 0})));
   EXPECT_FALSE(step(docker_with({1, 1, 0})));
   EXPECT_FALSE(step(docker_with({3, 3, 0})));
@@ -58,7 +58,7 @@ TEST(AppsBalance, RestartsNothingForLittle) {
   EXPECT_FALSE(step(docker_with({2, 0}), true, true)) << "it did not help before";
 }
 
-TEST(AppsBalance, KeepsToWhatTheServiceAllows) {
+TEST(AppsBalance, RespectsConstraintsAndHostPorts) {
   DockerView docker = docker_with({2, 0});
   Json& spec = docker.services[0]["Spec"];
   spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.role == worker", "node.role!=manager"};

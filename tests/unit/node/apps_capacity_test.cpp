@@ -1,4 +1,4 @@
-// How many workers the services need.
+// Tests how many workers the services need.
 #include "node/apps/capacity.h"
 
 #include <gmock/gmock.h>
@@ -51,7 +51,7 @@ struct World {
   }
 };
 
-TEST(AppsCapacity, GrowsByWhatTheWaitingTasksReserve) {
+TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
   World world;
   world.worker("a");
   world.service("web", 2 * kGiB);
@@ -76,7 +76,7 @@ TEST(AppsCapacity, DoesNotGrowWhereThatWouldNotHelp) {
   EXPECT_EQ(missing_workers(world.docker, kNow).workers, 0U);
 }
 
-TEST(AppsCapacity, AWorkerIsSpareWhereTheOthersHaveRoom) {
+TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
   World world;
   for (const char* id : {"a", "b", "c"}) world.worker(id);
   world.worker("admiral", "admiral");
@@ -92,7 +92,7 @@ TEST(AppsCapacity, AWorkerIsSpareWhereTheOthersHaveRoom) {
   EXPECT_EQ(spare_worker(world.docker), std::nullopt) << "2 GiB fit nowhere";
 }
 
-TEST(AppsCapacity, KeepsWhatNobodyCanJudge) {
+TEST(AppsCapacity, KeepsAWorkerWhoseTasksCannotSafelyMove) {
   World world;
   world.worker("a");
   world.worker("b");
@@ -123,13 +123,13 @@ class WorkerGroupTest : public testing::Test {
     network_.otherwise([this](const HttpRequest& request) {
       if (request.body.find("Action=DescribeAutoScalingGroups") != std::string::npos)
         return HttpResult(HttpResponse{200, {}, group_});
-      asked_.push_back(request.body);
+      requests_.push_back(request.body);
       return HttpResult(HttpResponse{200, {}, "<R><ResponseMetadata/></R>"});
     });
   }
-  void look(Duration later) {
+  void reconcile_after(Duration later) {
     clock_.advance(later);
-    const Status<std::string> done = loop_.run(workers_.step(world_.docker));
+    const Status<std::string> done = loop_.run(workers_.reconcile(world_.docker));
     EXPECT_TRUE(done.ok()) << done.error();
   }
 
@@ -150,38 +150,38 @@ class WorkerGroupTest : public testing::Test {
       "<DesiredCapacity>2</DesiredCapacity><Tags><member><Key>Automatic</Key><Value>true</Value></member></Tags></"
       "member>"
       "</AutoScalingGroups></DescribeAutoScalingGroupsResult></R>";
-  std::vector<std::string> asked_;
+  std::vector<std::string> requests_;
 };
 
-TEST_F(WorkerGroupTest, GivesAWorkerBackAfterTenMinutes) {
-  look(std::chrono::minutes(1));
-  look(std::chrono::minutes(9));
-  EXPECT_TRUE(asked_.empty());
-  look(std::chrono::minutes(1));
-  ASSERT_EQ(asked_.size(), 1U);
-  EXPECT_THAT(asked_[0], HasSubstr("TerminateInstanceInAutoScalingGroup"));
-  EXPECT_THAT(asked_[0], HasSubstr("InstanceId=i-a"));
-  EXPECT_EQ(workers_.news(), "The workers shrink from 2 to 1: the others have room for what runs on i-a.");
+TEST_F(WorkerGroupTest, TerminatesASpareWorkerAfterTenMinutes) {
+  reconcile_after(std::chrono::minutes(1));
+  reconcile_after(std::chrono::minutes(9));
+  EXPECT_TRUE(requests_.empty());
+  reconcile_after(std::chrono::minutes(1));
+  ASSERT_EQ(requests_.size(), 1U);
+  EXPECT_THAT(requests_[0], HasSubstr("TerminateInstanceInAutoScalingGroup"));
+  EXPECT_THAT(requests_[0], HasSubstr("InstanceId=i-a"));
+  EXPECT_EQ(workers_.last_change(), "The workers shrink from 2 to 1: the others have room for what runs on i-a.");
 }
 
-TEST_F(WorkerGroupTest, GrowsUpToItsMaximumAndNotAllTheTime) {
+TEST_F(WorkerGroupTest, GrowsUpToItsMaximumWithACooldown) {
   world_.service("web", 4 * kGiB);
   for (int i = 0; i < 5; ++i) world_.waits("web");
-  look(std::chrono::minutes(1));
-  ASSERT_EQ(asked_.size(), 1U);
-  EXPECT_THAT(asked_[0], HasSubstr("DesiredCapacity=3"));
-  look(std::chrono::minutes(4));
-  EXPECT_EQ(asked_.size(), 1U);
-  look(std::chrono::minutes(1));
-  EXPECT_EQ(asked_.size(), 2U);
+  reconcile_after(std::chrono::minutes(1));
+  ASSERT_EQ(requests_.size(), 1U);
+  EXPECT_THAT(requests_[0], HasSubstr("DesiredCapacity=3"));
+  reconcile_after(std::chrono::minutes(4));
+  EXPECT_EQ(requests_.size(), 1U);
+  reconcile_after(std::chrono::minutes(1));
+  EXPECT_EQ(requests_.size(), 2U);
 }
 
 TEST_F(WorkerGroupTest, LeavesAGroupAloneThatIsNotAutomatic) {
   group_.replace(group_.find("true"), 4, "no");
   world_.service("web", kGiB);
   world_.waits("web");
-  look(std::chrono::minutes(1));
-  EXPECT_TRUE(asked_.empty());
+  reconcile_after(std::chrono::minutes(1));
+  EXPECT_TRUE(requests_.empty());
 }
 
 }  // namespace

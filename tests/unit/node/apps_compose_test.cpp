@@ -1,4 +1,4 @@
-// Compose files as people write them, and what is refused.
+// Tests typical Compose files, and those that are rejected.
 #include "node/apps/compose.h"
 
 #include <cstdlib>
@@ -50,7 +50,7 @@ TEST(AppsYaml, KeepsScalarsAsTheyWereWritten) {
                                                                                                    {"g", "22:22"}}));
 }
 
-TEST(AppsYaml, WritesAliasesAndMergesOut) {
+TEST(AppsYaml, ExpandsAliasesAndMergeKeys) {
   EXPECT_EQ(*read_yaml("x: &x {a: 1, b: 2}\ny:\n  b: 3\n  <<: *x\nz: {<<: [*x, {c: 4}]}\n"),
             Json({{"x", {{"a", "1"}, {"b", "2"}}},
                   {"y", {{"a", "1"}, {"b", "3"}}},
@@ -68,7 +68,7 @@ TEST(AppsYaml, ReadsFilesAsWindowsSavesThem) {
   EXPECT_EQ(*read_yaml(wide), wanted);
 }
 
-TEST(AppsYaml, SaysWhatIsWrongAndWhere) {
+TEST(AppsYaml, ReportsErrorsWithTheirLocation) {
   EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error(), HasSubstr("line 2"));
   EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error(), HasSubstr("with a tab. Use spaces"));
   EXPECT_THAT(read_yaml("a:\xC2\xA0\n  b: 1\n").error(), HasSubstr("line 1 has a non-breaking space"));
@@ -79,7 +79,7 @@ TEST(AppsYaml, SaysWhatIsWrongAndWhere) {
   EXPECT_THAT(read_yaml(std::string(2U << 20U, 'a')).error(), HasSubstr("the limit is"));
 }
 
-TEST(AppsYaml, RefusesWhatHasNoEnd) {
+TEST(AppsYaml, RejectsUnboundedExpansion) {
   std::string bomb = "a0: &a0 [x,x,x,x,x,x,x,x,x,x]\n";
   for (int i = 1; i < 9; ++i) {
     bomb += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [";
@@ -118,8 +118,8 @@ TEST(AppsVariables, ComeFromEnvFiles) {
   EXPECT_EQ(read_env_file("A=$NONE\n", {}).error(), "line 1 needs ${NONE}");
 }
 
-TEST(AppsCompose, GivesNumbersAndBooleansWhereComposeHasThem) {
-  const Json web = rendered_service(
+TEST(AppsCompose, ConvertsNumbersAndBooleansByKey) {
+  const Json web = service(
       "    tty: yes\n    user: 1000\n    command: [sleep, 10]\n    environment: {A: on, B: 1.10, C: 0440}\n"
       "    ports: [80, \"${PORT:-8080}:80\", {target: \"80\", published: \"8000\", mode: host}]\n"
       "    configs: [{source: a, mode: 0440}]\n"
@@ -136,9 +136,9 @@ TEST(AppsCompose, GivesNumbersAndBooleansWhereComposeHasThem) {
   EXPECT_EQ(web["deploy"]["resources"]["limits"]["cpus"], "0.5");
 }
 
-TEST(AppsCompose, PutsRightWhatOnlyComposeKnows) {
-  EXPECT_EQ(rendered_service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
-  EXPECT_EQ(rendered_service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
+TEST(AppsCompose, ConvertsComposeOnlySettings) {
+  EXPECT_EQ(service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
+  EXPECT_EQ(service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
             Json({{"condition", "on-failure"}, {"max_attempts", 3}}));
   EXPECT_EQ(rendered_service("    restart: unless-stopped\n")["deploy"]["restart_policy"],
             Json({{"condition", "any"}}));
@@ -152,7 +152,7 @@ TEST(AppsCompose, PutsRightWhatOnlyComposeKnows) {
   EXPECT_EQ(host->document["networks"]["host"], Json({{"external", true}, {"name", "host"}}));
 }
 
-TEST(AppsCompose, WarnsOfWhatMeansNothingHere) {
+TEST(AppsCompose, WarnsAboutIgnoredSettings) {
   const Result<Composition, AppProblem> result = read(
       "services:\n"
       "  web:\n    image: a\n    build: .\n    privileged: true\n    depends_on: {db: {condition: service_healthy}}\n"
@@ -167,8 +167,8 @@ TEST(AppsCompose, WarnsOfWhatMeansNothingHere) {
   EXPECT_FALSE(result->document["services"].contains("debug"));
 }
 
-// Docker leaves out the address, and people count on it.
-TEST(AppsCompose, SaysWhereAPortIsOpenAndWhichNamesCount) {
+// Docker ignores a port's host address, which users may rely on.
+TEST(AppsCompose, WarnsAboutPortAddressesAndAliases) {
   const Result<Composition, AppProblem> result = read(
       "name: other\n"
       "services:\n  db:\n    image: a\n    container_name: pg\n    links: [cache, \"cache:redis\"]\n"
@@ -186,7 +186,7 @@ TEST(AppsCompose, SaysWhereAPortIsOpenAndWhichNamesCount) {
             Json({"5432:5432/tcp", "81:80", "82:80", "83:80", {{"target", 80}, {"published", 84}}}));
 }
 
-TEST(AppsCompose, TakesItsFiles) {
+TEST(AppsCompose, ReadsReferencedFiles) {
   const Result<Composition, AppProblem> result = read(
       AppFiles{{"docker-compose.yml",
                 "services:\n  web:\n    image: a:${TAG}\n    env_file: [./web.env, {path: none.env, required: false}]\n"
@@ -207,7 +207,7 @@ TEST(AppsCompose, TakesItsFiles) {
   EXPECT_THAT(result->warnings, IsEmpty());
 }
 
-TEST(AppsCompose, RefusesWhatCannotWorkWithTheFix) {
+TEST(AppsCompose, RejectsUnsupportedSettingsWithAFix) {
   EXPECT_EQ(refusal("services:\n  web: {build: .}\n"),
             "web is to be built: Nodes only run images. Build and push it, and name it under image.");
   EXPECT_EQ(refusal("services:\n  web: {command: a}\n"),
@@ -237,7 +237,7 @@ TEST(AppsCompose, RefusesWhatCannotWorkWithTheFix) {
   EXPECT_EQ(read(AppFiles{}).error().summary, "No application in web");
 }
 
-TEST(AppsCompose, KnowsNames) {
+TEST(AppsCompose, ValidatesNames) {
   EXPECT_TRUE(check_app_name("web-2").ok());
   for (const char* name : {"", "Web", "my_app", "-web", "a/b", "..", "123456789012345678901234567890123"})
     EXPECT_FALSE(check_app_name(name).ok()) << name;
@@ -269,7 +269,7 @@ TEST_F(FolderReaderTest, ReadsNothingOutsideOfTheFolder) {
   EXPECT_EQ(reader.taken(), (AppFiles{{"conf/a", "a"}}));
 }
 
-TEST_F(FolderReaderTest, RefusesLargeFilesBeforeItReadsThem) {
+TEST_F(FolderReaderTest, RejectsLargeFilesBeforeReadingThem) {
   EXPECT_TRUE(files_.write_atomic(folder_ + "/app/image", std::string((4U << 20U) + 1, ' '), 0644).ok());
   FolderReader reader(files_, folder_ + "/app");
   try {

@@ -1,4 +1,4 @@
-// What Docker is given, what its answers mean, and what the keeper does next.
+// Tests the rendering, the status of services, and the steps of a rollout.
 #include "node/apps/step.h"
 
 #include <fmt/format.h>
@@ -52,7 +52,7 @@ TEST(AppsRender, NamesConfigsAndSecretsByTheirContent) {
   EXPECT_NE(other.deploy, first.deploy);
 }
 
-TEST(AppsRender, AsksForTheOldestFormatThatWillDo) {
+TEST(AppsRender, UsesTheOldestSufficientFormat) {
   const auto format = [](const Json& service) {
     Composition made;
     made.document["services"]["web"] = service;
@@ -63,7 +63,7 @@ TEST(AppsRender, AsksForTheOldestFormatThatWillDo) {
   EXPECT_EQ(format({{"healthcheck", {{"start_interval", "2s"}}}}), "3.13");
 }
 
-TEST(AppsRender, SaysWhatIsMissing) {
+TEST(AppsRender, ReportsMissingInputs) {
   const AppProblem secret = render("shop", "v1", composition(), {}, {}).error();
   EXPECT_EQ(secret.summary, "shop has no secret key");
   EXPECT_EQ(secret.detail, "Set it with \"terrace apps secret set shop key\".");
@@ -79,7 +79,7 @@ TEST(AppsRender, KeepsToDockersLimitOfNames) {
   EXPECT_EQ(document["configs"][std::string(60, 'k')]["name"].get<std::string>().size(), 64U);
 }
 
-// ---- What Docker says ----
+// ---- Service status ----
 
 constexpr Duration kStepTime = std::chrono::seconds(1'700'000'000);
 
@@ -141,7 +141,7 @@ TEST(AppsTasks, AServiceRunsWhenItsTasksHaveForAWhile) {
   EXPECT_EQ(seen(just_changed, {task(1, "running")}).phase, ServicePhase::kStarting) << "its update may not have begun";
 }
 
-TEST(AppsTasks, SaysWhyInDockersWords) {
+TEST(AppsTasks, ReportsDockersReason) {
   const ServiceView view = seen(service(1), {task(1, "rejected", "shutdown", 9, "No such image: nginx:1.27"),
                                              task(1, "failed", "shutdown", 20), task(1, "preparing", "running", 3)});
   EXPECT_EQ(view.phase, ServicePhase::kStarting);
@@ -152,7 +152,7 @@ TEST(AppsTasks, SaysWhyInDockersWords) {
     EXPECT_EQ(seen(service(1, state), {task(1, "running")}).phase, ServicePhase::kFailed) << state;
 }
 
-TEST(AppsTasks, FaultsOfEarlierVersionsSayNothingOfThisOne) {
+TEST(AppsTasks, IgnoresErrorsOfEarlierVersions) {
   Json before = task(1, "rejected", "shutdown", 9, "No such image: nginx:1.26");
   before["Spec"] = {{"ContainerSpec", {{"Image", "nginx:1.26"}}}};
   Json now = task(1, "preparing", "running", 3);
@@ -162,12 +162,12 @@ TEST(AppsTasks, FaultsOfEarlierVersionsSayNothingOfThisOne) {
   EXPECT_EQ(seen(service(1), {before, now}).why, "No such image: nginx:1.26");
 }
 
-TEST(AppsTasks, ATaskMayWaitForThePlaceOfTheOneBefore) {
+TEST(AppsTasks, ATaskMayBePendingUntilItsPredecessorStops) {
   EXPECT_EQ(seen(service(1), {task(1, "pending", "running", 5, "no suitable node")}).why, "");
   EXPECT_EQ(seen(service(1), {task(1, "pending", "running", 40, "no suitable node")}).why, "no suitable node");
 }
 
-TEST(AppsTasks, WhatEndsByDesignIsDone) {
+TEST(AppsTasks, ACompletedOneOffServiceIsDone) {
   EXPECT_EQ(seen(service(1, "", "none"), {task(1, "complete", "shutdown")}).phase, ServicePhase::kDone);
   EXPECT_EQ(seen(service(1, "", "on-failure"), {task(1, "complete", "shutdown")}).phase, ServicePhase::kDone);
   EXPECT_EQ(seen(service(1, "", "none"), {task(1, "failed", "shutdown")}).phase, ServicePhase::kFailed);
@@ -184,13 +184,13 @@ TEST(AppsTasks, AnInstanceThatIsDrainedOrIdleHasNoTasks) {
   EXPECT_EQ(instances_with_tasks(docker), std::vector<std::string>{"i-busy"});
 }
 
-TEST(AppsTasks, StacksOfOthersAreTheirs) {
+TEST(AppsTasks, IgnoresUnmanagedStacks) {
   Json theirs = service(1);
   theirs["Spec"]["Labels"].erase("terrace.deploy");
   EXPECT_THAT(applications_in({Json::array({theirs}), Json::array(), Json::array()}, kStepTime), IsEmpty());
 }
 
-// ---- The keeper's steps ----
+// ---- Rollout steps ----
 
 ServiceView web(ServicePhase phase, const std::string& deploy = "d1") {
   ServiceView made;
@@ -224,7 +224,7 @@ AppView deploying(const std::string& good = "v0") {
   return view;
 }
 
-TEST(AppsStep, DeploysWhatIsWantedOnce) {
+TEST(AppsStep, DeploysTheDesiredStateOnce) {
   AppView view = running();
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
   view.wanted->request = "r2";
@@ -244,18 +244,18 @@ TEST(AppsStep, ANewVersionThatRunsIsTheGoodOne) {
   AppView view = deploying();
   view.services = {web(ServicePhase::kRunning), web(ServicePhase::kDone)};
   const AppStep step = next_step(view);
-  EXPECT_EQ(step.move, AppMove::kNote);
+  EXPECT_EQ(step.move, AppMove::kWriteRecord);
   EXPECT_EQ(step.next.phase, AppPhase::kRunning);
   EXPECT_EQ(step.next.good.version, "v1");
 }
 
-TEST(AppsStep, ABadVersionGoesBackAsAWholeAndIsNotTriedAgain) {
+TEST(AppsStep, AFailedVersionRollsBackAndIsNotRetried) {
   AppView view = deploying();
   view.services = {web(ServicePhase::kRunning), web(ServicePhase::kFailed, "before")};
   AppStep step = next_step(view);
   EXPECT_EQ(step.move, AppMove::kDeploy);
   EXPECT_EQ(step.next.target.version, "v0");
-  EXPECT_EQ(step.next.phase, AppPhase::kGoingBack);
+  EXPECT_EQ(step.next.phase, AppPhase::kRollingBack);
   EXPECT_EQ(step.next.failed, "v1");
   EXPECT_EQ(step.next.why, "web: No such image");
   view.record = step.next;
@@ -271,7 +271,7 @@ TEST(AppsStep, AFirstVersionStaysForItsLogs) {
   AppView view = deploying("");
   view.services = {web(ServicePhase::kFailed)};
   const AppStep step = next_step(view);
-  EXPECT_EQ(step.move, AppMove::kNote);
+  EXPECT_EQ(step.move, AppMove::kWriteRecord);
   EXPECT_EQ(step.next.phase, AppPhase::kFailed);
   view.record = step.next;
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
@@ -286,7 +286,7 @@ TEST(AppsStep, WaitsTenMinutes) {
   EXPECT_EQ(next_step(view).next.why, "web is not running after 10 minutes: No such image");
 }
 
-TEST(AppsStep, AnAlarmJudgesANewVersion) {
+TEST(AppsStep, AnAlarmFailsANewVersion) {
   AppView view = deploying();
   view.services[0].alarm = "errors";
   view.services[0].watch = std::chrono::minutes(5);
@@ -306,7 +306,7 @@ TEST(AppsStep, ANewSwarmGetsEverythingAgain) {
   EXPECT_EQ(next_step(view).next.target.version, "v1");
   view.record->phase = AppPhase::kRolledBack;
   view.record->failed = "v2";
-  EXPECT_EQ(next_step(view).next.phase, AppPhase::kGoingBack);
+  EXPECT_EQ(next_step(view).next.phase, AppPhase::kRollingBack);
   view = deploying();
   view.services.clear();
   EXPECT_EQ(next_step(view).move, AppMove::kDeploy);
@@ -314,9 +314,9 @@ TEST(AppsStep, ANewSwarmGetsEverythingAgain) {
   EXPECT_EQ(next_step(view).move, AppMove::kNothing) << "it never ran";
 }
 
-TEST(AppsStep, GoesOnWhereAnotherKeeperStopped) {
+TEST(AppsStep, ResumesAfterALeaderChange) {
   AppView view = deploying();
-  view.record->deploy.clear();  // written before Docker was asked
+  view.record->deploy.clear();  // written before the request to Docker
   const AppStep step = next_step(view);
   EXPECT_EQ(step.move, AppMove::kDeploy);
   EXPECT_EQ(step.next, *view.record);
@@ -332,7 +332,7 @@ TEST(AppsStep, AChangedSecretIsDeployed) {
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
 }
 
-TEST(AppsStep, WhatWasOnlySlowRunsInTheEnd) {
+TEST(AppsStep, ASlowVersionRecoversAfterTheTimeout) {
   AppView view = running();
   view.record->phase = AppPhase::kFailed;
   EXPECT_EQ(next_step(view).next.phase, AppPhase::kRunning);
@@ -340,17 +340,17 @@ TEST(AppsStep, WhatWasOnlySlowRunsInTheEnd) {
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
 }
 
-TEST(AppsStep, RemovesAndForgets) {
+TEST(AppsStep, RemovesTheServicesThenTheRecord) {
   AppView view = running();
   view.wanted->is_removed = true;
   EXPECT_EQ(next_step(view).move, AppMove::kRemove);
   view.services.clear();
-  EXPECT_EQ(next_step(view).move, AppMove::kForget);
+  EXPECT_EQ(next_step(view).move, AppMove::kDeleteRecord);
   view.record.reset();
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
 }
 
-// ---- What is written down ----
+// ---- Stored documents ----
 
 TEST(AppsDocuments, AreReadBack) {
   AppRecord record = step_after_failure(*deploying().record, "it broke", 7).next;
@@ -365,7 +365,7 @@ TEST(AppsDocuments, AreReadBack) {
     EXPECT_FALSE(parse_app_record(text).ok()) << text;
 }
 
-TEST(AppsReport, TellsTheState) {
+TEST(AppsReport, ReportsTheState) {
   const AppView view = running();
   AppReport report = report_of("shop", *view.wanted, *view.record, {seen(service(2), {task(1, "running")})});
   EXPECT_EQ(report.state, "degraded");
@@ -387,7 +387,7 @@ TEST(AppsReport, TellsTheState) {
 
 TEST(AppsRepository, IsFollowed) {
   RepositoryView view;
-  view.is_there = true;
+  view.exists = true;
   view.applications = {{"shop", {{"compose.yaml", "1"}}}};
   std::vector<std::string> problems;
   std::vector<RepositoryChange> changes = changes_of(view, {}, false, &problems);
@@ -405,9 +405,9 @@ TEST(AppsRepository, IsFollowed) {
   EXPECT_THAT(problems, IsEmpty());
 }
 
-TEST(AppsRepository, WhatWentAwayIsRemovedUnlessAllDid) {
+TEST(AppsRepository, RemovesDeletedFoldersUnlessAllAreDeleted) {
   RepositoryView view;
-  view.is_there = true;
+  view.exists = true;
   view.applications = {{"shop", {{"compose.yaml", "1"}}}};
   std::map<std::string, WantedApp> wanted;
   wanted["shop"].repository = version_of(view.applications["shop"]);
@@ -421,10 +421,10 @@ TEST(AppsRepository, WhatWentAwayIsRemovedUnlessAllDid) {
   view.broken = {"old"};
   EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty()) << "a folder that can't be read is there";
   view = {};
-  view.is_there = true;
+  view.exists = true;
   EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
   EXPECT_THAT(problems, ElementsAre(HasSubstr("no folder under stacks/ any more")));
-  view.is_there = false;
+  view.exists = false;
   problems.clear();
   EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
   EXPECT_THAT(problems, IsEmpty());
@@ -443,7 +443,7 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   const std::string bytes = frame(1, "2026-01-01T00:00:00.000000002Z " + details + " hello  world\n") +
                             frame(2, "2026-01-01T00:00:00.000000001Z com.docker.swarm.task.id=t9 \xFF\r\n");
   std::vector<LogLine> lines = log_lines(bytes, "web", {{"t1", "web.1"}});
-  arrange(&lines);
+  sort_and_truncate(&lines);
   EXPECT_THAT(lines, ElementsAre(LogLine{"2026-01-01T00:00:00.000000001Z", "web", "\xEF\xBF\xBD"},
                                  LogLine{"2026-01-01T00:00:00.000000002Z", "web.1", "hello  world"}));
   const LogAnswer answer{lines, "one is away"};
@@ -453,10 +453,10 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}), testing::SizeIs(1));
 }
 
-TEST(AppsLogs, LoseTheOldestWhereTheyAreTooMany) {
+TEST(AppsLogs, DropTheOldestLinesAboveTheLimit) {
   std::vector<LogLine> lines;
   for (int i = 0; i < 3; ++i) lines.push_back({std::to_string(i), "web", std::string(500000, 'x')});
-  arrange(&lines);
+  sort_and_truncate(&lines);
   ASSERT_EQ(lines.size(), 2U);
   EXPECT_EQ(lines[0].time, "1");
 }

@@ -35,7 +35,7 @@ class DockerEngineTest : public testing::Test {
   }
 
   // Answers the next request, and keeps it.
-  void answer(const std::string& status, const std::string& body) {
+  void response(const std::string& status, const std::string& body) {
     const int listener = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
@@ -67,14 +67,14 @@ class DockerEngineTest : public testing::Test {
 
 TEST_F(DockerEngineTest, AnswersAreJsonAndErrorsDockersWords) {
   DockerEngine engine(network_, socket_);
-  answer("200 OK", R"([{"ID": "n1"}])");
-  const DockerEngine::Answer nodes = loop_.run(engine.get(docker_path("/nodes", {{"role", {"manager"}}})));
+  response("200 OK", R"([{"ID": "n1"}])");
+  const DockerEngine::Response nodes = loop_.run(engine.get(docker_path("/nodes", {{"role", {"manager"}}})));
   ASSERT_TRUE(nodes.ok()) << nodes.error().message;
   EXPECT_EQ((*nodes)[0]["ID"], "n1");
   EXPECT_THAT(request(), StartsWith("GET /nodes?filters=%7B%22role%22%3A%5B%22manager%22%5D%7D HTTP/1.0\r\n"));
   std::filesystem::remove(socket_);
-  answer("503 Service Unavailable", R"({"message":"This node is not a swarm manager."})");
-  const DockerEngine::Answer refused = loop_.run(engine.post("/services/create", {{"Name", "web"}}));
+  response("503 Service Unavailable", R"({"message":"This node is not a swarm manager."})");
+  const DockerEngine::Response refused = loop_.run(engine.post("/services/create", {{"Name", "web"}}));
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().status, 503);
   EXPECT_EQ(refused.error().message, "This node is not a swarm manager.");
@@ -83,21 +83,21 @@ TEST_F(DockerEngineTest, AnswersAreJsonAndErrorsDockersWords) {
 
 TEST_F(DockerEngineTest, WithoutAnEngineThereIsNoAnswer) {
   DockerEngine engine(network_, socket_);
-  const DockerEngine::Answer answer = loop_.run(engine.get("/info"));
-  ASSERT_FALSE(answer.ok());
-  EXPECT_EQ(answer.error().status, 0);
-  EXPECT_THAT(answer.error().message, HasSubstr("No such file or directory"));
+  const DockerEngine::Response response = loop_.run(engine.get("/info"));
+  ASSERT_FALSE(response.ok());
+  EXPECT_EQ(response.error().status, 0);
+  EXPECT_THAT(response.error().message, HasSubstr("No such file or directory"));
 }
 
 TEST_F(DockerEngineTest, LogsEndAtTheirLimit) {
   DockerEngine engine(network_, socket_);
-  answer("200 OK", std::string(3000, 'x'));
+  response("200 OK", std::string(3000, 'x'));
   const Result<std::string, DockerError> logs = loop_.run(engine.read("/services/web/logs", 1000));
   ASSERT_TRUE(logs.ok());
   EXPECT_EQ(logs->size(), 1000U);
 }
 
-TEST(DockerSwarm, ReadsWhatAManagerSays) {
+TEST(DockerSwarm, ParsesAManagersInfo) {
   const nlohmann::json info = nlohmann::json::parse(R"({"Swarm": {"NodeID": "n1", "NodeAddr": "10.9.0.1",
     "LocalNodeState": "active", "ControlAvailable": true, "Error": "",
     "RemoteManagers": [{"NodeID": "n2", "Addr": "10.9.0.2:2377"}, {"NodeID": "n1", "Addr": "10.9.0.1:2377"}],

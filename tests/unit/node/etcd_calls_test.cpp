@@ -1,4 +1,4 @@
-// What applications on a node may ask of etcd through its loopback, in the bytes that clients send.
+// Tests which calls pass the local etcd endpoint, with the bytes that real clients send.
 #include "node/etcd/etcd_calls.h"
 
 #include <gmock/gmock.h>
@@ -19,7 +19,7 @@ std::string frame(uint8_t type, uint8_t flags, uint8_t stream, const std::string
   return bytes + content;
 }
 
-// A gRPC client with its table of headers: what it has sent once it refers to.
+// A gRPC client with an HPACK table: it refers to headers that it has sent before.
 class Client {
  public:
   Client() { nghttp2_hd_deflate_new(&table_, 4096); }
@@ -60,12 +60,12 @@ TEST(EtcdCalls, KeysWatchesLeasesAndLocksPassAndTheClustersAdministrationDoesNot
     EXPECT_FALSE(is_for_applications(path)) << path;
 }
 
-TEST(EtcdCalls, GrpcPassesAsItIsUntilACallThatIsRefused) {
+TEST(EtcdCalls, GrpcPassesUnchangedUntilACallIsRejected) {
   Client client;
   std::string allowed = kPreface + frame(NGHTTP2_SETTINGS, 0, 0, "");
   for (const uint8_t stream : {1, 3}) allowed += client.call("/etcdserverpb.KV/Put", stream);
   const std::string refused = client.call("/etcdserverpb.Cluster/MemberAdd", 5);
-  // However it is cut into pieces.
+  // The result does not depend on how the bytes are split.
   for (const size_t piece : {size_t{1}, size_t{7}, size_t{10000}}) {
     EtcdCalls calls;
     std::string passed;
@@ -73,10 +73,10 @@ TEST(EtcdCalls, GrpcPassesAsItIsUntilACallThatIsRefused) {
     for (size_t at = 0; at < sent.size(); at += piece) passed += calls.take(std::string_view(sent).substr(at, piece));
     EXPECT_EQ(passed, allowed);
     EXPECT_TRUE(calls.is_grpc());
-    ASSERT_TRUE(calls.refusal(true));
-    EXPECT_THAT(*calls.refusal(true), HasSubstr("grpc-status"));
-    EXPECT_THAT(*calls.refusal(true), HasSubstr("a member of etcd"));
-    EXPECT_EQ(calls.refusal(true)->at(8), 5) << "on the stream of the call";
+    ASSERT_TRUE(calls.rejection(true));
+    EXPECT_THAT(*calls.rejection(true), HasSubstr("grpc-status"));
+    EXPECT_THAT(*calls.rejection(true), HasSubstr("a member of etcd"));
+    EXPECT_EQ(calls.rejection(true)->at(8), 5) << "on the stream of the call";
   }
 }
 
@@ -86,9 +86,9 @@ TEST(EtcdCalls, HeadersInSeveralFramesAreReadAsOne) {
   EtcdCalls calls;
   const std::string begin = kPreface + frame(NGHTTP2_SETTINGS, 0, 0, "");
   EXPECT_EQ(calls.take(begin + frame(NGHTTP2_HEADERS, 0, 1, block.substr(0, 9))), begin);
-  EXPECT_FALSE(calls.refusal(false));
+  EXPECT_FALSE(calls.rejection(false));
   EXPECT_EQ(calls.take(frame(NGHTTP2_CONTINUATION, NGHTTP2_FLAG_END_HEADERS, 1, block.substr(9))), "");
-  EXPECT_TRUE(calls.refusal(false));
+  EXPECT_TRUE(calls.rejection(false));
 }
 
 TEST(EtcdCalls, AJsonRequestIsTheOnlyOneOfItsConnection) {
@@ -100,12 +100,12 @@ TEST(EtcdCalls, AJsonRequestIsTheOnlyOneOfItsConnection) {
   for (const char* request : {"POST /v3/cluster/member/add HTTP/1.1\r\n\r\n", "nonsense\r\n\r\n"}) {
     EtcdCalls other;
     EXPECT_EQ(other.take(request), "");
-    ASSERT_TRUE(other.refusal(false)) << request;
-    EXPECT_THAT(*other.refusal(false), StartsWith("HTTP/1.1 403 Forbidden\r\n"));
+    ASSERT_TRUE(other.rejection(false)) << request;
+    EXPECT_THAT(*other.rejection(false), StartsWith("HTTP/1.1 403 Forbidden\r\n"));
   }
 }
 
-TEST(EtcdCalls, AnswersGoOnByWholeFrames) {
+TEST(EtcdCalls, ResponsesAreForwardedInWholeFrames) {
   std::string bytes = frame(NGHTTP2_DATA, 0, 1, "one") + frame(NGHTTP2_DATA, 0, 1, "two").substr(0, 5);
   EXPECT_EQ(take_frames(&bytes), frame(NGHTTP2_DATA, 0, 1, "one"));
   EXPECT_EQ(bytes.size(), 5U);

@@ -1,4 +1,4 @@
-// What the agent reads: documents in the bucket and in etcd, its configuration, applications, and calls of clients.
+// Fuzzes the agent's inputs: documents in the bucket and in etcd, its configuration, applications, and client calls.
 #include <gtest/gtest.h>
 
 #include "node/apps/documents.h"
@@ -40,7 +40,7 @@ TEST(Fuzz, SwarmDocuments) {
   EXPECT_EQ(fuzz_document(parse_machines, std::vector<Machine>{machine}), "");
   SwarmState state;
   state.managers = {{"i-1", "10.0.0.1"}};
-  state.strays = {"i-9"};
+  state.orphans = {"i-9"};
   EXPECT_EQ(fuzz_document(parse_swarm_state, state), "");
   EXPECT_EQ(fuzz_document(parse_swarm_record, SwarmRecord{"s", 3}), "");
 }
@@ -132,7 +132,7 @@ TEST(Fuzz, EtcdCalls) {
     EtcdCalls calls;
     (void)calls.take(text.substr(0, text.size() / 2));
     (void)calls.take(text.substr(text.size() / 2));
-    return (void)calls.refusal(false), "";
+    return (void)calls.rejection(false), "";
   };
   EXPECT_EQ(test::fuzz({grpc, "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}"}, read), "");
 }

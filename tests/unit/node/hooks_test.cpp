@@ -1,4 +1,4 @@
-// Hooks as people save them.
+// Tests hooks that were saved with Windows line endings.
 #include "node/boot/hooks.h"
 
 #include <filesystem>

@@ -1,5 +1,4 @@
-// Documents that others may have written: whatever type a value has, reading them ends with an error or without the
-// value, never with an exception.
+// Tests documents from other writers. A value of the wrong type causes an error or is ignored, but never throws.
 #include "base/json_fields.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// The document, and the same with each of its values in turn replaced by one of another type, or taken away.
+// Returns the document, and copies in which one value has another type or is missing.
 std::vector<std::string> variants(const Json& document) {
   const Json others[] = {nullptr, true, -1, 1.5, 7, "x", "", Json::array({1, "a"}), Json{{"a", 1}}};
   std::vector<std::string> texts = {"", "[]", "{}", "7", "{", "\xfc", document.dump()};
@@ -78,7 +77,7 @@ TEST(JsonFields, NoValueOfAnotherTypeThrows) {
   EXPECT_GT(read, 1000U);
 }
 
-// What decides about data is never guessed.
+// Fields that decide about data never get a default.
 TEST(JsonFields, DocumentsHaveALimitOfDepth) {
   const auto nested = [](size_t depth) { return std::string(depth, '[') + R"("\"[[")" + std::string(depth, ']'); };
   EXPECT_TRUE(checked_json(nested(kJsonDepth)).is_array());

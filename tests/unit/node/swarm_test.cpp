@@ -1,4 +1,4 @@
-// The rows of the decision table, one view each. tests/simulation runs them together.
+// Tests each row of the decision table with one view. tests/simulation tests them together.
 #include "node/swarm/swarm.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +17,7 @@ constexpr Duration kMinute = std::chrono::seconds(60);
 
 SwarmPeer peer(int number, const std::string& role, bool manager) {
   const std::string id = std::to_string(number);
-  return SwarmPeer{{SwarmClaim{{"s", 3}, "n" + id, manager}, Leaving::kNo}, "i-" + id, "10.0.0." + id, role, "a"};
+  return SwarmPeer{{SwarmMembership{{"s", 3}, "n" + id, manager}, Leaving::kNo}, "i-" + id, "10.0.0." + id, role, "a"};
 }
 
 SwarmEntry entry(int number, bool manager) {
@@ -37,7 +37,7 @@ SwarmView settled() {
   SwarmView view;
   view.me = "i-1";
   view.address = "10.0.0.1";
-  view.is_etcd = view.docker_answers = view.etcd_answers = true;
+  view.is_etcd = view.docker_responds = view.etcd_responds = true;
   view.record = SwarmRecord{"s", 3};
   view.state = SwarmState{"s", 3, "", "token", {{"i-1", "10.0.0.1"}, {"i-2", "10.0.0.2"}, {"i-3", "10.0.0.3"}}, {}};
   view.engine.state = Engine::State::kActive;
@@ -53,7 +53,7 @@ SwarmView settled() {
   return view;
 }
 
-// A worker of it.
+// The view of a worker in that swarm.
 SwarmView worker() {
   SwarmView view = settled();
   view.me = "i-4";
@@ -79,8 +79,8 @@ Kind step(const SwarmView& view) {
   return decide(SwarmPolicy{}, view).kind;
 }
 
-TEST(Swarm, KeepsWhatIsAsItShouldBe) {
-  EXPECT_EQ(step(settled()), Kind::kKeep);
+TEST(Swarm, AHealthySwarmNeedsNoChange) {
+  EXPECT_EQ(step(settled()), Kind::kReconcile);
   EXPECT_EQ(step(worker()), Kind::kWait);
 }
 
@@ -88,10 +88,10 @@ TEST(Swarm, DoesNothingWithoutDockerOrEtcd) {
   SwarmView view = worker();
   leave_swarm(&view);
   ASSERT_EQ(step(view), Kind::kJoin);
-  view.docker_answers = false;
+  view.docker_responds = false;
   EXPECT_EQ(step(view), Kind::kWait);
-  view.docker_answers = true;
-  view.etcd_answers = false;
+  view.docker_responds = true;
+  view.etcd_responds = false;
   EXPECT_EQ(step(view), Kind::kWait);
 }
 
@@ -99,7 +99,7 @@ TEST(Swarm, OneNodeOfEtcdFormsIt) {
   SwarmView view;
   view.me = "i-1";
   view.address = "10.0.0.1";
-  view.docker_answers = view.etcd_answers = true;
+  view.docker_responds = view.etcd_responds = true;
   view.without_managers = kMinute;
   EXPECT_EQ(step(view), Kind::kWait) << "a worker";
   view.is_etcd = true;
@@ -129,7 +129,7 @@ TEST(Swarm, AnotherSwarmIsLeft) {
   EXPECT_EQ(step(view), Kind::kLeave);
 }
 
-TEST(Swarm, WhoeverWasLeftBehindKnowsByTheGeneration) {
+TEST(Swarm, AnOutdatedNodeIsDetectedByItsGeneration) {
   SwarmView view = settled();
   view.record->generation = 2;
   EXPECT_EQ(step(view), Kind::kLeave) << "a manager has the data of before";
@@ -142,9 +142,9 @@ TEST(Swarm, WhoeverWasLeftBehindKnowsByTheGeneration) {
   EXPECT_EQ(follow.record.generation, 3U);
 }
 
-TEST(Swarm, StraysAndTheLostJoinAgain) {
+TEST(Swarm, OrphanedAndLostNodesRejoin) {
   SwarmView view = worker();
-  view.state->strays = {"i-4"};
+  view.state->orphans = {"i-4"};
   EXPECT_EQ(step(view), Kind::kLeave);
   leave_swarm(&view);
   EXPECT_EQ(step(view), Kind::kWait) << "the leader has to see it first";
@@ -153,12 +153,12 @@ TEST(Swarm, StraysAndTheLostJoinAgain) {
   EXPECT_EQ(step(view), Kind::kLeave);
 }
 
-TEST(Swarm, AManagerGoesOnAloneWhenTheOthersCannotComeBack) {
+TEST(Swarm, AManagerContinuesAloneIfTheOthersCannotReturn) {
   SwarmView view = without_leader();
   const SwarmStep waits = decide(SwarmPolicy{}, view);
   EXPECT_EQ(waits.kind, Kind::kWait);
   EXPECT_THAT(waits.why, HasSubstr("3 of 3 managers can come back"));
-  view.outnumbered = kMinute;
+  view.quorum_lost = kMinute;
   const SwarmStep alone = decide(SwarmPolicy{}, view);
   EXPECT_EQ(alone.kind, Kind::kWrite);
   EXPECT_EQ(alone.state.id, "s");
@@ -177,7 +177,7 @@ TEST(Swarm, AManagerGoesOnAloneWhenTheOthersCannotComeBack) {
 TEST(Swarm, WithoutAManagersDataANewOneIsFormed) {
   SwarmView view = settled();
   leave_swarm(&view);
-  view.hopeless = kMinute;
+  view.no_other_manager = kMinute;
   const SwarmStep form = decide(SwarmPolicy{}, view);
   EXPECT_EQ(form.kind, Kind::kWrite);
   EXPECT_EQ(form.state.id, "");
@@ -186,7 +186,7 @@ TEST(Swarm, WithoutAManagersDataANewOneIsFormed) {
   EXPECT_EQ(step(view), Kind::kJoin) << "workers form none";
 }
 
-TEST(Swarm, ManagersWriteItAgainWhenEtcdWentBackToASnapshot) {
+TEST(Swarm, ManagersRewriteTheStateAfterAnEtcdRestore) {
   SwarmView view = settled();
   view.state->generation = 2;
   view.state->managers = {{"i-0", "10.0.0.9"}};
@@ -197,7 +197,7 @@ TEST(Swarm, ManagersWriteItAgainWhenEtcdWentBackToASnapshot) {
   EXPECT_EQ(step(view), Kind::kWait);
 }
 
-TEST(Swarm, NoOtherIsFormedWhileAWorkerTellsOfOne) {
+TEST(Swarm, NoNewSwarmIsFormedWhileAWorkerReportsOne) {
   SwarmView view = settled();
   leave_swarm(&view);
   view.state.reset();
@@ -216,26 +216,26 @@ TEST(Swarm, TheLastManagerIsKeptWhenEtcdKnowsOnlyOlderOnes) {
   view.lost = kMinute;
   EXPECT_EQ(step(view), Kind::kWait) << "etcd may believe in them for a minute";
   view.lost = Duration{0};
-  view.hopeless = kMinute;
+  view.no_other_manager = kMinute;
   const SwarmStep again = decide(SwarmPolicy{}, view);
   EXPECT_EQ(again.kind, Kind::kWrite);
   EXPECT_EQ(again.state.forming, "") << "whether the others can come back is counted first";
   EXPECT_EQ(again.state.managers, settled().state->managers);
 }
 
-// ---- How long something has been so ---------------------------------------------------------------------------------
+// ---- Timers ----
 
-TEST(SwarmMemory, AMinuteBeginsAgainWithANewStateAndAfterAGap) {
-  SwarmMemory memory;
+TEST(SwarmTimers, RestartWithANewStateAndAfterAGap) {
+  SwarmTimers memory;
   const SwarmPolicy policy;
   const auto outnumbered_at = [&](int second, uint64_t revision) {
     SwarmView view = without_leader();
     view.gone = {"i-2", "i-3"};
     for (SwarmPeer& each : view.peers)
-      if (each.instance != "i-1") each.claim.reset();
+      if (each.instance != "i-1") each.membership.reset();
     view.revision = revision;
     memory.observe(policy, std::chrono::seconds(second), &view);
-    return view.outnumbered;
+    return view.quorum_lost;
   };
   EXPECT_EQ(outnumbered_at(100, 7), Duration{0});
   EXPECT_EQ(outnumbered_at(150, 7), std::chrono::seconds(50));
@@ -244,24 +244,24 @@ TEST(SwarmMemory, AMinuteBeginsAgainWithANewStateAndAfterAGap) {
   EXPECT_EQ(outnumbered_at(300, 8), Duration{0});
 }
 
-TEST(SwarmMemory, AManagerThatIsOnlyAwayCanComeBack) {
+TEST(SwarmTimers, AnUnreachableManagerCanReturn) {
   SwarmView view = without_leader();
   view.peers.resize(1);  // the others are off
-  SwarmMemory memory;
-  const auto is_outnumbered = [&] {
-    SwarmMemory fresh;
+  SwarmTimers memory;
+  const auto is_quorum_lost = [&] {
+    SwarmTimers fresh;
     fresh.observe(SwarmPolicy{}, std::chrono::seconds(0), &view);
     fresh.observe(SwarmPolicy{}, std::chrono::seconds(10), &view);
-    return view.outnumbered > Duration{0};
+    return view.quorum_lost > Duration{0};
   };
-  EXPECT_FALSE(is_outnumbered());
+  EXPECT_FALSE(is_quorum_lost());
   view.gone = {"i-2"};
-  EXPECT_FALSE(is_outnumbered()) << "two of three";
+  EXPECT_FALSE(is_quorum_lost()) << "two of three";
   view.peers.push_back(peer(3, "etcd", false));
-  EXPECT_TRUE(is_outnumbered()) << "the third says that it is no manager";
+  EXPECT_TRUE(is_quorum_lost()) << "the third says that it is no manager";
 }
 
-TEST(SwarmMemory, OneThatEtcdDoesNotListMayBeTheLastManager) {
+TEST(SwarmTimers, OneThatEtcdDoesNotListMayBeTheLastManager) {
   const auto observed = [](const std::string& me) {
     SwarmView view = without_leader();
     view.state->managers = {{"i-8", "10.0.0.8"}};
@@ -269,19 +269,19 @@ TEST(SwarmMemory, OneThatEtcdDoesNotListMayBeTheLastManager) {
     std::erase_if(view.peers, [](const SwarmPeer& each) { return each.instance == "i-2" || each.instance == "i-3"; });
     view.me = me;
     if (me != "i-1") leave_swarm(&view);
-    SwarmMemory memory;
+    SwarmTimers memory;
     memory.observe(SwarmPolicy{}, std::chrono::seconds(0), &view);
     memory.observe(SwarmPolicy{}, std::chrono::seconds(10), &view);
     return view;
   };
-  EXPECT_EQ(observed("i-1").hopeless, std::chrono::seconds(10));
+  EXPECT_EQ(observed("i-1").no_other_manager, std::chrono::seconds(10));
   EXPECT_EQ(observed("i-1").lost, Duration{0}) << "it stays";
-  EXPECT_EQ(observed("i-5").hopeless, Duration{0}) << "others wait for it";
+  EXPECT_EQ(observed("i-5").no_other_manager, Duration{0}) << "others wait for it";
 }
 
-// ---- The keeper -----------------------------------------------------------------------------------------------------
+// ---- The swarm leader ----
 
-TEST(SwarmKeeper, NewNodesGetLabelsAndWork) {
+TEST(SwarmLeader, NewNodesAreLabeledAndActivated) {
   SwarmView view = settled();
   view.engine.entries[3].labels.clear();
   view.engine.entries[3].drained = true;
@@ -291,21 +291,21 @@ TEST(SwarmKeeper, NewNodesGetLabelsAndWork) {
   EXPECT_FALSE(step.entry.drained);
 }
 
-TEST(SwarmKeeper, WhoLeavesGetsNone) {
+TEST(SwarmLeader, LeavingNodesAreDrained) {
   SwarmView view = settled();
   view.peers[3].leaving = Leaving::kSpot;
   EXPECT_TRUE(decide(SwarmPolicy{}, view).entry.drained);
   view.engine.entries[3].drained = true;
-  EXPECT_EQ(step(view), Kind::kKeep);
+  EXPECT_EQ(step(view), Kind::kReconcile);
   view.peers[2].leaving = Leaving::kScaleIn;
   const SwarmStep demote = decide(SwarmPolicy{}, view);
   EXPECT_EQ(demote.entry.id, "n3");
   EXPECT_FALSE(demote.entry.promoted);
   view.engine.entries[1].reachable = false;
-  EXPECT_EQ(step(view), Kind::kKeep) << "the others would lose their quorum";
+  EXPECT_EQ(step(view), Kind::kReconcile) << "the others would lose their quorum";
 }
 
-TEST(SwarmKeeper, EntriesOfTheGoneAreRemoved) {
+TEST(SwarmLeader, EntriesOfTerminatedNodesAreRemoved) {
   SwarmView view = settled();
   view.dead = {"n4"};
   EXPECT_EQ(decide(SwarmPolicy{}, view).kind, Kind::kRemove);
@@ -313,11 +313,11 @@ TEST(SwarmKeeper, EntriesOfTheGoneAreRemoved) {
   const SwarmStep demote = decide(SwarmPolicy{}, view);
   EXPECT_EQ(demote.kind, Kind::kChange) << "a manager is demoted first";
   EXPECT_EQ(demote.entry.id, "n3");
-  view.engine.entries[2].manager = false;  // a force has left it its role alone
+  view.engine.entries[2].manager = false;  // after a forced new cluster it keeps only its role
   EXPECT_EQ(decide(SwarmPolicy{}, view).kind, Kind::kRemove);
 }
 
-TEST(SwarmKeeper, ANodeOfEtcdIsListedAndThenPromoted) {
+TEST(SwarmLeader, ANodeOfEtcdIsListedAndThenPromoted) {
   SwarmView view = settled();
   view.engine.entries[2].promoted = view.engine.entries[2].manager = false;
   view.state->managers.erase("i-3");
@@ -334,19 +334,19 @@ TEST(SwarmKeeper, ANodeOfEtcdIsListedAndThenPromoted) {
   EXPECT_NE(decide(SwarmPolicy{}, view).entry.id, "n3") << "a dead manager had its address";
 }
 
-TEST(SwarmKeeper, WhoClaimsAnEntryThatIsNotThereIsAStray) {
+TEST(SwarmLeader, ANodeWhoseEntryIsMissingIsOrphaned) {
   SwarmView view = settled();
   view.engine.entries.pop_back();
-  EXPECT_EQ(step(view), Kind::kKeep);
+  EXPECT_EQ(step(view), Kind::kReconcile);
   view.missing = {"i-4"};
-  EXPECT_THAT(decide(SwarmPolicy{}, view).state.strays, ElementsAre("i-4"));
+  EXPECT_THAT(decide(SwarmPolicy{}, view).state.orphans, ElementsAre("i-4"));
 }
 
 // ---- Documents ------------------------------------------------------------------------------------------------------
 
 TEST(SwarmDocuments, AreReadAsTheyWereWritten) {
   SwarmState state = *settled().state;
-  state.strays = {"i-9"};
+  state.orphans = {"i-9"};
   EXPECT_EQ(*parse_swarm_state(to_text(state)), state);
   EXPECT_EQ(*parse_swarm_record(to_text(SwarmRecord{"s", 3})), (SwarmRecord{"s", 3}));
   EXPECT_FALSE(parse_swarm_state("[]").ok());

@@ -9,9 +9,9 @@
 
 namespace terrace::node {
 
-class Complaints {
+class WarnOnce {
  public:
-  explicit Complaints(Log& log) : log_(log) {}
+  explicit WarnOnce(Log& log) : log_(log) {}
 
   void check(const std::string& what, const Status<std::string>& status) {
     const std::string say = status.ok() ? "" : what + ": " + status.error();

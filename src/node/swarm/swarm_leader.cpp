@@ -1,4 +1,4 @@
-// What the node does whose engine leads the swarm: the list of nodes follows the cluster, one change a look.
+// The swarm leader's decisions: reconciles Docker's list of nodes with the cluster, one change per pass.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -11,22 +11,22 @@ namespace {
 
 using Kind = SwarmStep::Kind;
 
-class Keeper {
+class SwarmLeader {
  public:
-  Keeper(const SwarmPolicy& policy, const SwarmView& view) : policy_(policy), view_(view), engine_(view.engine) {}
+  SwarmLeader(const SwarmPolicy& policy, const SwarmView& view) : policy_(policy), view_(view), engine_(view.engine) {}
 
-  SwarmStep keep() const {
+  SwarmStep decide_as_leader() const {
     for (const SwarmEntry& each : engine_.entries) {
       if (std::optional<SwarmStep> step = remove_lost(each)) return *step;
     }
     for (const SwarmEntry& each : engine_.entries) {
-      if (std::optional<SwarmStep> step = let_go(each)) return *step;
+      if (std::optional<SwarmStep> step = demote_leaving(each)) return *step;
     }
     for (const SwarmEntry& each : engine_.entries) {
-      if (std::optional<SwarmStep> step = describe(each)) return *step;
+      if (std::optional<SwarmStep> step = update_labels(each)) return *step;
     }
     if (std::optional<SwarmStep> step = promote()) return *step;
-    return follow();
+    return update_state();
   }
 
  private:
@@ -42,7 +42,7 @@ class Keeper {
 
   bool is_manager(const SwarmEntry& entry) const { return policy_.count_members ? entry.manager : entry.promoted; }
 
-  // Whether the other managers keep a quorum without this one.
+  // Returns whether the other managers keep a quorum without this one.
   bool can_spare(const SwarmEntry& entry) const {
     size_t others = 0;
     size_t reachable = 0;
@@ -79,24 +79,24 @@ class Keeper {
     return step;
   }
 
-  // A node of etcd that goes leaves the managers first; the last one stays.
-  std::optional<SwarmStep> let_go(const SwarmEntry& entry) const {
+  // Demotes the manager of a terminating etcd node, unless it is the last one.
+  std::optional<SwarmStep> demote_leaving(const SwarmEntry& entry) const {
     const SwarmPeer* peer = owner(entry);
     if (peer == nullptr || peer->leaving != Leaving::kScaleIn || !is_manager(entry)) return std::nullopt;
     return demote(entry, peer->instance + " goes");
   }
 
-  std::optional<SwarmStep> describe(const SwarmEntry& entry) const {
+  std::optional<SwarmStep> update_labels(const SwarmEntry& entry) const {
     const SwarmPeer* peer = owner(entry);
     if (peer == nullptr) return std::nullopt;
-    SwarmEntry wanted = entry;
-    wanted.labels["instance"] = peer->instance;
-    wanted.labels["role"] = peer->role;
-    wanted.labels["zone"] = peer->zone;
-    wanted.drained = peer->role == "etcd" || peer->leaving != Leaving::kNo;
-    if (wanted.labels == entry.labels && wanted.drained == entry.drained) return std::nullopt;
-    const char* work = wanted.drained ? " gets no tasks" : " gets tasks";
-    return change(std::move(wanted), peer->instance + work);
+    SwarmEntry desired = entry;
+    desired.labels["instance"] = peer->instance;
+    desired.labels["role"] = peer->role;
+    desired.labels["zone"] = peer->zone;
+    desired.drained = peer->role == "etcd" || peer->leaving != Leaving::kNo;
+    if (desired.labels == entry.labels && desired.drained == entry.drained) return std::nullopt;
+    const char* work = desired.drained ? " gets no tasks" : " gets tasks";
+    return change(std::move(desired), peer->instance + work);
   }
 
   std::optional<SwarmStep> promote() const {
@@ -104,7 +104,7 @@ class Keeper {
     size_t reachable = 0;
     std::set<std::string> addresses;
     for (const SwarmEntry& each : engine_.entries) {
-      if (each.promoted && !each.manager && owner(each) != nullptr) return std::nullopt;  // it is on its way
+      if (each.promoted && !each.manager && owner(each) != nullptr) return std::nullopt;  // a promotion is in progress
       if (!is_manager(each)) continue;
       ++managers;
       if (each.reachable) ++reachable;
@@ -118,7 +118,7 @@ class Keeper {
       // A successor at the address of a dead manager would make the dead one look alive.
       const bool has_predecessor = policy_.one_manager_an_address && addresses.contains(peer->address);
       if (each.promoted || !each.ready || has_predecessor) continue;
-      // Who is a manager is listed, at any moment: whether enough can come back is counted by that list.
+      // A node is listed before it is promoted, because the list decides whether enough managers can return.
       if (!view_.state->managers.contains(peer->instance)) {
         SwarmStep step;
         step.kind = Kind::kWrite;
@@ -134,18 +134,18 @@ class Keeper {
     return std::nullopt;
   }
 
-  SwarmStep follow() const {
+  SwarmStep update_state() const {
     SwarmState state = *view_.state;
     state.managers = managers_of(view_);
     state.token = engine_.token;
-    state.strays.clear();
+    state.orphans.clear();
     for (const SwarmPeer& each : view_.peers) {
-      const bool is_known = view_.missing.contains(each.instance) || view_.state->strays.contains(each.instance);
-      if (is_known && lacks_entry(view_, each)) state.strays.insert(each.instance);
+      const bool is_known = view_.missing.contains(each.instance) || view_.state->orphans.contains(each.instance);
+      if (is_known && lacks_entry(view_, each)) state.orphans.insert(each.instance);
     }
     SwarmStep step;
-    step.kind = state == *view_.state ? Kind::kKeep : Kind::kWrite;
-    step.why = step.kind == Kind::kKeep ? "the swarm is healthy" : "the managers have changed";
+    step.kind = state == *view_.state ? Kind::kReconcile : Kind::kWrite;
+    step.why = step.kind == Kind::kReconcile ? "the swarm is healthy" : "the managers have changed";
     step.state = std::move(state);
     return step;
   }
@@ -157,8 +157,8 @@ class Keeper {
 
 }  // namespace
 
-SwarmStep keep(const SwarmPolicy& policy, const SwarmView& view) {
-  return Keeper(policy, view).keep();
+SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view) {
+  return SwarmLeader(policy, view).decide_as_leader();
 }
 
 }  // namespace terrace::node
