@@ -1,7 +1,9 @@
 // simulate: runs the etcd agent's decisions in simulated groups, a seed a scenario.
 //   simulate [SEEDS [FIRST]]     runs SEEDS scenarios (3000) from the seed FIRST (1)
 //   simulate -seed N             runs one scenario and tells what happens in it
-//   simulate -mutations [SEEDS]  turns one rule off at a time; each must be noticed within SEEDS scenarios (8000)
+//   simulate -mutations [SEEDS [NAME]]
+//                                turns one rule off at a time; the rule's stored seed, or one of the next SEEDS
+//                                (8000), must find a violation
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -16,11 +18,7 @@ using terrace::node::Policy;
 using terrace::simulation::Chaos;
 using terrace::simulation::World;
 
-struct Mutation {
-  const char* name;
-  void (*apply)(Policy&);
-  void (*focus)(Chaos&);  // where the rule matters
-};
+using Mutation = terrace::simulation::Mutation<Policy, Chaos>;
 
 void much_at_once(Chaos& chaos) {
   chaos.early = chaos.terminations = chaos.freezes = chaos.glitches = chaos.lost_answers = true;
@@ -38,37 +36,38 @@ const Mutation kMutations[] = {
        policy.grace = terrace::Duration{0};
        policy.absences = 1;
      },
-     [](Chaos& chaos) { chaos.glitches = true; }},
+     [](Chaos& chaos) { chaos.glitches = true; }, 1},
     {"a node seeds without waiting for the whole group", [](Policy& policy) { policy.wait_for_whole_group = false; },
-     [](Chaos& chaos) { chaos.marker_losses = chaos.terminations = true; }},
+     [](Chaos& chaos) { chaos.marker_losses = chaos.terminations = true; }, 26},
     {"the marker is written without a condition", [](Policy& policy) { policy.conditional_marker = false; },
-     much_at_once},
+     much_at_once, 3659},
     {"a seed serves before the marker is written", [](Policy& policy) { policy.commit_before_serving = false; },
-     much_at_once},
+     much_at_once, 21},
     {"a seed serves before it has told of its data", [](Policy& policy) { policy.report_before_serving = false; },
-     [](Chaos& chaos) { chaos.early = chaos.cuts = chaos.marker_losses = true; }},
+     [](Chaos& chaos) { chaos.early = chaos.cuts = chaos.marker_losses = true; }, 7},
     {"a node without a quorum forms a cluster again", [](Policy& policy) { policy.never_form_again = false; },
-     lost_disks},
+     lost_disks, 1},
     {"nobody counts the quorum before a removal", [](Policy& policy) { policy.check_quorum = false; },
-     [](Chaos& chaos) { chaos.departures = chaos.terminations = chaos.wipes = true; }},
+     [](Chaos& chaos) { chaos.departures = chaos.terminations = chaos.wipes = true; }, 50},
     {"a node trusts whatever data lie on its disk", [](Policy& policy) { policy.own_data_only = false; },
-     [](Chaos& chaos) { chaos.copied_disks = chaos.terminations = true; }},
+     [](Chaos& chaos) { chaos.copied_disks = chaos.terminations = true; }, 1},
     {"a disk that is away is taken for an empty one", [](Policy& policy) { policy.wait_for_disk = false; },
-     [](Chaos& chaos) { chaos.absent_disks = true; }},
+     [](Chaos& chaos) { chaos.absent_disks = true; }, 2},
     {"a node believes any cluster, not the marked one", [](Policy& policy) { policy.marked_cluster_only = false; },
-     much_at_once},
+     much_at_once, 49},
     {"a member gives up its data for a marker of another cluster",
-     [](Policy& policy) { policy.keep_member_data = false; }, [](Chaos& chaos) { chaos.foreign_markers = true; }},
+     [](Policy& policy) { policy.keep_member_data = false; }, [](Chaos& chaos) { chaos.foreign_markers = true; }, 1},
     {"reports with values of the wrong type are taken for an empty bucket",
      [](Policy& policy) { policy.wait_for_unread_reports = false; },
-     [](Chaos& chaos) { chaos.broken_objects = chaos.marker_losses = chaos.terminations = chaos.disasters = true; }},
+     [](Chaos& chaos) { chaos.broken_objects = chaos.marker_losses = chaos.terminations = chaos.disasters = true; },
+     293},
     {"a member gives up its data when the others have another certificate authority",
-     [](Policy& policy) { policy.keep_data_alone = false; }, [](Chaos& chaos) { chaos.authorities = true; }},
+     [](Policy& policy) { policy.keep_data_alone = false; }, [](Chaos& chaos) { chaos.authorities = true; }, 7937},
     {"a restore that is over is made again", [](Policy& policy) { policy.newer_restore_only = false; },
-     [](Chaos& chaos) { chaos.old_markers = chaos.disasters = chaos.terminations = true; }},
+     [](Chaos& chaos) { chaos.old_markers = chaos.disasters = chaos.terminations = true; }, 123},
     {"a wiped member starts again under its old id", [](Policy& policy) { policy.rejoin_after_wipe = false; },
-     lost_disks},
-    {"a node is added as a voter at once", [](Policy& policy) { policy.join_as_learner = false; }, nullptr},
+     lost_disks, 4},
+    {"a node is added as a voter at once", [](Policy& policy) { policy.join_as_learner = false; }, nullptr, 1},
 };
 
 int run_seeds(uint64_t count, uint64_t first) {
@@ -94,29 +93,6 @@ int run_seeds(uint64_t count, uint64_t first) {
   return failed == 0 && faults > count && writes > count ? 0 : 1;
 }
 
-int run_mutations(uint64_t count) {
-  int unnoticed = 0;
-  for (const Mutation& mutation : kMutations) {
-    Policy policy;
-    mutation.apply(policy);
-    std::vector<std::string> violations;
-    uint64_t seed = 1;
-    for (; seed <= count && violations.empty(); ++seed) violations = World(seed, policy, false, mutation.focus).run();
-    if (violations.empty()) {
-      ++unnoticed;
-      std::printf("NOT NOTICED  %s\n", mutation.name);
-    } else if (!World(seed - 1, Policy{}, false, mutation.focus).run().empty()) {
-      ++unnoticed;
-      std::printf("seed %-6llu fails with this rule, too: %s\n", static_cast<unsigned long long>(seed - 1),
-                  mutation.name);
-    } else {
-      std::printf("seed %-6llu %s\n             -> %s\n", static_cast<unsigned long long>(seed - 1), mutation.name,
-                  violations.front().substr(0, 160).c_str());
-    }
-  }
-  return unnoticed == 0 ? 0 : 1;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -127,6 +103,7 @@ int main(int argc, char** argv) {
     World world(number(2, 1), Policy{}, true);
     return world.run().empty() ? 0 : 1;
   }
-  if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0) return run_mutations(number(2, 8000));
+  if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0)
+    return terrace::simulation::run_mutations<World>(kMutations, number(2, 8000), argc > 3 ? argv[3] : "");
   return run_seeds(number(1, 3000), number(2, 1));
 }

@@ -1,9 +1,9 @@
-// simulate-swarm: runs the swarm agent's decisions in simulated clusters, a seed a scenario.
+// simulate-swarm: runs the swarm agent's decisions in simulated clusters, one scenario per seed.
 //   simulate-swarm [SEEDS [FIRST]]     runs SEEDS scenarios (2000) from the seed FIRST (1)
-//   simulate-swarm -seed N             runs one scenario and tells what happens in it
+//   simulate-swarm -seed N             runs one scenario and prints its trace
 //   simulate-swarm -mutations [SEEDS [NAME]]
-//                                      turns one rule off at a time; each must be noticed by the seed that is known for
-//                                      it or one of the next SEEDS (300)
+//                                      turns one rule off at a time; the rule's stored seed, or one of the next SEEDS
+//                                      (300), must find a violation
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -18,12 +18,7 @@ using terrace::node::SwarmPolicy;
 using terrace::simulation::SwarmChaos;
 using terrace::simulation::SwarmWorld;
 
-struct Mutation {
-  const char* name;
-  void (*apply)(SwarmPolicy&);
-  void (*focus)(SwarmChaos&);  // enables the faults that need the rule
-  uint64_t seed;               // the first that notices it
-};
+using Mutation = terrace::simulation::Mutation<SwarmPolicy, SwarmChaos>;
 
 void lost_managers(SwarmChaos& chaos) {
   chaos.managers = 3;
@@ -103,31 +98,6 @@ int run_seeds(uint64_t count, uint64_t first) {
   return failed == 0 && faults > count && swarms >= count ? 0 : 1;
 }
 
-// What goes wrong in this scenario without the rule, and not with it; empty for nothing.
-std::string violation_without(const Mutation& mutation, uint64_t seed) {
-  SwarmPolicy policy;
-  mutation.apply(policy);
-  const std::vector<std::string> violations = SwarmWorld(seed, policy, false, mutation.focus).run();
-  if (violations.empty() || !SwarmWorld(seed, SwarmPolicy{}, false, mutation.focus).run().empty()) return {};
-  return violations.front();
-}
-
-// Turns each rule off in the scenario that is known to notice it, and in up to `count` after that one.
-int run_mutations(uint64_t count, const std::string& name) {
-  int uncaught = 0;
-  for (const Mutation& mutation : kMutations) {
-    if (std::string(mutation.name).find(name) == std::string::npos) continue;
-    uint64_t seed = mutation.seed;
-    std::string violation = violation_without(mutation, seed);
-    while (violation.empty() && seed < mutation.seed + count) violation = violation_without(mutation, ++seed);
-    if (violation.empty()) ++uncaught;
-    std::printf("%s seed %-6llu %s\n", violation.empty() ? "NOT NOTICED up to" : "noticed by",
-                static_cast<unsigned long long>(seed), mutation.name);
-    if (!violation.empty()) std::printf("    %s\n", violation.substr(0, violation.find('\n')).c_str());
-  }
-  return uncaught == 0 ? 0 : 1;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -139,6 +109,6 @@ int main(int argc, char** argv) {
     return world.run().empty() ? 0 : 1;
   }
   if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0)
-    return run_mutations(number(2, 300), argc > 3 ? argv[3] : "");
+    return terrace::simulation::run_mutations<SwarmWorld>(kMutations, number(2, 300), argc > 3 ? argv[3] : "");
   return run_seeds(number(1, 2000), number(2, 1));
 }

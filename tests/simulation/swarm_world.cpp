@@ -1,7 +1,6 @@
 #include "simulation/swarm_world.h"
 
 #include <algorithm>
-#include <cstdio>
 
 namespace terrace::simulation {
 
@@ -107,34 +106,21 @@ class SwarmEffects final : public node::SwarmEngine, public node::SwarmRegistry,
   uint64_t incarnation_;
 };
 
-class SwarmLog final : public Log {
- public:
-  SwarmLog(SwarmWorld& world, const SwarmMachine& machine) : world_(world), machine_(machine) {}
-  bool enabled(LogLevel) const override { return world_.traces(); }
-  void write(LogLevel, std::string_view message) override {
-    if (world_.traces()) world_.say("  " + machine_.id + " " + std::string(message));
-  }
-
- private:
-  SwarmWorld& world_;
-  const SwarmMachine& machine_;
-};
-
 struct SwarmWorld::Agent {
   Agent(SwarmWorld& world, SwarmMachine& machine)
       : effects(world, machine),
-        log(world, machine),
+        log(world, machine.id),
         agent(
             node::SwarmAgent::Parts{
                 world.loop_, effects, effects, machine.role == "etcd" ? &effects : nullptr, log, {}},
             world.policy_, machine.id, machine.address) {}
   SwarmEffects effects;
-  SwarmLog log;
+  TraceLog log;
   node::SwarmAgent agent;
 };
 
 SwarmWorld::SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void (*focus)(SwarmChaos&))
-    : random_(seed), policy_(policy), trace_(trace) {
+    : Scenario(seed, trace), policy_(policy) {
   draw_chaos();
   if (focus != nullptr) focus(chaos);
 }
@@ -161,20 +147,6 @@ void SwarmWorld::draw_chaos() {
   chaos.reboots = maybe(0.3);
   chaos.disasters = maybe(0.2);
   chaos.early = maybe(0.3);
-}
-
-Duration SwarmWorld::draw_duration(double from_s, double to_s) {
-  return Duration(static_cast<int64_t>((from_s + (to_s - from_s) * draw()) * 1e9));
-}
-
-void SwarmWorld::say(const std::string& what) {
-  if (trace_) std::printf("%9.3f  %s\n", static_cast<double>(now().count()) / 1e9, what.c_str());
-}
-
-void SwarmWorld::violated(const std::string& what) {
-  if (violations_.size() < 5) violations_.push_back(what);
-  say("VIOLATION " + what);
-  over_ = true;
 }
 
 Task<void> SwarmWorld::travel(SwarmMachine& machine, uint64_t incarnation) {

@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/loop.h"
-#include "base/random.h"
 #include "node/swarm/swarm_agent.h"
+#include "simulation/scenario.h"
 
 namespace terrace::simulation {
 
@@ -75,26 +74,18 @@ struct SwarmChaos {
   Duration calm = std::chrono::minutes(25);  // time allowed for recovery
 };
 
-class SwarmWorld {
+class SwarmWorld : public Scenario {
  public:
   // `focus` adjusts the faults that the seed drew; it may be null.
   SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void (*focus)(SwarmChaos&) = nullptr);
   ~SwarmWorld();
   // Runs the scenario. Returns the violated invariants.
   std::vector<std::string> run();
-  int faults() const { return faults_; }
   int swarms() const { return swarms_; }
   int forces() const { return forces_; }
 
   // Used by the simulated effects.
-  Loop& loop() { return loop_; }
-  Duration now() const { return clock_.monotonic(); }
-  double draw() { return random_.uniform(); }
-  int draw_below(int n) { return static_cast<int>(random_.next_u64() % static_cast<uint64_t>(n)); }
-  Duration draw_duration(double from_s, double to_s);
   Task<void> travel(SwarmMachine& machine, uint64_t incarnation);
-  bool traces() const { return trace_; }
-  void say(const std::string& what);
 
   // Docker (swarm_model.cpp).
   bool is_up(const SwarmMachine& machine) const;
@@ -124,7 +115,6 @@ class SwarmWorld {
     Duration until{0};
   };
   void draw_chaos();
-  void violated(const std::string& what);
   SwarmMachine& launch(const std::string& role);
   void boot(SwarmMachine& machine);
   void switch_off(SwarmMachine& machine, Duration downtime);
@@ -148,15 +138,7 @@ class SwarmWorld {
   bool settled();
   std::string describe();
 
-  VirtualClock clock_;
-  VirtualWaiter waiter_{clock_};
-  Loop loop_{clock_, &waiter_};
-  SeededRandom random_;
   node::SwarmPolicy policy_;
-  bool trace_;
-  Event never_{loop_};
-  bool over_ = false;
-  bool calm_ = false;
 
   std::deque<SwarmMachine> machines_;
   std::deque<std::unique_ptr<Agent>> agents_;
@@ -172,8 +154,6 @@ class SwarmWorld {
   int next_node_ = 1;
   int swarms_ = 0;
   int forces_ = 0;
-  int faults_ = 0;
-  std::vector<std::string> violations_;
 };
 
 }  // namespace terrace::simulation

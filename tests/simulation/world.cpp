@@ -1,7 +1,6 @@
 #include "simulation/world.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "node/etcd/documents.h"
 #include "simulation/effects.h"
@@ -25,35 +24,20 @@ class SkewedClock final : public Clock {
   Duration skew_;
 };
 
-// What an agent logs, among what happens.
-class AgentLog final : public Log {
- public:
-  AgentLog(World& world, const Machine& machine) : world_(world), machine_(machine) {}
-  bool enabled(LogLevel) const override { return world_.traces(); }
-  void write(LogLevel, std::string_view message) override {
-    if (world_.traces()) world_.say("  " + machine_.id + " " + std::string(message));
-  }
-
- private:
-  World& world_;
-  const Machine& machine_;
-};
-
 struct World::Agent {
   Agent(World& world, Machine& machine, Policy policy)
       : effects(world, machine),
-        log(world, machine),
+        log(world, machine.id),
         clock(world.clock_, machine.skew),
         agent(node::AgentEffects{world.loop_, clock, world.random_, effects, effects, effects, effects, effects, log},
               policy, node::Identity{machine.id, machine.address}) {}
   Effects effects;
-  AgentLog log;
+  TraceLog log;
   SkewedClock clock;
   node::EtcdAgent agent;
 };
 
-World::World(uint64_t seed, Policy policy, bool trace, void (*focus)(Chaos&))
-    : random_(seed), policy_(policy), trace_(trace) {
+World::World(uint64_t seed, Policy policy, bool trace, void (*focus)(Chaos&)) : Scenario(seed, trace), policy_(policy) {
   policy_.grace = std::max(Duration{0}, std::min<Duration>(policy_.grace, std::chrono::seconds(45)));
   policy_.learner_grace = std::chrono::minutes(3);
   policy_.leave_timeout = std::chrono::minutes(2);
@@ -94,20 +78,6 @@ void World::draw_chaos() {
   chaos.old_markers = maybe(0.15);
   chaos.broken_objects = maybe(0.15);
   chaos.authorities = maybe(0.15);
-}
-
-Duration World::draw_duration(double from_s, double to_s) {
-  return Duration(static_cast<int64_t>((from_s + (to_s - from_s) * draw()) * 1e9));
-}
-
-void World::say(const std::string& what) {
-  if (trace_) std::printf("%9.3f  %s\n", static_cast<double>(now().count()) / 1e9, what.c_str());
-}
-
-void World::violated(const std::string& what) {
-  if (violations_.size() < 5) violations_.push_back(what);
-  say("VIOLATION " + what);
-  over_ = true;
 }
 
 Task<void> World::travel(Machine& machine, uint64_t life) {

@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/loop.h"
-#include "base/random.h"
 #include "node/etcd/agent.h"
+#include "simulation/scenario.h"
 
 namespace terrace::simulation {
 
@@ -97,7 +96,7 @@ struct Chaos {
   bool early = false;      // faults begin before there is a cluster
 };
 
-class World {
+class World : public Scenario {
  public:
   // `focus` changes what the seed drew; null for nothing.
   World(uint64_t seed, Policy policy, bool trace, void (*focus)(Chaos&) = nullptr);
@@ -106,22 +105,13 @@ class World {
   // Runs the whole scenario; the sentences say which invariants did not hold.
   std::vector<std::string> run();
   int acknowledged() const { return acknowledged_total_; }
-  int faults() const { return faults_; }
   int restores() const { return generation_ > 1 ? static_cast<int>(generation_ - 1) : 0; }
 
   // What the models of the effects use (effects.cpp).
-  Loop& loop() { return loop_; }
-  Duration now() const { return clock_.monotonic(); }
-  double draw() { return random_.uniform(); }
-  int draw_below(int n) { return static_cast<int>(random_.next_u64() % static_cast<uint64_t>(n)); }
-  Duration draw_duration(double from_s, double to_s);
   // One leg of an agent's request; never ends for an agent that was killed meanwhile.
   Task<void> travel(Machine& machine, uint64_t life);
   bool store_answers(const Machine& machine) const;
   bool has_no_disk(const Machine& machine) const { return machine.away_until > clock_.monotonic(); }
-  bool traces() const { return trace_; }
-  void say(const std::string& what);
-  void violated(const std::string& what);
 
   // etcd (etcd_model.cpp).
   Machine* reach(const Machine& from, const std::string& endpoint);
@@ -196,15 +186,7 @@ class World {
   bool settled();
   std::string picture();
 
-  VirtualClock clock_;
-  VirtualWaiter waiter_{clock_};
-  Loop loop_{clock_, &waiter_};
-  SeededRandom random_;
   Policy policy_;
-  bool trace_;
-  Event never_{loop_};
-  bool over_ = false;
-  bool calm_ = false;
 
   std::deque<Machine> machines_;
   std::deque<std::unique_ptr<Agent>> agents_;
@@ -222,7 +204,6 @@ class World {
   int authority_ = 0;
   Duration marker_wrong_since_{0};
   bool doomed_ = false;  // the data are lost and there is no snapshot
-  int faults_ = 0;
 
   GroupView group_;
   std::deque<std::pair<Duration, GroupView>> group_history_;
@@ -231,7 +212,6 @@ class World {
   Duration stale_until_{0};
   Duration glitch_until_{0};
   std::string glitch_;
-  std::vector<std::string> violations_;
 
   friend class Effects;
 };
