@@ -1,6 +1,7 @@
 #include "node/client_node.h"
 
 #include "node/runtime/background_task.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -40,13 +41,11 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       stopped_(effects.loop) {}
 
 Task<void> ClientNode::keep_certificate() {
-  std::string said;
+  WarnOnce warnings(log_);
   while (true) {
     const bool was_due = certificate_.due(nullptr);
     const Status<std::string> step = co_await catch_exceptions(requester_.step());
-    const std::string say = step.ok() ? "" : step.error();
-    if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "no new certificate: " + say);
-    said = say;
+    warnings.check("no new certificate", step);
     const bool due = certificate_.due(nullptr);
     if (was_due && !due) log_.write(LogLevel::kInfo, "a new certificate for this node");
     if (certificate_.valid()) certified_.set();

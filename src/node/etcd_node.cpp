@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "node/runtime/background_task.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -86,12 +87,10 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
 }
 
 Task<void> EtcdNode::keep_certificate() {
-  std::string said;
+  WarnOnce warnings(log_);
   while (!ended_) {
     const Status<std::string> renewed = co_await catch_exceptions(renew_certificate());
-    const std::string say = renewed.ok() ? "" : renewed.error();
-    if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "no new certificate: " + say);
-    said = say;
+    warnings.check("no new certificate", renewed);
     if (certificate_.valid()) {
       certified_.set();
       co_await certificate_.rest(effects_.loop);
@@ -138,14 +137,12 @@ Task<Status<std::string>> EtcdNode::restart_in_turn() {
 }
 
 Task<void> EtcdNode::keep_etcd_current() {
-  std::string said;
+  WarnOnce warnings(log_);
   while (!ended_) {
     Duration pause = kTrustCheck + std::chrono::duration_cast<Duration>(kTrustCheck * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
     const Status<std::string> done = co_await catch_exceptions(restart_in_turn());
-    const std::string say = done.ok() ? "" : done.error();
-    if (!say.empty() && say != said) log_.write(LogLevel::kWarn, "etcd's certificates: " + say);
-    said = say;
+    warnings.check("etcd's certificates", done);
   }
 }
 

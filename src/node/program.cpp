@@ -11,6 +11,7 @@
 #include "node/runtime/http_server.h"
 #include "node/runtime/no_processes.h"
 #include "node/runtime/settings.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -67,7 +68,7 @@ struct Program::Impl {
   // Waits for the machine to answer. The error says what somebody has to mend.
   Task<Status<std::string>> learn_settings() {
     const std::string node_file = NodePaths(options_.root).node_file;
-    std::string said;
+    WarnOnce warnings(log_);
     while (true) {
       Result<Settings, SettingsError> read = co_await read_settings(metadata_, effects_.files, node_file);
       if (read.ok()) {
@@ -75,8 +76,7 @@ struct Program::Impl {
         co_return Status<std::string>();
       }
       if (!read.error().passing) co_return Failure{read.error().message};
-      if (read.error().message != said) log_.write(LogLevel::kWarn, read.error().message);
-      said = read.error().message;
+      warnings.warn("", read.error().message);
       co_await effects_.loop.sleep(kProgramRetry);
     }
   }

@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -272,12 +273,11 @@ Task<void> RebootLock::round() {
 }
 
 Task<void> RebootLock::keep() {
-  std::string said;
+  WarnOnce warnings(parts_.log);
   while (true) {
     const Status<std::string> done = co_await catch_exceptions(round());
     if (!done.ok()) problem_ = done.error();
-    if (!problem_.empty() && problem_ != said) parts_.log.write(LogLevel::kWarn, "the reboot lock: " + problem_);
-    said = problem_;
+    warnings.check("the reboot lock", problem_.empty() ? Status<std::string>() : Failure{problem_});
     Duration pause = kLockLook + std::chrono::duration_cast<Duration>(kLookSpread * parts_.random.uniform());
     co_await parts_.loop.sleep(pause);
   }

@@ -133,24 +133,19 @@ Task<Status<std::string>> CertificateSigner::answer_all() {
   if (!requests.ok()) co_return Failure{requests.error()};
   found_ = requests->size();
   if (requests->empty()) {
-    said_.clear();
+    warnings_.reset_all();
     co_return Status<std::string>();
   }
   const Result<Authority, std::string> authority = co_await read_authority(client_, cluster_, false, clock_, random_);
   if (!authority.ok()) co_return Failure{authority.error()};
   if (!own_.trusts(*authority))
     co_return Failure{ca_parameter(cluster_) + " holds a CA that this cluster does not trust"};
-  std::map<std::string, std::string> said;
   for (const ListedObject& each : *requests) {
     ListedObject request = each;
     const Authority& by = *authority;
     const Status<std::string> answered = co_await answer(by, std::move(request));
-    if (answered.ok()) continue;
-    said[each.key] = answered.error();
-    if (said_[each.key] != answered.error())
-      log_.write(LogLevel::kWarn, "the request " + each.key + " cannot be answered yet: " + answered.error());
+    warnings_.check("the request " + each.key + " cannot be answered yet", answered);
   }
-  said_ = std::move(said);
   co_return Status<std::string>();
 }
 

@@ -9,6 +9,7 @@
 #include "node/runtime/bucket_store.h"
 #include "node/runtime/certificates.h"
 #include "node/runtime/settings.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -74,7 +75,7 @@ class CertificateSigner {
   const NodeCertificate& own_;  // of the node that signs
   Log& log_;
   size_t found_ = 0;
-  std::map<std::string, std::string> said_;  // of requests that could not be answered, by key
+  WarnOnce warnings_{log_};
 };
 
 }  // namespace terrace::node

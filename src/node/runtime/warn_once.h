@@ -1,4 +1,4 @@
-// What goes wrong again and again is logged once: when it begins, and when it changes.
+// Logs a recurring error once: when it first occurs, and again when it changes or recurs after a success.
 #pragma once
 
 #include <map>
@@ -13,16 +13,28 @@ class WarnOnce {
  public:
   explicit WarnOnce(Log& log) : log_(log) {}
 
-  void check(const std::string& what, const Status<std::string>& status) {
-    const std::string say = status.ok() ? "" : what + ": " + status.error();
-    std::string& said = said_[what];
-    if (!say.empty() && say != said) log_.write(LogLevel::kWarn, say);
-    said = say;
+  // Logs "SUBJECT: ERROR", unless that was the subject's previous error. An empty subject logs the error alone.
+  void warn(const std::string& subject, const std::string& error) {
+    const auto [last, is_first] = errors_.try_emplace(subject, error);
+    if (!is_first && last->second == error) return;
+    last->second = error;
+    log_.write(LogLevel::kWarn, subject.empty() ? error : subject + ": " + error);
   }
+  // Warns about a failure. A success resets the subject. `outcome` is a Status or a Result whose error is a string.
+  template <typename Outcome>
+  void check(const std::string& subject, const Outcome& outcome) {
+    if (outcome.ok()) {
+      reset(subject);
+    } else {
+      warn(subject, outcome.error());
+    }
+  }
+  void reset(const std::string& subject) { errors_.erase(subject); }
+  void reset_all() { errors_.clear(); }
 
  private:
   Log& log_;
-  std::map<std::string, std::string> said_;  // the last complaint of each kind
+  std::map<std::string, std::string> errors_;  // the last error of each subject
 };
 
 }  // namespace terrace::node
