@@ -72,7 +72,8 @@ Task<Result<bool, std::string>> EtcdSwarmRegistry::write(SwarmState state, uint6
 Containers::Containers(const Parts& parts)
     : parts_(parts),
       log_(parts.effects.clock, "containers"),
-      docker_(parts.effects.network, join_path(parts.root, "run/docker.sock")),
+      processes_(parts.effects.network),
+      docker_(parts.effects.network, processes_, join_path(parts.root, "run/docker.sock")),
       engine_(docker_, parts.effects.network, parts.effects.files, parts.settings.address, parts.settings.containers,
               join_path(parts.root, std::string("var/lib/") + kSwarmRecord)),
       registry_(parts.etcd, parts.registration, parts.endpoints),

@@ -76,6 +76,7 @@ class Containers final : public Reporter {
 
   Parts parts_;
   Journal log_;
+  SystemProcesses processes_;
   DockerEngine docker_;
   DockerSwarm engine_;
   EtcdSwarmRegistry registry_;

@@ -28,13 +28,14 @@ DeploymentError permanent(const AppProblem& problem) {
   return {problem.summary + ". " + problem.detail, false};
 }
 
-// Recognizes Docker's messages for a swarm that has no leader, is busy or is unreachable. Docker has no codes for them.
-bool is_transient(const std::string& why) {
-  constexpr std::array kWords = {"does not have a leader", "Cannot connect",  "context deadline", "DeadlineExceeded",
-                                 "code = Unavailable",     "did not finish",  "out of sequence",  "connection refused",
-                                 "not a swarm manager",    "connection reset"};
-  return std::any_of(kWords.begin(), kWords.end(),
-                     [&](const char* arguments) { return why.find(arguments) != std::string::npos; });
+bool is_transient(const DockerError& error) {
+  if (error.kind != DockerError::kRejected) return true;
+  // Docker's own messages for a swarm that has no leader, is busy or is unreachable. It has no codes for them.
+  constexpr std::array kMessages = {"does not have a leader", "Cannot connect",      "context deadline",
+                                    "DeadlineExceeded",       "code = Unavailable",  "out of sequence",
+                                    "connection refused",     "not a swarm manager", "connection reset"};
+  return std::any_of(kMessages.begin(), kMessages.end(),
+                     [&](const char* text) { return error.message.find(text) != std::string::npos; });
 }
 
 std::string last_line(const std::string& text) {
@@ -94,8 +95,7 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
     if (!each.template_driver.empty()) body["Templating"] = Json{{"Name", each.template_driver}};
     const std::string create = "/secrets/create";
     const DockerEngine::Response created = co_await parts_.docker.post(create, std::move(body));
-    if (!created.ok())
-      co_return Failure{DeploymentError{created.error().message, is_transient(created.error().message)}};
+    if (!created.ok()) co_return Failure{DeploymentError{created.error().message, is_transient(created.error())}};
   }
   co_return Status<DeploymentError>();
 }
@@ -118,16 +118,16 @@ Task<Status<DeploymentError>> AppDeployment::write_files(std::string folder, Ren
 Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::string folder) {
   if (!detaches_) {
     std::vector<std::string> help_arguments = {"stack", "deploy", "--help"};
-    const Result<std::string, std::string> help = co_await parts_.docker.run(std::move(help_arguments), kRemoveTimeout);
-    if (!help.ok()) co_return Failure{retryable(help.error())};
+    const Result<std::string, DockerError> help = co_await parts_.docker.run(std::move(help_arguments), kRemoveTimeout);
+    if (!help.ok()) co_return Failure{retryable(help.error().message)};
     detaches_ = help->find("--detach") != std::string::npos;
   }
   std::vector<std::string> arguments = {"--config", folder, "stack", "deploy", "--prune", "--with-registry-auth"};
   if (*detaches_) arguments.emplace_back("--detach=true");
   arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
-  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(arguments), kDeployTimeout);
+  const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kDeployTimeout);
   if (ran.ok()) co_return Status<DeploymentError>();
-  co_return Failure{DeploymentError{last_line(ran.error()), is_transient(ran.error())}};
+  co_return Failure{DeploymentError{last_line(ran.error().message), is_transient(ran.error())}};
 }
 
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {
@@ -159,8 +159,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
 
 Task<Status<std::string>> AppDeployment::remove(std::string app) {
   std::vector<std::string> arguments = {"stack", "rm", app};
-  const Result<std::string, std::string> ran = co_await parts_.docker.run(std::move(arguments), kRemoveTimeout);
-  if (!ran.ok()) co_return Failure{last_line(ran.error())};
+  const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kRemoveTimeout);
+  if (!ran.ok()) co_return Failure{last_line(ran.error().message)};
   co_return Status<std::string>();
 }
 

@@ -3,13 +3,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include <sys/types.h>
-
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/subprocess.h"
 #include "base/task.h"
 
 namespace terrace::node {
@@ -28,7 +28,6 @@ class ChildProcess final : public Supervisor {
  public:
   // `arguments` begin with the program, which is looked up on PATH.
   ChildProcess(Loop& loop, std::vector<std::string> arguments);
-  ~ChildProcess() override;
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
@@ -46,8 +45,7 @@ class ChildProcess final : public Supervisor {
  private:
   Loop& loop_;
   std::vector<std::string> arguments_;
-  pid_t pid_ = 0;
-  int status_ = 0;
+  std::optional<Subprocess> child_;
 };
 
 // Runs a program to its end: its exit status, or 128 and the signal's number. One that takes longer than `limit` is

@@ -1,22 +1,28 @@
-// Docker's engine on this node: its API over its socket, and its command line. What the agent does about the swarm, and
-// what runs on it, goes through here; a test puts a scripted engine behind a socket of its own.
+// The client of this node's Docker engine: its HTTP API on a Unix socket, and the `docker` command.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
-#include "base/readiness.h"
+#include "base/network.h"
+#include "base/processes.h"
 #include "base/result.h"
 #include "base/task.h"
 
 namespace terrace::node {
 
 struct DockerError {
-  int status = 0;       // of the answer; 0: none came
-  std::string message;  // in Docker's words
+  enum Kind : uint8_t {
+    kRejected,    // the API returned an error, or the command failed
+    kNoResponse,  // no valid response arrived
+    kTimeout,     // the command was stopped
+  };
+  Kind kind = kRejected;
+  std::string message;  // Docker's own, if it sent one
 };
 
 class DockerEngine {
@@ -24,29 +30,31 @@ class DockerEngine {
   using Json = nlohmann::json;
   using Response = Result<Json, DockerError>;
 
-  // `socket` is a path, as in "/run/docker.sock".
-  DockerEngine(Readiness& readiness, std::string socket) : readiness_(readiness), socket_(std::move(socket)) {}
+  // `socket` is a path, such as "/run/docker.sock".
+  DockerEngine(Network& network, Processes& processes, std::string socket)
+      : network_(network), processes_(processes), socket_(std::move(socket)) {}
 
-  // A path has no version, and its query is escaped: docker_path() makes one. What answers nothing gives null.
+  // A path has no API version, and its query is escaped: see docker_path(). An empty response is returned as null.
   Task<Response> get(std::string path);
   Task<Response> post(std::string path, Json body);
   Task<Response> erase(std::string path);
-  // An answer that is not JSON, as it came: logs. What is beyond `limit` bytes is left out.
+  // Returns the first `limit` bytes of a response that is not JSON, such as logs.
   Task<Result<std::string, DockerError>> read(std::string path, size_t limit);
 
-  // Runs `docker ARGUMENTS...` against this engine: what it wrote, both streams together. The error is what it wrote
-  // where it failed, or why it could not be run or was ended after `limit`.
-  Task<Result<std::string, std::string>> run(std::vector<std::string> arguments, Duration limit);
+  // Runs `docker ARGUMENTS...` against this engine. Returns its standard output and error together. If the command
+  // fails, that output is the error's message.
+  Task<Result<std::string, DockerError>> run(std::vector<std::string> arguments, Duration timeout);
 
  private:
   Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit);
   Task<Response> call(std::string method, std::string path, Json body);
 
-  Readiness& readiness_;
+  Network& network_;
+  Processes& processes_;
   std::string socket_;
 };
 
-// "/tasks?filters=...": a list's path, of what has one of the values of each filter, as in {{"service", {"web"}}}.
+// Returns the path of a filtered list: "/tasks?filters=..." for the filters {{"service", {"web"}}}.
 std::string docker_path(const std::string& path, const std::map<std::string, std::vector<std::string>>& filters);
 
 }  // namespace terrace::node

@@ -1,4 +1,4 @@
-// Docker's API over a socket of the test's own, answered as an engine does (recorded from Docker 20.10.24).
+// Tests the Docker client against a server on a temporary socket. The responses were recorded from Docker 20.10.24.
 #include "node/swarm/docker_engine.h"
 
 #include <sys/socket.h>
@@ -34,8 +34,8 @@ class DockerEngineTest : public testing::Test {
     std::filesystem::remove_all(folder_);
   }
 
-  // Answers the next request, and keeps it.
-  void response(const std::string& status, const std::string& body) {
+  // Responds to the next request, and records it.
+  void respond(const std::string& status, const std::string& body) {
     const int listener = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
@@ -61,40 +61,68 @@ class DockerEngineTest : public testing::Test {
   SystemClock clock_;
   Loop loop_{clock_, nullptr};
   CurlNetwork network_{loop_, {}};
+  SystemProcesses processes_{network_};
   std::thread server_;
   std::string request_;
 };
 
-TEST_F(DockerEngineTest, AnswersAreJsonAndErrorsDockersWords) {
-  DockerEngine engine(network_, socket_);
-  response("200 OK", R"([{"ID": "n1"}])");
+TEST_F(DockerEngineTest, ParsesResponsesAndErrors) {
+  DockerEngine engine(network_, processes_, socket_);
+  respond("200 OK", R"([{"ID": "n1"}])");
   const DockerEngine::Response nodes = loop_.run(engine.get(docker_path("/nodes", {{"role", {"manager"}}})));
   ASSERT_TRUE(nodes.ok()) << nodes.error().message;
   EXPECT_EQ((*nodes)[0]["ID"], "n1");
-  EXPECT_THAT(request(), StartsWith("GET /nodes?filters=%7B%22role%22%3A%5B%22manager%22%5D%7D HTTP/1.0\r\n"));
+  EXPECT_THAT(request(), StartsWith("GET /nodes?filters=%7B%22role%22%3A%5B%22manager%22%5D%7D HTTP/1.1\r\n"));
   std::filesystem::remove(socket_);
-  response("503 Service Unavailable", R"({"message":"This node is not a swarm manager."})");
-  const DockerEngine::Response refused = loop_.run(engine.post("/services/create", {{"Name", "web"}}));
-  ASSERT_FALSE(refused.ok());
-  EXPECT_EQ(refused.error().status, 503);
-  EXPECT_EQ(refused.error().message, "This node is not a swarm manager.");
+  respond("503 Service Unavailable", R"({"message":"This node is not a swarm manager."})");
+  const DockerEngine::Response rejected = loop_.run(engine.post("/services/create", {{"Name", "web"}}));
+  ASSERT_FALSE(rejected.ok());
+  EXPECT_EQ(rejected.error().kind, DockerError::kRejected);
+  EXPECT_EQ(rejected.error().message, "This node is not a swarm manager.");
   EXPECT_THAT(request(), HasSubstr("\r\n\r\n{\"Name\":\"web\"}"));
 }
 
-TEST_F(DockerEngineTest, WithoutAnEngineThereIsNoAnswer) {
-  DockerEngine engine(network_, socket_);
+TEST_F(DockerEngineTest, ReportsAMissingEngine) {
+  DockerEngine engine(network_, processes_, socket_);
   const DockerEngine::Response response = loop_.run(engine.get("/info"));
   ASSERT_FALSE(response.ok());
-  EXPECT_EQ(response.error().status, 0);
-  EXPECT_THAT(response.error().message, HasSubstr("No such file or directory"));
+  EXPECT_EQ(response.error().kind, DockerError::kNoResponse);
+  EXPECT_THAT(response.error().message, HasSubstr(socket_));
 }
 
 TEST_F(DockerEngineTest, LogsEndAtTheirLimit) {
-  DockerEngine engine(network_, socket_);
-  response("200 OK", std::string(3000, 'x'));
+  DockerEngine engine(network_, processes_, socket_);
+  respond("200 OK", std::string(3000, 'x'));
   const Result<std::string, DockerError> logs = loop_.run(engine.read("/services/web/logs", 1000));
   ASSERT_TRUE(logs.ok());
   EXPECT_EQ(logs->size(), 1000U);
+}
+
+// Ends every command with the given status, without running it.
+struct ScriptedProcesses final : Processes {
+  Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                std::function<void(std::string_view)> output) override {
+    last = std::move(command);
+    output("some output");
+    co_return status;
+  }
+  ExitStatus status;
+  Command last;
+};
+
+TEST_F(DockerEngineTest, DistinguishesATimeoutFromAFailedCommand) {
+  ScriptedProcesses processes;
+  DockerEngine engine(network_, processes, socket_);
+  const auto run = [&] { return loop_.run(engine.run({"stack", "rm", "shop"}, std::chrono::seconds(7))); };
+  EXPECT_EQ(*run(), "some output");
+  EXPECT_THAT(processes.last.arguments, ElementsAre("docker", "stack", "rm", "shop"));
+  EXPECT_EQ(processes.last.timeout, std::chrono::seconds(7));
+  processes.status.code = 124;
+  EXPECT_EQ(run().error().kind, DockerError::kRejected);
+  EXPECT_EQ(run().error().message, "some output");
+  processes.status.timed_out = true;
+  EXPECT_EQ(run().error().kind, DockerError::kTimeout);
+  EXPECT_EQ(run().error().message, "docker stack did not finish within 7 s and was stopped");
 }
 
 TEST(DockerSwarm, ParsesAManagersInfo) {
