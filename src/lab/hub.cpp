@@ -17,6 +17,7 @@
 #include "lab/wires.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/no_processes.h"
+#include "node/runtime/reason.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
@@ -88,7 +89,8 @@ bool has_left(const Node& node) {
   const bool has_containers = node.health() && node.health()->contains("containers");
   if (has_containers && node.instance().role != "etcd") return flag_at((*node.health())["containers"], "empty");
   const std::string action = etcd_text(node, "action");
-  const bool stopped = (action == "stop" || action == "wait") && etcd_text(node, "why") == "this instance goes";
+  const bool stopped = (action == "stop" || action == "wait") &&
+                       node::reason_in(object_at(*node.health(), "etcd")) == node::Reason::kTerminating;
   return node.instance().role != "etcd" || !node.health() || action == "release" || stopped;
 }
 

@@ -180,6 +180,7 @@ bool Containers::health(nlohmann::json& document) const {
   const Engine& engine = view.engine;
   document["containers"] = nlohmann::json{{"action", to_string(agent_.last().kind)},
                                           {"why", agent_.last().why},
+                                          {"reason", to_string(agent_.last().reason)},
                                           {"error", agent_.error()},
                                           {"node", engine.node},
                                           {"manager", engine.manager},

@@ -209,6 +209,7 @@ bool EtcdNode::health(nlohmann::json& document) const {
       view.running && !view.serves_privately && status.leader != 0 && !status.learner && view.disk_fault.empty();
   document["etcd"] = nlohmann::json{{"action", to_string(agent_.action().kind)},
                                     {"why", agent_.action().why},
+                                    {"reason", to_string(agent_.action().reason)},
                                     {"error", agent_.error()},
                                     {"running", view.running},
                                     {"learner", status.learner},

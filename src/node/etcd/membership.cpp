@@ -149,6 +149,8 @@ class Decision {
  private:
   static Action act(Kind kind, std::string why, uint64_t member = 0) { return Action{kind, std::move(why), member}; }
   static Action wait(std::string why) { return Action{Kind::kWait, std::move(why), 0}; }
+  static Action steady() { return Action{Kind::kWait, "everything is as it should be", 0, Reason::kSteady}; }
+  static Action terminating(Kind kind) { return Action{kind, "this instance goes", 0, Reason::kTerminating}; }
 
   bool is_member_data() const { return view_.record && view_.record->phase == Phase::kMember; }
   bool is_seeding() const { return view_.record && view_.record->phase == Phase::kSeeding; }
@@ -291,8 +293,7 @@ class Decision {
     if (replaced) return discard("the cluster was restored while this node was down");
     if (!view_.cluster) return wait(why + ", and no quorum of that one answers" + cure);
     Action action = member(record_as_marker(), {});
-    if (action.kind == Kind::kWait) action.why = why + cure;
-    return action;
+    return action.kind == Kind::kWait ? wait(why + cure) : action;
   }
 
   Action formed(const Marker& marker) const {
@@ -372,7 +373,7 @@ class Decision {
       return act(Kind::kPromoteMe, "this node is a learner", mine->id);
     }
     if (std::optional<Action> action = tidy()) return *action;
-    return wait("everything is as it should be");
+    return steady();
   }
 
   // The cluster is formed and I have no data.
@@ -410,7 +411,7 @@ class Decision {
   Action leave() const {
     if (view_.in_swarm && !view_.released && view_.terminating_for < policy_.swarm_patience)
       return wait("this node leaves the swarm first");
-    if (view_.released) return view_.running ? act(Kind::kStop, "this instance goes") : wait("this instance goes");
+    if (view_.released) return terminating(view_.running ? Kind::kStop : Kind::kWait);
     const bool has_own_data = view_.has_data && view_.record && view_.record->instance == view_.me;
     if (has_own_data && is_seeding() && view_.terminating_for < policy_.leave_timeout) {
       // The marker would name a cluster that nobody has.
@@ -420,7 +421,7 @@ class Decision {
         return wait("the store does not say whether the marker names this node's data");
     }
     const bool has_membership = has_own_data && is_member_data();
-    if (!has_membership) return view_.running ? act(Kind::kStop, "this instance goes") : release("it has no data");
+    if (!has_membership) return view_.running ? terminating(Kind::kStop) : release("it has no data");
     if (view_.saved && !view_.running) return release("its data is in a snapshot");
     const bool answered = view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id;
     // Whoever comes needs the marker to join.
@@ -444,7 +445,7 @@ class Decision {
       return wait("only this node has the data, and is waiting for another member to copy it");
     if (!view_.saved && view_.terminating_for < policy_.leave_timeout + policy_.last_snapshot)
       return act(Kind::kSave, "only this node has the data");
-    return end("this instance goes");
+    return terminating(view_.running ? Kind::kStop : Kind::kRelease);
   }
 
   Action end(std::string why) const {

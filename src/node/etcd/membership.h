@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "node/runtime/reason.h"
 
 namespace terrace::node {
 
@@ -205,6 +206,7 @@ struct Action {
   Kind kind = Kind::kWait;
   std::string why;
   uint64_t member = 0;
+  Reason reason = Reason::kOther;
   bool operator==(const Action& other) const { return kind == other.kind && member == other.member; }
 };
 

@@ -341,7 +341,9 @@ class Decision {
     const bool is_demoted = view_.is_etcd && engine_.state == Engine::State::kActive && !engine_.manager;
     if (is_demoted && view_.leaving == Leaving::kScaleIn) return leave("this node is leaving");
     if (view_.lost > Duration{0}) return wait("this engine looks for a manager of the swarm");
-    return wait("everything is as it should be");
+    SwarmStep step = wait("everything is as it should be");
+    step.reason = Reason::kSteady;
+    return step;
   }
 
   SwarmStep without_leader() const {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "node/runtime/reason.h"
 
 namespace terrace::node {
 
@@ -163,6 +164,7 @@ struct SwarmStep {
   };
   Kind kind = Kind::kWait;
   std::string why;
+  Reason reason = Reason::kOther;
   SwarmState state;
   SwarmRecord record;
   std::vector<std::string> addresses;

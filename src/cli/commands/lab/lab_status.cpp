@@ -7,6 +7,7 @@
 
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/views/table.h"
+#include "node/runtime/reason.h"
 
 namespace terrace::cli {
 
@@ -38,11 +39,13 @@ std::string why_of(const Json& node) {
   const Json& health = node["health"];
   if (node["state"] == "well" || !health.is_object()) return "";
   std::string why;
+  bool is_steady = false;
   for (const char* part : {"etcd", "containers"}) {
     if (!health.contains(part)) continue;
     if (const std::string error = health[part].value("error", std::string()); !error.empty()) return error;
-    const std::string said = health[part].value("why", std::string());
-    if (why.empty() || why == "everything is as it should be") why = said;
+    if (!why.empty() && !is_steady) continue;
+    why = health[part].value("why", std::string());
+    is_steady = node::reason_in(health[part]) == node::Reason::kSteady;
   }
   return why;
 }
