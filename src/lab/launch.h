@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/client.h"
-#include "lab/node.h"
+#include "lab/machine.h"
 
 namespace terrace::lab {
 

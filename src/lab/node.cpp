@@ -22,7 +22,6 @@ constexpr const char* kExistsMarker = "/exists";
 constexpr Duration kPatience = std::chrono::seconds(2);
 // Where the kernel counts what containers of the lab's nodes use (cgroups(7)): a group each, made by their engines.
 constexpr const char* kControlGroups = "/terrace-lab/";
-constexpr const char* kHealthRequest = "GET /health HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n";
 
 // What systemd does on a machine: the first stage, and the agent for as long as the machine is up.
 constexpr const char* kInit = R"(
@@ -231,7 +230,7 @@ Status<std::string> Node::wipe() {
   return boot();
 }
 
-Status<std::string> Node::ask_to_reboot() {
+Status<std::string> Node::request_reboot() {
   const std::string folder = disk() + "/run";
   const Status<FileError> made = effects_.files.make_directories(folder);
   const Status<FileError> written = effects_.files.write_atomic(folder + "/reboot-required", "");
@@ -240,31 +239,22 @@ Status<std::string> Node::ask_to_reboot() {
 }
 
 Task<std::optional<Json>> Node::ask() {
-  int socket = -1;
-  const Status<std::string> entered = inside_network(Wires::path_of(instance_.id), [&] { socket = new_socket(); });
-  if (!entered.ok()) co_return std::nullopt;
-  SocketAddress to{"127.0.0.1", 9977};
-  Result<std::unique_ptr<Stream>, std::string> stream =
-      co_await connect_stream(effects_.network, socket, to, kPatience);
-  if (!stream.ok()) co_return std::nullopt;
-  const std::string request = kHealthRequest;
-  const Status<std::string> written = co_await (*stream)->write(request, kPatience);
-  if (!written.ok()) co_return std::nullopt;
-  std::string answer;
-  while (true) {
-    const Result<std::string, std::string> piece = co_await (*stream)->read(kPatience);
-    if (!piece.ok()) co_return std::nullopt;
-    if (piece->empty()) break;
-    answer += *piece;
-  }
-  const size_t body = answer.find("\r\n\r\n");
-  if (body == std::string::npos) co_return std::nullopt;
-  Json document = checked_json(answer.substr(body + 4));
+  HttpRequest request;
+  request.url = "http://127.0.0.1:9977/health";
+  request.connect_timeout = request.timeout = kPatience;
+  request.open_socket = [network = Wires::path_of(instance_.id)] {
+    int socket = -1;
+    (void)inside_network(network, [&] { socket = new_socket(); });
+    return socket;
+  };
+  const HttpResult response = co_await effects_.network.send(std::move(request));
+  if (!response.ok()) co_return std::nullopt;
+  Json document = checked_json(response->body);
   if (!document.is_object()) co_return std::nullopt;
   co_return document;
 }
 
-Task<void> Node::look() {
+Task<void> Node::poll() {
   if (!up()) {
     health_.reset();
     co_return;

@@ -1,0 +1,72 @@
+// A machine of the lab, which stands in for one EC2 instance. The hub uses machines only through this interface.
+// lab/node.h implements it with Linux namespaces.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "base/clock.h"
+#include "base/result.h"
+#include "base/task.h"
+
+namespace terrace::lab {
+
+struct RoleCredentials {
+  std::string role;
+  std::string key;
+  std::string secret;
+  std::string token;
+};
+
+// An instance, as the emulated AWS describes it.
+struct Instance {
+  std::string id;
+  std::string group;
+  std::string role;  // the group's tag Role, or else the group's name
+  std::string address;
+  std::string zone;
+  std::string image;
+  std::string type;
+  std::optional<RoleCredentials> credentials;
+  std::string user_data;  // decoded, as IMDS serves it
+};
+
+// Destroying a machine kills it and disconnects it from the lab's network.
+class Machine {
+ public:
+  virtual ~Machine() = default;
+
+  // Connects the machine to the lab's network, starts its instance metadata service, and boots it.
+  virtual Status<std::string> start(const std::string& account, const std::string& region) = 0;
+  // Boots the machine, unless it is up.
+  virtual Status<std::string> boot() = 0;
+  // Cuts the power. The disk keeps its data.
+  virtual void kill() = 0;
+  // Kills the machine, erases its disk, and boots it.
+  virtual Status<std::string> wipe() = 0;
+  virtual bool up() = 0;
+
+  // Shifts the wall clock from the next boot on.
+  virtual void set_clock(Duration ahead) = 0;
+  // Requests a reboot, as an OS update does. The agent waits for its turn.
+  virtual Status<std::string> request_reboot() = 0;
+  // Announces in instance metadata that the group is terminating the instance.
+  virtual void announce_termination() = 0;
+
+  // Requests /health from the agent.
+  virtual Task<void> poll() = 0;
+  // Returns the response of the last poll, or nullopt if there was none.
+  virtual const std::optional<nlohmann::json>& health() const = 0;
+  bool healthy() const { return health() && health()->value("healthy", false); }
+
+  virtual const Instance& instance() const = 0;
+  virtual const std::string& name() const = 0;  // such as "etcd-1"
+  virtual int boots() const = 0;
+  // Return the paths of the machine's disk and log on the host.
+  virtual std::string disk() const = 0;
+  virtual std::string log() const = 0;
+};
+
+}  // namespace terrace::lab
