@@ -89,8 +89,8 @@ Containers::Containers(const Parts& parts)
       store_(parts.client, parts.settings.bucket) {
   if (!is_on() || parts.group == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, parts.client,
-                                            store_, parts.etcd, docker_, parts.settings, parts.root, log_});
+  applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, parts.client, store_,
+                                            parts.etcd, docker_, parts.settings, parts.root, log_});
 }
 
 Task<void> Containers::run() {

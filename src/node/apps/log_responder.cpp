@@ -1,9 +1,9 @@
-// The logs that operators ask for: requests in the bucket, answered out of Docker's API.
+#include "node/apps/log_responder.h"
+
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
-#include "node/apps/applications.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -12,11 +12,11 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr size_t kMostServiceBytes = 4U << 20U;  // of one service, with what Docker adds to each line
-constexpr uint64_t kMostLines = 10000;
-constexpr Duration kAnswersKept = std::chrono::hours(1);
+constexpr size_t kMaxServiceBytes = 4U << 20U;  // per service, including Docker's prefix of each line
+constexpr uint64_t kMaxLines = 10000;
+constexpr Duration kResponseLifetime = std::chrono::hours(1);
 
-// The names of a service's tasks: "web.1", or "web" of a service that runs on every node.
+// Returns the names of a service's tasks by id, such as "web.1". Tasks of a global service have none.
 std::map<std::string, std::string> task_names(const Json& tasks, const std::string& service, const std::string& id) {
   std::map<std::string, std::string> names;
   for (const Json& task : tasks) {
@@ -26,7 +26,7 @@ std::map<std::string, std::string> task_names(const Json& tasks, const std::stri
   return names;
 }
 
-// Seconds since 1970 with a fraction, as Docker takes them.
+// Converts a timestamp to Docker's format: seconds since 1970, with a fraction.
 std::string since_text(const std::string& time) {
   const Duration since = aws::parse_timestamp(time).value_or(Duration{0});
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(since);
@@ -35,59 +35,65 @@ std::string since_text(const std::string& time) {
 
 }  // namespace
 
-Task<void> Applications::answer_logs() {
-  co_await log_exceptions(parts_.log, answer_log_requests());
-  is_answering_ = false;
+void LogResponder::start() {
+  if (is_running_) return;
+  is_running_ = true;
+  loop_.spawn(run());
 }
 
-Task<void> Applications::answer_log_requests() {
+Task<void> LogResponder::run() {
+  co_await log_exceptions(log_, respond_to_all());
+  is_running_ = false;
+}
+
+Task<void> LogResponder::respond_to_all() {
   const std::string prefix = kLogRequests;
-  const Result<std::vector<std::string>, std::string> keys = co_await parts_.store.list_keys(prefix);
-  warnings_.check("requests for logs", keys.ok() ? Status<std::string>() : Failure{keys.error()});
+  const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
+  warnings_.check("requests for logs", keys);
   if (!keys.ok()) co_return;
   for (const std::string& key : *keys) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
+    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
     if (!object.ok() || !*object) continue;
     const Result<LogRequest, std::string> request = parse_log_request((*object)->content);
     LogAnswer response;
     if (request.ok()) {
-      LogRequest asked = *request;
-      response = co_await logs_of(std::move(asked));
+      LogRequest parsed = *request;
+      response = co_await logs_of(std::move(parsed));
     } else {
       response.error = request.error();
     }
-    const std::string answer_key = kLogAnswers + key.substr(prefix.size());
+    const std::string response_key = kLogAnswers + key.substr(prefix.size());
     const std::string text = to_text(response);
-    const Status<std::string> put = co_await parts_.store.put(answer_key, text);
+    const Status<std::string> put = co_await store_.put(response_key, text);
     warnings_.check("answering a request for logs", put);
     if (!put.ok()) continue;
-    answers_[answer_key] = parts_.clock.monotonic();
-    const Status<std::string> erased = co_await parts_.store.erase(key);
+    responses_[response_key] = loop_.clock().monotonic();
+    const Status<std::string> erased = co_await store_.erase(key);
     warnings_.check("requests for logs", erased);
   }
-  const std::map<std::string, Duration> answers = answers_;
-  for (const auto& [key, time] : answers) {
-    if (parts_.clock.monotonic() - time < kAnswersKept) continue;
-    const Status<std::string> erased = co_await parts_.store.erase(key);
-    if (erased.ok()) answers_.erase(key);
+  const std::map<std::string, Duration> responses = responses_;
+  for (const auto& [key, time] : responses) {
+    if (loop_.clock().monotonic() - time < kResponseLifetime) continue;
+    const Status<std::string> erased = co_await store_.erase(key);
+    if (erased.ok()) responses_.erase(key);
   }
 }
 
-Task<LogAnswer> Applications::logs_of(LogRequest request) {
+Task<LogAnswer> LogResponder::logs_of(LogRequest request) {
   LogAnswer response;
-  const Json services = docker_.services;
-  const Json tasks = docker_.tasks;
-  const std::string wanted = request.app + "_" + request.service;
+  const Json services = observed_.docker().services;
+  const Json tasks = observed_.docker().tasks;
+  const std::string selector = request.app + "_" + request.service;
   bool is_found = false;
   for (const Json& service : services) {
     const std::string name = text_at(object_at(service, "Spec"), "Name");
-    if (request.service.empty() ? !name.starts_with(wanted) : name != wanted) continue;
+    if (request.service.empty() ? !name.starts_with(selector) : name != selector) continue;
     is_found = true;
     const std::string id = text_at(service, "ID");
     std::string path = fmt::format("/services/{}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={}", id,
-                                   std::min(request.tail, kMostLines));
+                                   std::min(request.tail, kMaxLines));
     if (!request.since.empty()) path += "&since=" + since_text(request.since);
-    const Result<std::string, DockerError> read = co_await parts_.docker.read(path, kMostServiceBytes);
+    const Result<std::string, DockerError> read = co_await docker_.read(path, kMaxServiceBytes);
     const std::string short_name = name.substr(request.app.size() + 1);
     if (!read.ok()) {
       response.error = short_name + ": " + read.error().message;

@@ -1,0 +1,45 @@
+// Performs the steps that node/apps/step.h decides: rollouts, rollbacks and removals, for one application at a time.
+#pragma once
+
+#include <string>
+
+#include "base/loop.h"
+#include "node/apps/deployment.h"
+#include "node/apps/desired_state.h"
+#include "node/apps/observed_state.h"
+#include "node/apps/step.h"
+
+namespace terrace::node {
+
+class Deployer {
+ public:
+  Deployer(Loop& loop, aws::Client& client, const AppDeployment::Parts& deployment, DesiredState& desired,
+           ObservedState& observed, Log& log)
+      : loop_(loop), client_(client), deployment_(deployment), desired_(desired), observed_(observed), log_(log) {}
+
+  // Starts the next step of one application, unless a step is running. The step continues in the background.
+  Task<Status<std::string>> reconcile();
+  bool is_busy() const { return is_busy_; }
+
+ private:
+  Task<std::string> firing_alarm(std::string app);
+  Task<Status<std::string>> start(std::string app, AppStep step);
+  Task<void> run_in_background(Task<void> work);
+  Task<void> deploy(std::string app, AppRecord record);
+  Task<void> prune(std::string app, AppRecord record);
+  Task<void> remove(std::string app);
+  Task<void> finish_removal(std::string app);
+  int64_t now() const;
+
+  Loop& loop_;
+  aws::Client& client_;
+  AppDeployment deployment_;
+  DesiredState& desired_;
+  ObservedState& observed_;
+  Log& log_;
+  WarnOnce warnings_{log_};
+  std::string last_app_;  // applications take turns: the next pass starts after this one
+  bool is_busy_ = false;
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,38 @@
+// Responds to the log requests in the bucket (node/apps/logs.h) with logs from Docker's API. Runs on the swarm leader.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/loop.h"
+#include "node/apps/logs.h"
+#include "node/apps/observed_state.h"
+#include "node/runtime/bucket_store.h"
+
+namespace terrace::node {
+
+class LogResponder {
+ public:
+  LogResponder(Loop& loop, BucketStore& store, DockerEngine& docker, const ObservedState& observed, Log& log)
+      : loop_(loop), store_(store), docker_(docker), observed_(observed), log_(log) {}
+
+  // Responds to all pending requests in the background, unless it is already doing so. Also deletes its responses
+  // that are an hour old.
+  void start();
+
+ private:
+  Task<void> run();
+  Task<void> respond_to_all();
+  Task<LogAnswer> logs_of(LogRequest request);
+
+  Loop& loop_;
+  BucketStore& store_;
+  DockerEngine& docker_;
+  const ObservedState& observed_;
+  Log& log_;
+  WarnOnce warnings_{log_};
+  std::map<std::string, Duration> responses_;  // when each key was written; monotonic
+  bool is_running_ = false;
+};
+
+}  // namespace terrace::node

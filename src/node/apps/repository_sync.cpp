@@ -1,0 +1,43 @@
+#include "node/apps/repository_sync.h"
+
+#include "node/apps/repository.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kSyncInterval = std::chrono::minutes(1);
+// After this time, every node's checkout is at least as new as the one that the previous leader deployed.
+constexpr Duration kCheckoutLag = std::chrono::minutes(2);
+
+}  // namespace
+
+void RepositorySync::reset() {
+  leader_since_ = clock_.monotonic();
+  synced_.reset();
+}
+
+Task<Status<std::string>> RepositorySync::reconcile() {
+  const Duration now = clock_.monotonic();
+  if (!desired_.is_loaded() || (synced_ && now - *synced_ < kSyncInterval)) co_return Status<std::string>();
+  synced_ = now;
+  const RepositoryView view = read_repository(files_, checkout_, variables_);
+  problems_ = view.problems;
+  const std::vector<RepositoryChange> changes =
+      changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);
+  for (const RepositoryChange& each : changes) {
+    WantedApp app = each.wanted;
+    app.time = rfc3339(clock_.wall());
+    if (!each.files.empty()) {
+      const std::string key = version_key(each.name, app.version);
+      const std::string text = to_text(AppVersion{each.files, app.who, app.time});
+      const Status<std::string> stored = co_await store_.put(key, text);
+      if (!stored.ok()) co_return stored;
+    }
+    const Status<std::string> written = co_await desired_.write(each.name, std::move(app));
+    if (!written.ok()) co_return written;
+  }
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

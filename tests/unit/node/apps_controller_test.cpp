@@ -1,0 +1,371 @@
+// Tests the parts of the application controller against in-memory fakes of S3, SSM, etcd and Docker.
+#include <filesystem>
+#include <fstream>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/apps/applications.h"
+
+namespace terrace::node {
+namespace controller_test {
+
+using Json = nlohmann::json;
+using std::chrono::minutes;
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr const char* kCompose = "services:\n  web:\n    image: nginx\n";
+
+class FakeServices final : public Network, public Processes {
+ public:
+  struct Value {
+    std::string text;
+    uint64_t revision = 0;
+  };
+  std::map<std::string, std::string> bucket;
+  std::map<std::string, Value> etcd;
+  std::map<std::string, Json> docker = {
+      {"/services", Json::array()}, {"/tasks", Json::array()}, {"/nodes", Json::array()}};
+  std::vector<std::string> docker_posts;
+  std::vector<std::string> deployed;  // the stack of each `docker stack deploy`
+  std::string docker_logs;
+  ExitStatus deploy_status;
+  int secret_version = 1;
+  int bucket_writes = 0;
+  bool has_bucket = true;
+  bool has_docker = true;
+
+  Task<HttpResult> send(HttpRequest request) override {
+    if (!request.unix_socket.empty()) co_return respond_as_docker(request);
+    if (request.url.find("/v3/") != std::string::npos) co_return respond_as_etcd(request);
+    co_return request.url.find("//ssm.") != std::string::npos ? respond_as_ssm(request) : respond_as_s3(request);
+  }
+  Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                std::function<void(std::string_view)> output) override {
+    if (command.arguments.at(1) != "--config") co_return ExitStatus{};
+    deployed.push_back(command.arguments.back());
+    output("invalid mount");
+    co_return deploy_status;
+  }
+
+ private:
+  static HttpResponse ok(std::string body) { return HttpResponse{200, {}, std::move(body)}; }
+  static HttpResponse missing(const std::string& code) {
+    return HttpResponse{404, {}, "<Error><Code>" + code + "</Code><Message>missing</Message></Error>"};
+  }
+
+  HttpResult respond_as_docker(const HttpRequest& request) {
+    if (!has_docker) return Failure{NetworkError{"no engine"}};
+    const std::string target = request.url.substr(std::string("http://docker").size());
+    const std::string path = target.substr(0, target.find('?'));
+    if (request.method == "POST") docker_posts.push_back(path);
+    request.on_body(path.ends_with("/logs") ? docker_logs : docker.contains(path) ? docker[path].dump() : "[]");
+    return ok("");
+  }
+  HttpResponse respond_as_etcd(const HttpRequest& request) {
+    const Json body = Json::parse(request.body);
+    const auto bytes = [](const Json& object, const char* key) { return base64_decode(text_at(object, key)).value(); };
+    Json response = Json::object();
+    if (request.url.ends_with("/deleterange")) {
+      etcd.erase(bytes(body, "key"));
+    } else if (request.url.ends_with("/range")) {
+      for (const auto& [key, value] : etcd) {
+        if (!key.starts_with(bytes(body, "key"))) continue;
+        response["kvs"].push_back(
+            {{"key", base64_encode(key)}, {"value", base64_encode(value.text)}, {"mod_revision", value.revision}});
+      }
+    } else {
+      const Json& put = body["success"][0]["request_put"];
+      Value& value = etcd[bytes(put, "key")];
+      response["succeeded"] = value.revision == number_at(body["compare"][0], "mod_revision");
+      if (flag_at(response, "succeeded")) value = {bytes(put, "value"), value.revision + 1};
+    }
+    return ok(response.dump());
+  }
+  HttpResponse respond_as_ssm(const HttpRequest& request) const {
+    const Json body = Json::parse(request.body);
+    if (!body.contains("Names")) return HttpResponse{400, {}, R"({"__type": "ParameterNotFound"})"};
+    return ok(
+        fmt::format(R"({{"Parameters": [{{"Name": {}, "Version": {}}}]}})", body["Names"][0].dump(), secret_version));
+  }
+  HttpResponse respond_as_s3(const HttpRequest& request) {
+    if (!has_bucket) return missing("NoSuchBucket");
+    const std::string url = percent_decode(request.url);
+    if (const size_t at = url.find("prefix="); at != std::string::npos) {
+      const std::string prefix = url.substr(at + 7, url.find('&', at) - at - 7);
+      std::string listing;
+      for (const auto& [key, content] : bucket) {
+        if (key.starts_with(prefix)) listing += "<Contents><Key>" + key + "</Key></Contents>";
+      }
+      return ok("<ListBucketResult>" + listing + "</ListBucketResult>");
+    }
+    const std::string key = url.substr(url.find("etcd/"));
+    if (request.method == "GET") return bucket.contains(key) ? ok(bucket[key]) : missing("NoSuchKey");
+    ++bucket_writes;
+    bucket[key] = request.body;
+    if (request.method == "DELETE") bucket.erase(key);
+    return ok("");
+  }
+};
+
+class AppsController : public testing::Test {
+ protected:
+  AppsController() { EXPECT_NE(mkdtemp(root_.data()), nullptr); }
+  ~AppsController() override { std::filesystem::remove_all(root_); }
+
+  static aws::ClientConfig client_config() {
+    aws::ClientConfig config;
+    config.region = "eu-west-1";
+    return config;
+  }
+  // Stores a request as `terrace apps deploy` does, but without the notification.
+  void request(const std::string& app, const std::string& version) {
+    WantedApp desired;
+    desired.request = desired.version = version;
+    fake_.bucket[wanted_key(app)] = to_text(desired);
+    fake_.bucket[version_key(app, version)] = to_text(AppVersion{{{"compose.yaml", kCompose}}, "me", ""});
+  }
+  void commit(const std::string& app, const std::string& compose) {
+    std::filesystem::create_directories(root_ + "/stacks/" + app);
+    std::ofstream(root_ + "/stacks/" + app + "/compose.yaml") << compose;
+  }
+  // Adds the service shop_web with two tasks on node a, and an empty node b.
+  void run_on_one_of_two_nodes() {
+    const Json labels{{kStackLabel, "shop"}, {kDeployLabel, "d"}};
+    const Json mode{{"Replicated", {{"Replicas", 2}}}};
+    fake_.docker["/services"].push_back(
+        {{"ID", "s"}, {"Spec", {{"Name", "shop_web"}, {"Labels", labels}, {"Mode", mode}}}});
+    for (const std::string id : {"a", "b"}) {
+      const Json spec{{"Availability", "active"}, {"Labels", {{"instance", "i-" + id}}}};
+      fake_.docker["/nodes"].push_back({{"ID", id}, {"Spec", spec}, {"Status", {{"State", "ready"}}}});
+      fake_.docker["/tasks"].push_back({{"ServiceID", "s"}, {"NodeID", "a"}, {"DesiredState", "running"}});
+    }
+  }
+  bool refresh_after(Duration later) {
+    clock_.advance(later);
+    EXPECT_TRUE(loop_.run(observed_.refresh()).ok());
+    return loop_.run(desired_.refresh(observed_.records())).value();
+  }
+  // Lets background tasks finish, on virtual time.
+  Task<void> settle() { co_await loop_.sleep(seconds(1)); }
+  void deploy_pass() {
+    refresh_after(minutes(1));
+    EXPECT_TRUE(loop_.run(deployer_.reconcile()).ok());
+    loop_.run(settle());
+    EXPECT_FALSE(deployer_.is_busy());
+  }
+  AppRecord stored_record(const std::string& app) {
+    return parse_app_record(fake_.etcd.at(kAppRecords + app).text).value();
+  }
+
+  std::string root_ = testing::TempDir() + "apps-XXXXXX";
+  SystemFileSystem files_;
+  VirtualClock clock_;
+  VirtualWaiter waiter_{clock_};
+  Loop loop_{clock_, &waiter_};
+  FakeServices fake_;
+  SeededRandom random_{1};
+  NoLog log_;
+  aws::Models models_;
+  aws::StaticCredentials keys_{aws::Credentials{"KEY", "SECRET", "", {}, ""}};
+  aws::ClientConfig config_ = client_config();
+  aws::Client client_{loop_, fake_, random_, models_, keys_, config_, log_};
+  BucketStore store_{client_, "bucket"};
+  EtcdClient etcd_{fake_, {}};
+  DockerEngine docker_{fake_, fake_, "fake.sock"};
+  Settings settings_;
+  DesiredState desired_{store_, client_, clock_, "harbor", log_};
+  ObservedState observed_{docker_, etcd_, "etcd:2379", clock_, log_};
+  Deployer deployer_{loop_, client_, {files_, client_, store_, docker_, settings_, root_}, desired_, observed_, log_};
+};
+
+TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
+  EXPECT_TRUE(refresh_after(seconds(0)));
+  request("shop", "v1");
+  EXPECT_FALSE(refresh_after(seconds(3)));
+  fake_.bucket[kAppsBell] = "1";
+  EXPECT_FALSE(refresh_after(seconds(2))) << "the notification is polled every three seconds";
+  EXPECT_TRUE(refresh_after(seconds(1)));
+  EXPECT_EQ(desired_.apps().at("shop").version, "v1");
+  request("shop", "v2");
+  EXPECT_TRUE(refresh_after(minutes(1)));
+  EXPECT_EQ(desired_.apps().at("shop").version, "v2");
+}
+
+TEST_F(AppsController, DesiredStateSkipsInvalidRequests) {
+  request("shop", "v1");
+  request("No_Name", "v1");
+  fake_.bucket[wanted_key("broken")] = "{";
+  refresh_after(seconds(0));
+  EXPECT_THAT(desired_.apps(), ElementsAre(testing::Key("shop")));
+}
+
+TEST_F(AppsController, AMissingBucketIsAnErrorAndNotAnEmptyState) {
+  fake_.has_bucket = false;
+  EXPECT_FALSE(loop_.run(store_.get(kAppsBell)).ok());
+  EXPECT_FALSE(loop_.run(store_.list_keys(kDesiredApps)).ok());
+  EXPECT_FALSE(loop_.run(desired_.refresh({})).ok());
+  EXPECT_FALSE(desired_.is_loaded());
+}
+
+TEST_F(AppsController, DesiredStateFollowsTheSecretsInUse) {
+  AppRecord record;
+  record.secrets["password"] = "old";
+  ASSERT_TRUE(loop_.run(observed_.write_record("shop", record)).ok());
+  refresh_after(seconds(0));
+  ASSERT_NE(desired_.secret_versions("shop"), nullptr);
+  const std::string before = desired_.secret_versions("shop")->at("password");
+  ++fake_.secret_version;
+  refresh_after(minutes(1));
+  EXPECT_NE(desired_.secret_versions("shop")->at("password"), before);
+}
+
+TEST_F(AppsController, ObservedStateSurvivesAFailedPoll) {
+  run_on_one_of_two_nodes();
+  refresh_after(seconds(0));
+  fake_.has_docker = false;
+  EXPECT_FALSE(loop_.run(observed_.refresh()).ok());
+  EXPECT_EQ(observed_.services("shop").size(), 1U);
+}
+
+TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) {
+  RepositorySync sync(files_, clock_, store_, desired_, root_, {});
+  const auto version_after = [&](Duration later) {
+    refresh_after(later);
+    EXPECT_TRUE(loop_.run(sync.reconcile()).ok());
+    return parse_wanted_app(fake_.bucket.at(wanted_key("shop")))->version;
+  };
+  commit("shop", kCompose);
+  commit("broken", "services: [");
+  sync.reset();
+  ASSERT_TRUE(loop_.run(sync.reconcile()).ok());
+  EXPECT_THAT(fake_.bucket, IsEmpty()) << "the desired state is not loaded yet";
+  const std::string first = version_after(seconds(0));
+  EXPECT_TRUE(fake_.bucket.contains(version_key("shop", first)));
+  EXPECT_THAT(sync.problems(), ElementsAre(HasSubstr("stacks/broken")));
+  commit("shop", std::string(kCompose) + "    command: serve\n");
+  EXPECT_EQ(version_after(minutes(1)), first);
+  EXPECT_NE(version_after(minutes(1)), first);
+}
+
+TEST_F(AppsController, DeployerRetriesATimeoutAndLetsApplicationsTakeTurns) {
+  request("blog", "v1");
+  request("shop", "v1");
+  fake_.deploy_status.timed_out = true;
+  deploy_pass();
+  EXPECT_EQ(stored_record("blog").phase, AppPhase::kDeploying);
+  fake_.deploy_status = {};
+  deploy_pass();
+  deploy_pass();
+  EXPECT_THAT(fake_.deployed, ElementsAre("blog", "shop", "blog"));
+  EXPECT_THAT(stored_record("blog").services, ElementsAre("web"));
+}
+
+TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {
+  request("shop", "v1");
+  fake_.deploy_status.code = 1;
+  deploy_pass();
+  deploy_pass();
+  EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+  EXPECT_EQ(stored_record("shop").phase, AppPhase::kFailed);
+  EXPECT_EQ(stored_record("shop").why, "invalid mount");
+}
+
+TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
+  request("shop", "v1");
+  refresh_after(seconds(0));
+  fake_.etcd[std::string(kAppRecords) + "shop"] = {"theirs", 7};
+  EXPECT_FALSE(loop_.run(deployer_.reconcile()).ok());
+  loop_.run(settle());
+  EXPECT_THAT(fake_.deployed, IsEmpty());
+  EXPECT_EQ(fake_.etcd.begin()->second.text, "theirs");
+}
+
+TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
+  request("shop", "v1");
+  deploy_pass();
+  WantedApp removed = desired_.apps().at("shop");
+  removed.is_removed = true;
+  ASSERT_TRUE(loop_.run(desired_.write("shop", removed)).ok());
+  deploy_pass();
+  EXPECT_THAT(fake_.etcd, IsEmpty());
+  EXPECT_TRUE(fake_.bucket.contains(version_key("shop", "v1")));
+}
+
+TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnce) {
+  Rebalancer rebalancer(docker_, observed_, clock_, log_);
+  const auto updates_after = [&](Duration later) {
+    refresh_after(later);
+    rebalancer.observe_nodes();
+    EXPECT_TRUE(loop_.run(rebalancer.reconcile()).ok());
+    return fake_.docker_posts;
+  };
+  run_on_one_of_two_nodes();
+  EXPECT_THAT(updates_after(minutes(5)), IsEmpty()) << "the nodes are new";
+  ASSERT_TRUE(loop_.run(observed_.write_record("blog", AppRecord{})).ok());
+  EXPECT_THAT(updates_after(minutes(1)), IsEmpty()) << "blog is deploying";
+  fake_.etcd.clear();
+  EXPECT_THAT(updates_after(seconds(2)), ElementsAre("/services/s/update"));
+  EXPECT_EQ(updates_after(minutes(5)).size(), 1U);
+}
+
+TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
+  StatusPublisher publisher(store_, clock_);
+  const auto writes_after = [&](Duration later) {
+    refresh_after(later);
+    EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_))).ok());
+    return fake_.bucket_writes;
+  };
+  run_on_one_of_two_nodes();
+  EXPECT_EQ(writes_after(seconds(0)), 1);
+  EXPECT_EQ(writes_after(seconds(29)), 1);
+  EXPECT_EQ(writes_after(seconds(1)), 2);
+  fake_.docker["/nodes"][0]["ManagerStatus"]["Reachability"] = "unreachable";
+  fake_.docker["/nodes"][1]["Status"]["State"] = "down";
+  EXPECT_EQ(writes_after(seconds(1)), 3);
+  // Released commands and agents share these sentences.
+  EXPECT_THAT(parse_apps_report(fake_.bucket.at(kAppsStatus))->problems,
+              ElementsAre("The manager i-a is down.", "The node i-b is down."));
+}
+
+TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
+  LogResponder responder(loop_, store_, docker_, observed_, log_);
+  const std::string requests = kLogRequests;
+  const std::string responses = kLogAnswers;
+  run_on_one_of_two_nodes();
+  refresh_after(seconds(0));
+  fake_.docker_logs = "2026-01-01T00:00:00Z a=b started\n";
+  fake_.bucket[requests + "1.json"] = to_text(LogRequest{"shop", "web", 10, ""});
+  fake_.bucket[requests + "2.json"] = to_text(LogRequest{"shop", "db", 10, ""});
+  responder.start();
+  loop_.run(settle());
+  EXPECT_EQ(parse_log_answer(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
+  EXPECT_EQ(parse_log_answer(fake_.bucket.at(responses + "2.json"))->error, "it has no service db");
+  clock_.advance(minutes(60));
+  responder.start();
+  loop_.run(settle());
+  EXPECT_THAT(fake_.bucket, IsEmpty());
+}
+
+TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
+  Applications applications({loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_});
+  request("shop", "v1");
+  loop_.run(applications.reconcile(true));
+  loop_.run(settle());
+  EXPECT_EQ(parse_apps_report(fake_.bucket.at(kAppsStatus))->applications.at(0).state, "deploying");
+  fake_.has_bucket = false;
+  fake_.etcd.clear();
+  loop_.run(applications.reconcile(true));
+  loop_.run(settle());
+  EXPECT_THAT(fake_.etcd, IsEmpty());
+  EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+}
+
+}  // namespace controller_test
+}  // namespace terrace::node
