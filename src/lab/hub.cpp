@@ -382,8 +382,8 @@ struct Hub::Impl {
   node::NoProcesses processes_;
   std::unique_ptr<aws::Session> session_;
   std::string account_;
-  Groups groups_;                                           // by name, as the API listed them last
-  ManagedNodes nodes_;                                      // by instance
+  Groups groups_;  // as the API listed them last
+  ManagedNodes nodes_;
   std::multimap<std::string, std::string> left_addresses_;  // by group
   std::set<std::string> broken_;                            // instances that no node could be made for
   std::map<std::string, int> made_;                         // nodes of each role so far

@@ -34,18 +34,19 @@ void only_replacements(SwarmChaos& chaos) {
 }
 
 const Mutation kMutations[] = {
-    {"a manager goes on alone though the others can come back",
+    {"a manager continues alone although the others can return",
      [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 5},
-    {"the generation stays when a manager goes on alone",
+    {"the generation stays when a manager continues alone",
      [](SwarmPolicy& policy) { policy.raise_generation_first = false; }, lost_managers, 479},
-    {"etcd forgets who goes on alone before it does", [](SwarmPolicy& policy) { policy.form_until_forced = false; },
+    {"etcd forgets which manager continues alone before the force",
+     [](SwarmPolicy& policy) { policy.form_until_forced = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
        chaos.disasters = chaos.agent_crashes = true;
        chaos.crash_chance = 0.01;
      },
      48},
-    {"an entry is removed at once when nobody claims it", [](SwarmPolicy& policy) { policy.wait_for_owners = false; },
+    {"an entry is removed at once when it has no owner", [](SwarmPolicy& policy) { policy.wait_for_owners = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
        chaos.workers = 3;
@@ -54,10 +55,10 @@ const Mutation kMutations[] = {
        chaos.calm = std::chrono::minutes(5);  // given more time, a removed node rejoins
      },
      1},
-    {"a node is not told that its entry is gone", [](SwarmPolicy& policy) { policy.notify_orphans = false; },
+    {"an orphaned node is not notified", [](SwarmPolicy& policy) { policy.notify_orphans = false; },
      [](SwarmChaos& chaos) { chaos.power_cuts = chaos.freezes = true; }, 58},
     {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 4},
-    {"nobody counts the quorum before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
+    {"the quorum is not checked before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
      [](SwarmChaos& chaos) {
        lost_managers(chaos);
        chaos.departures = true;
@@ -90,10 +91,11 @@ int run_seeds(uint64_t count, uint64_t first) {
       std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed), violation.c_str());
     if (!violations.empty() && ++failed == 10) break;
   }
-  std::printf("%llu seeds from %llu: %llu faults, %llu swarms begun, %llu managers went on alone; %llu seeds failed\n",
-              static_cast<unsigned long long>(count), static_cast<unsigned long long>(first),
-              static_cast<unsigned long long>(faults), static_cast<unsigned long long>(swarms),
-              static_cast<unsigned long long>(forces), static_cast<unsigned long long>(failed));
+  std::printf(
+      "%llu seeds from %llu: %llu faults, %llu swarms formed, %llu managers continued alone; %llu seeds failed\n",
+      static_cast<unsigned long long>(count), static_cast<unsigned long long>(first),
+      static_cast<unsigned long long>(faults), static_cast<unsigned long long>(swarms),
+      static_cast<unsigned long long>(forces), static_cast<unsigned long long>(failed));
   if (failed > 0) std::printf("See one happen: simulate-swarm -seed N\n");
   return failed == 0 && faults > count && swarms >= count ? 0 : 1;
 }

@@ -13,13 +13,13 @@ using Json = nlohmann::json;
 
 constexpr std::array kPhases = {"deploying", "going back", "running", "rolled back", "failed", "removing"};
 
-// Every reader throws std::invalid_argument for what is missing, and nlohmann's exceptions for another type.
+// Converts the exceptions of `read`, for a missing member or a wrong type, to an error.
 template <typename Document, typename Read>
-Result<Document, std::string> parse_as(const std::string& text, const char* what, Read read) {
+Result<Document, std::string> parse_as(const std::string& text, const char* subject, Read read) {
   try {
     return read(need_object(text));
   } catch (const std::exception& error) {
-    return Failure{std::string(what) + " can't be read: " + error.what()};
+    return Failure{std::string(subject) + " can't be read: " + error.subject()};
   }
 }
 

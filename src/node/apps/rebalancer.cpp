@@ -39,10 +39,11 @@ void Rebalancer::observe_nodes() {
 
 Task<Status<std::string>> Rebalancer::reconcile() {
   if (has_changes_in_progress(observed_)) co_return Status<std::string>();
-  const auto is_settled = [this](const std::string& node) {
+  const std::function<bool(const std::string&)> is_settled = [this](const std::string& node) {
     return clock_.monotonic() - schedulable_since_[node] >= kNodeSettleTime;
   };
-  const auto was_tried = [this](const std::string& service, const std::string& node) {
+  const std::function<bool(const std::string&, const std::string&)> was_tried = [this](const std::string& service,
+                                                                                       const std::string& node) {
     return tried_.contains({service, node});
   };
   std::optional<BalanceStep> step = next_balance_step(observed_.docker(), is_settled, was_tried);

@@ -12,11 +12,11 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kMaxNameLength = 64;  // of a config or secret in Docker
+constexpr size_t kMaxDockerNameLength = 64;  // of a config or secret in Docker
 
 std::string name_in_docker(const std::string& app, const std::string& key, const std::string& content) {
   const std::string hash = short_hash(content);
-  return fmt::format("{}_{}_{}", app, key.substr(0, kMaxNameLength - app.size() - hash.size() - 2), hash);
+  return fmt::format("{}_{}_{}", app, key.substr(0, kMaxDockerNameLength - app.size() - hash.size() - 2), hash);
 }
 
 // Escapes every $, because Docker would substitute variables a second time.

@@ -194,7 +194,7 @@ void adapt_ports(const std::string& name, Json& service, std::vector<std::string
   }
 }
 
-void refuse_sharing(const std::string& name, const Json& service) {
+void reject_sharing(const std::string& name, const Json& service) {
   if (service.contains("extends"))
     throw AppProblem{fmt::format("{} extends another service", name),
                      "Copy the settings, or share them with a YAML anchor."};
@@ -234,7 +234,7 @@ Json as_mapping(Json value) {
 void adapt_service(const std::string& name, Json& service, const ServiceReading& reading) {
   if (!service.is_object())
     throw AppProblem{fmt::format("{} is not a valid service", name), "A service is a mapping with an image in it."};
-  refuse_sharing(name, service);
+  reject_sharing(name, service);
   check_image(name, service, reading.warnings);
   check_mounts(name, service);
   merge_environment(name, service, reading);

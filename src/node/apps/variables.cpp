@@ -10,7 +10,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr int kMaxDepth = 20;  // of nested defaults
+constexpr int kMaxDefaultDepth = 20;  // of nested defaults
 
 bool is_name(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
@@ -54,7 +54,7 @@ Result<std::string, std::string> value_of(const std::string& inner, const Variab
 }
 
 Result<std::string, std::string> expand(const std::string& text, const Variables& variables, int depth) {
-  if (depth > kMaxDepth) return Failure{std::string("fewer defaults within defaults")};
+  if (depth > kMaxDefaultDepth) return Failure{std::string("fewer defaults within defaults")};
   std::string result;
   size_t at = 0;
   while (at < text.size()) {

@@ -23,7 +23,7 @@ constexpr size_t kLargestFile = 1U << 20U;
 constexpr size_t kMaxDepth = 50;
 constexpr size_t kMaxValues = 100000;  // nested aliases can expand a few lines exponentially
 
-[[noreturn]] void refuse(const YAML::Mark& mark, const std::string& what) {
+[[noreturn]] void reject(const YAML::Mark& mark, const std::string& what) {
   throw YAML::Exception(mark, what);
 }
 
@@ -40,7 +40,7 @@ class Builder final : public YAML::EventHandler {
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto known = anchors_.find(anchor);
-    if (known == anchors_.end()) refuse(mark, "an alias of itself");
+    if (known == anchors_.end()) reject(mark, "an alias of itself");
     add(mark, known->second.value, known->second.count);
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
@@ -69,7 +69,7 @@ class Builder final : public YAML::EventHandler {
   };
 
   void begin(const YAML::Mark& mark, YAML::anchor_t anchor, Json value) {
-    if (frames_.size() >= kMaxDepth) refuse(mark, fmt::format("values are nested more than {} levels deep", kMaxDepth));
+    if (frames_.size() >= kMaxDepth) reject(mark, fmt::format("values are nested more than {} levels deep", kMaxDepth));
     frames_.push_back({mark, anchor, std::move(value)});
   }
   void end() {
@@ -77,7 +77,7 @@ class Builder final : public YAML::EventHandler {
     frames_.pop_back();
     // Explicit keys override merged ones.
     for (const Json& each : frame.merged) {
-      if (!each.is_object()) refuse(frame.mark, "<< takes a mapping");
+      if (!each.is_object()) reject(frame.mark, "<< takes a mapping");
       for (const auto& [key, value] : each.items()) {
         if (!frame.value.contains(key)) frame.value[key] = value;
       }
@@ -96,11 +96,11 @@ class Builder final : public YAML::EventHandler {
     Frame& frame = frames_.back();
     frame.count += count;
     if (frame.count > kMaxValues)
-      refuse(mark, fmt::format("the file has more than {} values with its aliases written out", kMaxValues));
+      reject(mark, fmt::format("the file has more than {} values with its aliases written out", kMaxValues));
     if (frame.value.is_array()) {
       frame.value.push_back(std::move(value));
     } else if (!frame.key) {
-      if (!value.is_string()) refuse(mark, "a key must be text");
+      if (!value.is_string()) reject(mark, "a key must be text");
       frame.key = value.get<std::string>();
     } else {
       const std::string key = *std::exchange(frame.key, std::nullopt);
@@ -108,7 +108,7 @@ class Builder final : public YAML::EventHandler {
         if (!value.is_array()) value = Json::array({std::move(value)});
         for (Json& each : value) frame.merged.push_back(std::move(each));
       } else if (frame.value.contains(key)) {
-        refuse(mark, fmt::format("duplicate key \"{}\"", key));
+        reject(mark, fmt::format("duplicate key \"{}\"", key));
       } else {
         frame.value[key] = std::move(value);
       }

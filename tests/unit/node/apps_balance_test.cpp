@@ -53,7 +53,7 @@ TEST(AppsBalance, IgnoresASmallImbalance) {
   EXPECT_FALSE(step(docker_with({1, 0})));
   EXPECT_FALSE(step(docker_with({1, 1, 0})));
   EXPECT_FALSE(step(docker_with({3, 3, 0})));
-  EXPECT_FALSE(step(docker_with({9, 1}))) << "no node is without work";
+  EXPECT_FALSE(step(docker_with({9, 1}))) << "no node is empty";
   EXPECT_FALSE(step(docker_with({2, 0}), false)) << "it has just joined";
   EXPECT_FALSE(step(docker_with({2, 0}), true, true)) << "it did not help before";
 }
@@ -73,7 +73,7 @@ TEST(AppsBalance, RespectsConstraintsAndHostPorts) {
   EXPECT_FALSE(step(docker));
   spec["Labels"].erase("terrace.rebalance");
   spec["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}}};
-  EXPECT_FALSE(step(docker)->spec.contains("UpdateConfig")) << "a port of the node can't be taken twice";
+  EXPECT_FALSE(step(docker)->spec.contains("UpdateConfig")) << "a host port cannot be bound twice";
   docker.services[0]["UpdateStatus"]["State"] = "updating";
   EXPECT_FALSE(step(docker));
   docker = docker_with({2, 0});

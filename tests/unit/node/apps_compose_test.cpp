@@ -35,7 +35,7 @@ Json rendered_service(const std::string& body) {
   const Result<Composition, AppProblem> read_one = read("services:\n  web:\n    image: nginx:1.27\n" + body);
   return read_one.ok() ? read_one->document["services"]["web"] : Json(read_one.error().summary);
 }
-std::string refusal(const std::string& compose) {
+std::string rejection(const std::string& compose) {
   const Result<Composition, AppProblem> result = read(compose);
   return result.ok() ? "nothing is refused" : result.error().summary + ": " + result.error().detail;
 }
@@ -208,32 +208,32 @@ TEST(AppsCompose, ReadsReferencedFiles) {
 }
 
 TEST(AppsCompose, RejectsUnsupportedSettingsWithAFix) {
-  EXPECT_EQ(refusal("services:\n  web: {build: .}\n"),
+  EXPECT_EQ(rejection("services:\n  web: {build: .}\n"),
             "web is to be built: Nodes only run images. Build and push it, and name it under image.");
-  EXPECT_EQ(refusal("services:\n  web: {command: a}\n"),
+  EXPECT_EQ(rejection("services:\n  web: {command: a}\n"),
             "web has no image: Set \"image\", for example image: nginx:1.27.");
   for (const char* mount :
        {"./data:/data", "~/data:/data", "../data:/data:ro", "{type: bind, source: ./data, target: /data}"})
-    EXPECT_THAT(refusal("services:\n  web:\n    image: a\n    volumes:\n      - " + std::string(mount) + "\n"),
+    EXPECT_THAT(rejection("services:\n  web:\n    image: a\n    volumes:\n      - " + std::string(mount) + "\n"),
                 HasSubstr("data of this machine: Nodes don't have that folder. Use a config or a volume."));
-  EXPECT_EQ(refusal("services:\n  web:\n    image: a:${TAG}\n"),
+  EXPECT_EQ(rejection("services:\n  web:\n    image: a:${TAG}\n"),
             "web needs ${TAG}: compose.yaml.services.web.image uses it. Variables get their values from the file .env "
             "next to "
             "the Compose file.");
-  EXPECT_THAT(refusal("services:\n  web: {image: a}\nnetworks:\n  n: {driver_opts: {encrypted: \"\"}}\n"),
+  EXPECT_THAT(rejection("services:\n  web: {image: a}\nnetworks:\n  n: {driver_opts: {encrypted: \"\"}}\n"),
               HasSubstr("Encrypted networks do not work here: The security groups don't allow ESP."));
-  EXPECT_THAT(refusal("services:\n  web: {image: a, env_file: x.env}\n"),
+  EXPECT_THAT(rejection("services:\n  web: {image: a, env_file: x.env}\n"),
               HasSubstr("web names x.env, which is not in its folder"));
-  EXPECT_THAT(refusal("services:\n  web: {image: a}\nconfigs:\n  c: {file: /etc/passwd}\n"),
+  EXPECT_THAT(rejection("services:\n  web: {image: a}\nconfigs:\n  c: {file: /etc/passwd}\n"),
               HasSubstr("The config c names /etc/passwd, which is not in its folder"));
-  EXPECT_THAT(refusal("services:\n  web: {image: a, extends: {service: base}}\n"),
+  EXPECT_THAT(rejection("services:\n  web: {image: a, extends: {service: base}}\n"),
               HasSubstr("extends another service"));
-  EXPECT_THAT(refusal("services:\n  web: {image: a, volumes_from: [db]}\n"), HasSubstr("takes volumes from another"));
-  EXPECT_THAT(refusal("web: {image: a}\n"), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(refusal(""), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(refusal("services: [a]\n"), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(refusal("services:\n  web: nginx\n"), HasSubstr("web is not a valid service"));
-  EXPECT_THAT(refusal("services:\n  web: {image: a, deploy: 3}\n"), HasSubstr("web can't be read"));
+  EXPECT_THAT(rejection("services:\n  web: {image: a, volumes_from: [db]}\n"), HasSubstr("takes volumes from another"));
+  EXPECT_THAT(rejection("web: {image: a}\n"), HasSubstr("compose.yaml has no services"));
+  EXPECT_THAT(rejection(""), HasSubstr("compose.yaml has no services"));
+  EXPECT_THAT(rejection("services: [a]\n"), HasSubstr("compose.yaml has no services"));
+  EXPECT_THAT(rejection("services:\n  web: nginx\n"), HasSubstr("web is not a valid service"));
+  EXPECT_THAT(rejection("services:\n  web: {image: a, deploy: 3}\n"), HasSubstr("web can't be read"));
   EXPECT_EQ(read(AppFiles{}).error().summary, "No application in web");
 }
 

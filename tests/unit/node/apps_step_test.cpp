@@ -40,7 +40,7 @@ TEST(AppsRender, NamesConfigsAndSecretsByTheirContent) {
   const std::string file = document["configs"]["page"]["file"];
   EXPECT_EQ(first.configs.at(file.substr(2)), "one");
   EXPECT_EQ(document["secrets"]["key"], Json({{"external", true}, {"name", first.secrets.at(0).name}}));
-  EXPECT_EQ(document["services"]["web"]["command"], "echo $$HOME") << "Docker looks for variables, too";
+  EXPECT_EQ(document["services"]["web"]["command"], "echo $$HOME") << "Docker substitutes variables again";
   EXPECT_EQ(document["services"]["web"]["deploy"]["replicas"], 3);
   EXPECT_EQ(document["services"]["web"]["deploy"]["labels"],
             Json({{"terrace.version", "v1"}, {"terrace.deploy", first.deploy}}));
@@ -290,7 +290,7 @@ TEST(AppsStep, AnAlarmFailsANewVersion) {
   AppView view = deploying();
   view.services[0].alarm = "errors";
   view.services[0].watch = std::chrono::minutes(5);
-  EXPECT_EQ(next_step(view).move, AppMove::kNothing) << "it is watched still";
+  EXPECT_EQ(next_step(view).move, AppMove::kNothing) << "the alarm is still being watched";
   view.alarm = "errors";
   EXPECT_EQ(next_step(view).next.why, "the alarm errors went off");
   EXPECT_EQ(next_step(view).next.target.version, "v0");
@@ -380,7 +380,7 @@ TEST(AppsReport, ReportsTheState) {
   AppRecord next = *deploying().record;
   next.deploy = "another";
   report = report_of("shop", *view.wanted, next, {seen(service(1), {task(1, "running")})});
-  EXPECT_EQ(report.services.at(0).phase, ServicePhase::kStarting) << "it is the version before that runs";
+  EXPECT_EQ(report.services.at(0).phase, ServicePhase::kStarting) << "the previous version is still running";
 }
 
 // ---- The repository ----
@@ -398,7 +398,7 @@ TEST(AppsRepository, IsFollowed) {
   EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
 
   view.applications["shop"]["compose.yaml"] = "2";
-  EXPECT_THAT(changes_of(view, wanted, false, &problems), IsEmpty()) << "this copy may be the older one";
+  EXPECT_THAT(changes_of(view, wanted, false, &problems), IsEmpty()) << "this checkout may be outdated";
   changes = changes_of(view, wanted, true, &problems);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].wanted.scales, wanted["shop"].scales);
@@ -419,7 +419,7 @@ TEST(AppsRepository, RemovesDeletedFoldersUnlessAllAreDeleted) {
   EXPECT_EQ(changes[0].name, "old");
   EXPECT_TRUE(changes[0].wanted.is_removed);
   view.broken = {"old"};
-  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty()) << "a folder that can't be read is there";
+  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty()) << "an invalid folder does not count as deleted";
   view = {};
   view.exists = true;
   EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());

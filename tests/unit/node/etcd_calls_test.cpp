@@ -64,12 +64,12 @@ TEST(EtcdCalls, GrpcPassesUnchangedUntilACallIsRejected) {
   Client client;
   std::string allowed = kPreface + frame(NGHTTP2_SETTINGS, 0, 0, "");
   for (const uint8_t stream : {1, 3}) allowed += client.call("/etcdserverpb.KV/Put", stream);
-  const std::string refused = client.call("/etcdserverpb.Cluster/MemberAdd", 5);
+  const std::string rejected = client.call("/etcdserverpb.Cluster/MemberAdd", 5);
   // The result does not depend on how the bytes are split.
   for (const size_t piece : {size_t{1}, size_t{7}, size_t{10000}}) {
     EtcdCalls calls;
     std::string passed;
-    const std::string sent = allowed + refused;
+    const std::string sent = allowed + rejected;
     for (size_t at = 0; at < sent.size(); at += piece) passed += calls.take(std::string_view(sent).substr(at, piece));
     EXPECT_EQ(passed, allowed);
     EXPECT_TRUE(calls.is_grpc());

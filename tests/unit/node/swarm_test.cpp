@@ -132,9 +132,9 @@ TEST(Swarm, AnotherSwarmIsLeft) {
 TEST(Swarm, AnOutdatedNodeIsDetectedByItsGeneration) {
   SwarmView view = settled();
   view.record->generation = 2;
-  EXPECT_EQ(step(view), Kind::kLeave) << "a manager has the data of before";
+  EXPECT_EQ(step(view), Kind::kLeave) << "a manager has outdated data";
   view.engine.manager = view.engine.has_leader = false;
-  EXPECT_EQ(step(view), Kind::kLeave) << "though its engine may not say so";
+  EXPECT_EQ(step(view), Kind::kLeave) << "even if its engine does not report that role";
   view = worker();
   view.record->generation = 2;
   const SwarmStep follow = decide(SwarmPolicy{}, view);
@@ -163,7 +163,7 @@ TEST(Swarm, AManagerContinuesAloneIfTheOthersCannotReturn) {
   EXPECT_EQ(alone.kind, Kind::kWrite);
   EXPECT_EQ(alone.state.id, "s");
   EXPECT_EQ(alone.state.forming, "i-1");
-  EXPECT_EQ(alone.state.generation, 4U) << "before the force, so that whoever returns knows";
+  EXPECT_EQ(alone.state.generation, 4U) << "before the force, so that a returning manager notices";
   view.state = alone.state;
   EXPECT_EQ(step(view), Kind::kForce);
   view.record->generation = 4;
@@ -212,14 +212,14 @@ TEST(Swarm, TheLastManagerIsKeptWhenEtcdKnowsOnlyOlderOnes) {
   SwarmView view = without_leader();
   view.engine.managers = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
   view.state->managers = {{"i-8", "10.0.0.8"}, {"i-9", "10.0.0.9"}};
-  EXPECT_EQ(step(view), Kind::kWait) << "they may come back";
+  EXPECT_EQ(step(view), Kind::kWait) << "they may return";
   view.lost = kMinute;
-  EXPECT_EQ(step(view), Kind::kWait) << "etcd may believe in them for a minute";
+  EXPECT_EQ(step(view), Kind::kWait) << "their leases may last another minute";
   view.lost = Duration{0};
   view.no_other_manager = kMinute;
   const SwarmStep again = decide(SwarmPolicy{}, view);
   EXPECT_EQ(again.kind, Kind::kWrite);
-  EXPECT_EQ(again.state.forming, "") << "whether the others can come back is counted first";
+  EXPECT_EQ(again.state.forming, "") << "whether the others can return is counted first";
   EXPECT_EQ(again.state.managers, settled().state->managers);
 }
 
@@ -258,7 +258,7 @@ TEST(SwarmTimers, AnUnreachableManagerCanReturn) {
   view.gone = {"i-2"};
   EXPECT_FALSE(is_quorum_lost()) << "two of three";
   view.peers.push_back(peer(3, "etcd", false));
-  EXPECT_TRUE(is_quorum_lost()) << "the third says that it is no manager";
+  EXPECT_TRUE(is_quorum_lost()) << "the third reports that it is not a manager";
 }
 
 TEST(SwarmTimers, OneThatEtcdDoesNotListMayBeTheLastManager) {
