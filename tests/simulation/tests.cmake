@@ -9,12 +9,11 @@ target_link_libraries(simulate PRIVATE nlohmann_json::nlohmann_json OpenSSL::Cry
 set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_test(NAME node/simulation COMMAND simulate 3000)
 add_test(NAME node/simulation_mutations COMMAND simulate -mutations)
-set_tests_properties(node/simulation_mutations PROPERTIES COST 100) # one of the longest: it begins first
 
 # The swarm agent's, the same way.
 add_executable(simulate-swarm simulation/simulate_swarm.cpp simulation/swarm_world.cpp simulation/swarm_model.cpp
   ${node_source}/node/swarm/swarm.cpp ${node_source}/node/swarm/swarm_leader.cpp ${node_source}/node/swarm/swarm_agent.cpp ${node_source}/node/etcd/membership.cpp
-  ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp ${node_source}/base/fmt_instances.cpp)
+  ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp)
 target_include_directories(simulate-swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${node_source})
 target_compile_options(simulate-swarm PRIVATE -O2)
 target_link_libraries(simulate-swarm PRIVATE OpenSSL::Crypto fmt::fmt)

@@ -119,7 +119,7 @@ TEST(AppsVariables, ComeFromEnvFiles) {
 }
 
 TEST(AppsCompose, ConvertsNumbersAndBooleansByKey) {
-  const Json web = service(
+  const Json web = rendered_service(
       "    tty: yes\n    user: 1000\n    command: [sleep, 10]\n    environment: {A: on, B: 1.10, C: 0440}\n"
       "    ports: [80, \"${PORT:-8080}:80\", {target: \"80\", published: \"8000\", mode: host}]\n"
       "    configs: [{source: a, mode: 0440}]\n"
@@ -137,8 +137,8 @@ TEST(AppsCompose, ConvertsNumbersAndBooleansByKey) {
 }
 
 TEST(AppsCompose, ConvertsComposeOnlySettings) {
-  EXPECT_EQ(service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
-  EXPECT_EQ(service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
+  EXPECT_EQ(rendered_service("    restart: \"no\"\n")["deploy"]["restart_policy"], Json({{"condition", "none"}}));
+  EXPECT_EQ(rendered_service("    restart: on-failure:3\n")["deploy"]["restart_policy"],
             Json({{"condition", "on-failure"}, {"max_attempts", 3}}));
   EXPECT_EQ(rendered_service("    restart: unless-stopped\n")["deploy"]["restart_policy"],
             Json({{"condition", "any"}}));
