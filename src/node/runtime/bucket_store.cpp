@@ -1,5 +1,6 @@
 #include "node/runtime/bucket_store.h"
 
+#include "aws/objects.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/runtime/api_error.h"
@@ -17,18 +18,20 @@ Json address(const std::string& bucket, std::string key) {
   return params;
 }
 
+Task<aws::ApiResult> call_object(aws::Client& client, const char* operation, const std::string& bucket,
+                                 std::string key) {
+  return aws::call_s3({client}, operation, address(bucket, std::move(key)));
+}
+
 }  // namespace
 
+// aws::read_object() and aws::list_objects() treat a missing bucket as an empty one. A node must not: it would take the
+// cluster for a new one.
 Task<Result<std::optional<StoredObject>, std::string>> BucketStore::get(std::string key) {
   using Answer = Result<std::optional<StoredObject>, std::string>;
-  Json params = address(bucket_, std::move(key));
-  const std::string service = "s3";
-  const std::string operation = "GetObject";
-  aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult answer = co_await call_object(client_, "GetObject", bucket_, std::move(key));
   if (!answer.ok()) {
-    // A bucket that is not there is a fault, not an absent object.
-    const bool absent = answer.error().code == "NoSuchKey";
-    if (absent) co_return Answer(std::optional<StoredObject>());
+    if (answer.error().code == "NoSuchKey") co_return Answer(std::optional<StoredObject>());
     co_return Answer(Failure{error_message(answer.error())});
   }
   StoredObject object;
@@ -39,17 +42,15 @@ Task<Result<std::optional<StoredObject>, std::string>> BucketStore::get(std::str
 
 Task<Result<bool, std::string>> BucketStore::write(std::string key, std::string content, std::string header,
                                                    std::string etag) {
-  Json params = address(bucket_, std::move(key));
-  params["Body"] = base64_encode(content);
-  if (!header.empty()) params[header] = std::move(etag);
-  const std::string service = "s3";
-  const std::string operation = "PutObject";
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
-  if (answer.ok()) co_return true;
-  const std::string& code = answer.error().code;
-  const bool condition = code == "PreconditionFailed" || code == "ConditionalRequestConflict";
-  if (!header.empty() && (condition || code == "NoSuchKey")) co_return false;
-  co_return Failure{error_message(answer.error())};
+  Json condition = Json::object();
+  if (!header.empty()) condition[header] = std::move(etag);
+  const aws::S3Caller s3{client_};
+  const Result<std::optional<std::string>, aws::ApiError> written =
+      co_await aws::write_object(s3, bucket_, std::move(key), std::move(content), std::move(condition));
+  if (written.ok()) co_return written->has_value();
+  const std::string& code = written.error().code;
+  if (!header.empty() && (code == "ConditionalRequestConflict" || code == "NoSuchKey")) co_return false;
+  co_return Failure{error_message(written.error())};
 }
 
 Task<Status<std::string>> BucketStore::put(std::string key, std::string content) {
@@ -124,10 +125,7 @@ Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list(std::stri
 }
 
 Task<Status<std::string>> BucketStore::erase(std::string key) {
-  Json params = address(bucket_, std::move(key));
-  const std::string service = "s3";
-  const std::string operation = "DeleteObject";
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult answer = co_await call_object(client_, "DeleteObject", bucket_, std::move(key));
   if (!answer.ok()) co_return Failure{error_message(answer.error())};
   co_return Status<std::string>();
 }
