@@ -99,7 +99,7 @@ Task<void> LeaderDuties::configure_flannel() {
   const Result<bool, std::string> put = co_await parts_.etcd.put_if(endpoint, key, value, 0, 0);
   flannel_configured_ = put.ok();
   if (put.ok() && *put) parts_.log.write(LogLevel::kInfo, "flannel's network is " + parts_.flannel);
-  if (!put.ok()) warnings_.check("flannel's configuration", Failure{put.error()});
+  if (!put.ok()) warnings_.warn("flannel's configuration", put.error());
 }
 
 Task<void> LeaderDuties::back_up() {

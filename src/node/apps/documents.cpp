@@ -19,7 +19,7 @@ Result<Document, std::string> parse_as(const std::string& text, const char* subj
   try {
     return read(need_object(text));
   } catch (const std::exception& error) {
-    return Failure{std::string(subject) + " can't be read: " + error.subject()};
+    return Failure{std::string(subject) + " can't be read: " + error.what()};
   }
 }
 
