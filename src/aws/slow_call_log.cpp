@@ -15,8 +15,8 @@ struct SlowCallLog::Call {
   bool is_over = false;
 
   void log_wait() const {
-    log.write(LogLevel::kWarn,
-              fmt::format("waiting for AWS ({}), attempt {}{}", service, attempt, reason.empty() ? "" : ": " + reason));
+    log.waiting(
+        fmt::format("waiting for AWS ({}), attempt {}{}", service, attempt, reason.empty() ? "" : ": " + reason));
   }
 
   static Task<void> watch(Loop& loop, std::shared_ptr<Call> call) {
@@ -38,7 +38,7 @@ SlowCallLog::SlowCallLog(Loop& loop, Log& log, std::string service) {
 SlowCallLog::~SlowCallLog() {
   if (!call_) return;
   call_->is_over = true;
-  if (call_->is_long) call_->log.write(LogLevel::kWarn, fmt::format("done waiting for AWS ({})", call_->service));
+  if (call_->is_long) call_->log.done_waiting(fmt::format("done waiting for AWS ({})", call_->service));
 }
 
 void SlowCallLog::try_again(int attempt, std::string reason) {

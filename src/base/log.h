@@ -21,6 +21,9 @@ class Log {
   virtual bool enabled(LogLevel level) const = 0;
   // One entry; newlines in `message` are kept.
   virtual void write(LogLevel level, std::string_view message) = 0;
+  // Log a warning about a slow request, and about its end. The command line also shows these in its status line.
+  virtual void waiting(std::string_view message) { write(LogLevel::kWarn, message); }
+  virtual void done_waiting(std::string_view message) { write(LogLevel::kWarn, message); }
 };
 
 // Says nothing.

@@ -38,9 +38,8 @@ void Activity::end() {
   terminal_.set_footer("");
 }
 
-// "waiting for AWS (STS), attempt 5: InternalError"; anything else says that the wait is over.
 void Activity::note(std::string_view entry) {
-  note_ = entry.starts_with("waiting for ") ? visible(entry) : std::string();
+  note_ = visible(entry);
   if (is_on_) refresh();
 }
 

@@ -25,7 +25,7 @@ class Activity {
   // Shows the status line until end(). `text` is the default, which a Doing overrides.
   void begin(std::string text);
   void end();
-  // Adds the slow request that the command waits for to the status line.
+  // Adds the slow request that the command waits for to the status line. An empty `entry` removes it.
   void note(std::string_view entry);
 
  private:
@@ -73,9 +73,14 @@ class ShownLog final : public Log {
  public:
   ShownLog(Log& log, Activity& activity) : log_(log), activity_(activity) {}
   bool enabled(LogLevel level) const override { return level == LogLevel::kWarn || log_.enabled(level); }
-  void write(LogLevel level, std::string_view message) override {
-    if (level == LogLevel::kWarn) activity_.note(message);
-    log_.write(level, message);
+  void write(LogLevel level, std::string_view message) override { log_.write(level, message); }
+  void waiting(std::string_view message) override {
+    activity_.note(message);
+    log_.waiting(message);
+  }
+  void done_waiting(std::string_view message) override {
+    activity_.note("");
+    log_.done_waiting(message);
   }
 
  private:

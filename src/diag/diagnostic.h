@@ -48,6 +48,7 @@ enum class Code : uint8_t {
   kOutputPrecondition,
   kCheckAssertion,  // or is not known yet
   kTestAssertion,
+  kRequestFailed,   // `brief` has the action and AWS's error code
   kRequestInDoubt,  // a request failed, and may have been carried out
 };
 

@@ -532,6 +532,7 @@ bool Context::fail(const ApiError& error, std::string what) {
       error.maybe_done
           ? "The response was lost, but AWS may have carried out the request. The next plan reads what exists."
           : advice(error));
+  diagnostics.items().back().code = Code::kRequestFailed;
   diagnostics.items().back().brief =
       fmt::format("{}{}: {}", what, described(), error.code.empty() ? error.message : error.code);
   if (prior.is_null() && is_interrupted() && is_not_found(error)) is_resumable = true;

@@ -54,7 +54,7 @@ std::map<std::string, std::string> tags_of(const lang::Value& object) {
 // For the summary: an error of AWS's has been shown whole above it, and its brief is the action and the code.
 Diagnostics in_brief(Diagnostics diagnostics) {
   for (Diagnostic& each : diagnostics.items()) {
-    if (each.brief.empty() || !each.summary.starts_with(each.brief.substr(0, each.brief.find(": ")))) continue;
+    if (each.code != Code::kRequestFailed) continue;
     each.summary = std::exchange(each.brief, {});
     each.detail.clear();
   }

@@ -85,7 +85,7 @@ Diagnostics install_providers(Context& context, apply::Operation& operation, sch
   SystemProcesses processes(context.network);
   plugins::ProviderInstaller installer(
       {context.files, context.network, processes, environment}, data_directory(context.environment), print,
-      [&context](const std::string& text) { context.log.write(LogLevel::kWarn, "waiting for " + text); });
+      [&context](const std::string& text) { context.log.waiting("waiting for " + text); });
   diagnostics.append(context.loop.run(setup.mirror ? installer.mirror(std::move(needs), *setup.mirror)
                                                    : installer.install(std::move(needs), config.value, setup.install)));
   return diagnostics;

@@ -48,9 +48,9 @@ TEST_F(ActivityTest, ShowsTheWaitAfterTwoSecondsWithoutOutput) {
   EXPECT_EQ(screen.footer, "[3s elapsed] Running terrace nodes");
   NoLog log;
   ShownLog shown(log, activity);
-  shown.write(LogLevel::kWarn, "waiting for AWS (STS), attempt 5");
+  shown.waiting("waiting for AWS (STS), attempt 5");
   EXPECT_EQ(screen.footer, "[3s elapsed] Running terrace nodes, waiting for AWS (STS), attempt 5");
-  shown.write(LogLevel::kWarn, "done waiting for AWS (STS)");
+  shown.done_waiting("done waiting for AWS (STS)");
   EXPECT_EQ(screen.footer, "[3s elapsed] Running terrace nodes");
   EXPECT_THAT(screen.lines, IsEmpty());
   activity.end();
