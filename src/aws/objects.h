@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/client.h"
+#include "aws/stored_object.h"
 #include "aws/young_objects.h"
 
 namespace terrace::aws {
@@ -17,13 +18,6 @@ namespace terrace::aws {
 struct S3Caller {
   Client& client;
   YoungObjects* young = nullptr;  // null in a program that creates no buckets
-};
-
-struct StoredObject {
-  std::string body;
-  std::string etag;        // with its quotes
-  std::string version_id;  // empty in a bucket without versions
-  std::string modified;    // RFC 3339
 };
 
 // Sends a request to S3, and again while S3 does not know a bucket yet that this run has created.

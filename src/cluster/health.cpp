@@ -361,7 +361,7 @@ class Judge {
     int64_t running = 0;
     for (const node::AppReport& app : report.applications) {
       const std::optional<Problem> problem = problem_of(app);
-      running += app.running() >= app.wanted() && app.state != "failed" && app.state != "removing" ? 1 : 0;
+      running += app.running() >= app.desired() && app.state != "failed" && app.state != "removing" ? 1 : 0;
       if (problem) add(*problem);
     }
     std::set<std::string> judged;
@@ -397,9 +397,9 @@ class Judge {
       return problem(Level::kNotice, "app_deploying", "is being deployed", "Its new tasks are starting.");
     if (app.state == "failed")
       return problem(Level::kCritical, "app_failed", "has failed", "No version of it has run.");
-    if (app.running() < app.wanted() || app.state == "degraded")
+    if (app.running() < app.desired() || app.state == "degraded")
       return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
-                     fmt::format("runs {} of {} tasks", app.running(), app.wanted()), "Tasks have stopped.");
+                     fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");
     if (app.state == "rolled back")
       return problem(Level::kNotice, "app_rolled_back", "was rolled back to " + app.version, "A new version failed.");
     return std::nullopt;

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/parser.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"

@@ -6,7 +6,7 @@
 #include "config/block_parts.h"
 #include "config/blocks.h"
 #include "config/provisioner.h"
-#include "diag/place.h"
+#include "diag/location.h"
 
 namespace terrace::config {
 

@@ -8,7 +8,7 @@
 #include "config/block_parts.h"
 #include "config/blocks.h"
 #include "config/version_constraints.h"
-#include "diag/place.h"
+#include "diag/location.h"
 
 namespace terrace::config {
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/native_body.h"
 #include "lang/convert.h"
 #include "lang/explain.h"

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 
 namespace terrace::config {
 

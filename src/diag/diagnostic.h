@@ -20,7 +20,7 @@ struct SourceFile {
 using SourceFilePtr = std::shared_ptr<const SourceFile>;
 
 // The bytes [start, end) of one file, which outlives the range: whoever parsed it keeps it (config::Configuration
-// does). diag/place.h tells its lines and columns.
+// does). diag/location.h tells its lines and columns.
 struct SourceRange {
   const SourceFile* file = nullptr;
   uint32_t start = 0;

@@ -9,7 +9,7 @@
 
 #include "base/file_system.h"
 #include "base/json_fields.h"
-#include "diag/place.h"
+#include "diag/location.h"
 #include "diag/utf8.h"
 
 namespace terrace {

@@ -1,7 +1,7 @@
 // Bodies of native syntax: attributes and blocks, and where each ends.
 #include <fmt/format.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/parsing.h"
 
 namespace terrace::hcl {

@@ -7,7 +7,7 @@
 #include <unicode/uchar.h>
 #include <unicode/utf8.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 
 namespace terrace::hcl {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json_string.h"
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/json_reader.h"
 
 namespace terrace::lang {

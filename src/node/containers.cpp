@@ -207,7 +207,7 @@ void Containers::metrics(Metrics& metrics) const {
     metrics.gauge("app_tasks_running", "Running tasks of an application.", static_cast<double>(app.running()),
                   label(app));
   for (const AppReport& app : report.applications)
-    metrics.gauge("app_tasks_wanted", "Desired tasks of an application.", static_cast<double>(app.wanted()),
+    metrics.gauge("app_tasks_wanted", "Desired tasks of an application.", static_cast<double>(app.desired()),
                   label(app));
 }
 

@@ -122,7 +122,7 @@ Task<void> LeaderDuties::answer_request() {
   const std::string key = kBackupRequestObject;
   const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
   if (!object.ok() || !*object) co_return;
-  const std::string request = parse_backup_request((*object)->content);
+  const std::string request = parse_backup_request((*object)->body);
   if (backup_ && backup_->request == request) co_return;
   std::string endpoint = client_endpoint(parts_.agent.view().address);
   std::string why = "an operator asked for it";

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/json_fields.h"
-#include "diag/place.h"
+#include "diag/location.h"
 #include "plan/plan_run.h"
 #include "state/value_json.h"
 

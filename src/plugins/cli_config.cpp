@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/json.h"
 #include "hcl/parser.h"
 #include "lang/evaluator.h"

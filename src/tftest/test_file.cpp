@@ -6,7 +6,7 @@
 
 #include "config/block_parts.h"
 #include "config/blocks.h"
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/json.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"

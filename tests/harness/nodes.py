@@ -15,7 +15,6 @@ import threading
 import urllib.request
 
 import world
-from polling import until  # noqa: F401
 
 TERRACED = os.environ.get("TERRACED") or str(pathlib.Path(os.environ.get("TERRACE", "build/dev/terrace")).with_name("terraced"))
 CLUSTER = "harbor"

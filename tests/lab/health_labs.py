@@ -7,8 +7,8 @@ import time
 
 import first_cluster
 import lab
-import nodes
 import swarm
+from polling import until
 
 NOTICE_SECONDS = 120
 
@@ -45,7 +45,7 @@ class Noticing(lab.LabCase):
     def until(self, what: str, condition, seconds: int) -> float:
         began = time.monotonic()
         try:
-            nodes.until(what, lambda: condition(*self.check()), seconds)
+            until(what, lambda: condition(*self.check()), seconds)
         except AssertionError as error:
             raise AssertionError(f"{error}\n{json.dumps(self.health, indent=2)}\n{self.lab.logs()}") from None
         return time.monotonic() - began

@@ -11,12 +11,12 @@ import subprocess
 import time
 
 import lab
-import nodes
 from health_labs import FirstClusters, Noticing  # noqa: F401
 from lab import note
 from selftest_labs import Selftest  # noqa: F401
 from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F401
 from swarms import Carrying, LosingAll, LosingMost  # noqa: F401 (the cases of containers, which run with these)
+from polling import until
 
 class Forming(lab.LabCase):
     def form(self, size):
@@ -60,7 +60,7 @@ class Forming(lab.LabCase):
         one.until(f"{waiting} wait for the whole group", lambda status: all(
             "has not reported" in each["health"]["etcd"]["why"] for each in status["nodes"]
             if each["name"] in waiting and each["health"]) and sum(1 for each in status["nodes"] if each["name"] in waiting and each["health"]) == len(waiting), 60)
-        nodes.until("they go on waiting", lambda: time.monotonic() - began > others, others + 5)
+        until("they go on waiting", lambda: time.monotonic() - began > others, others + 5)
         self.assertNotIn("etcd/cluster.json", one.run("exec", "aws", "s3", "ls", "--recursive", "s3://123456789012-lab-cloudinit/etcd/"))
         began = time.monotonic()
         for name in names[:stays]:
@@ -101,7 +101,7 @@ class Losing(lab.LabCase):
         began = time.monotonic()
         self.lab.run(*words)
         writes = self.lab.until_writes(120)
-        nodes.until("the group has replaced them", lambda: len(before - {each["id"] for each in self.lab.nodes().values()}) == replaces, 120)
+        until("the group has replaced them", lambda: len(before - {each["id"] for each in self.lab.nodes().values()}) == replaces, 120)
         self.lab.until_well(3, seconds=180)
         note(case, writes, time.monotonic() - began)
         if same_cluster:
@@ -185,7 +185,7 @@ class Losing(lab.LabCase):
         name = self.lab.run("kill", "-stay", "follower").split()[1]
         writes = self.lab.until_writes()
         began = time.monotonic()
-        nodes.until("longer than the grace period", lambda: time.monotonic() - began > 90, 100)
+        until("longer than the grace period", lambda: time.monotonic() - began > 90, 100)
         began = time.monotonic()
         self.lab.run("boot", name)
         self.lab.until_well(3)
@@ -220,7 +220,7 @@ class Losing(lab.LabCase):
         self.addCleanup(slow.wait)
         self.addCleanup(slow.terminate)
         began, before = time.monotonic(), self.lab.acknowledged()
-        nodes.until("twenty seconds", lambda: time.monotonic() - began > 20, 30)
+        until("twenty seconds", lambda: time.monotonic() - began > 20, 30)
         rate = (self.lab.acknowledged() - before) / 20
         slow.terminate()
         slow.wait()

@@ -4,7 +4,7 @@ import re
 
 import lab
 import new_account
-import nodes
+from polling import until
 
 
 class Selftest(lab.LabCase):
@@ -14,7 +14,7 @@ class Selftest(lab.LabCase):
 
     def outcomes(self, output: str) -> dict[str, str]:
         print(output, flush=True)
-        nodes.until("the nodes are gone", lambda: not self.account.all_nodes())
+        until("the nodes are gone", lambda: not self.account.all_nodes())
         self.assertEqual(self.account.aws("s3api list-buckets")["Buckets"], [])
         self.assertEqual(self.account.aws("rds describe-db-instances")["DBInstances"], [])
         self.assertEqual([each for each in self.account.aws("ec2 describe-vpcs")["Vpcs"] if not each["IsDefault"]], [])

@@ -18,6 +18,7 @@ import urllib.parse
 import lab
 import nodes
 import swarm
+from polling import until
 
 # ada's password is "lovelace".
 HTPASSWD = "ada:$2a$04$JAcZ/PyuK5rEBI/PJoCEweWBcxWMV4iEw54HLNTvtm0SIZJM5tnkm"
@@ -233,7 +234,7 @@ class Starters(AppsCase):
             ).splitlines()[-1],
             "version 7",
         )
-        nodes.until("the builder runs again", lambda: self.app("ci")["state"] == "running", 120)
+        until("the builder runs again", lambda: self.app("ci")["state"] == "running", 120)
 
     def monitoring(self):
         self.image("monitoring", "prom/prometheus", "prometheus", "/bin/program")
@@ -247,7 +248,7 @@ class Starters(AppsCase):
             query = "http://tasks.monitoring_prometheus:9090/api/v1/query?query=" + urllib.parse.quote(
                 panel["targets"][0]["expr"]
             )
-            nodes.until(
+            until(
                 f"{panel['title']} has data",
                 lambda query=query: json.loads(self.swarm.docker("admiral-1", "exec", grafana, "wget", "-qO-", query))[
                     "data"
@@ -268,7 +269,7 @@ class Disturbed(AppsCase):
             self.swarm.load_image(version)
             command = self.in_background("apps", "deploy", self.web(version, mode="global"))
             wanted = command.stdout.readline().split()[-1]
-            nodes.until(
+            until(
                 "one worker has it",
                 lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")),
                 120,
@@ -278,7 +279,7 @@ class Disturbed(AppsCase):
             command.wait()
             if verb:
                 self.swarm.run(verb, self.swarm.leader())
-            nodes.until(
+            until(
                 "terrace apps says so",
                 lambda wanted=wanted: self.app("web").items() >= {"state": "running", "version": wanted}.items(),
                 300,
@@ -290,7 +291,7 @@ class Disturbed(AppsCase):
 class Rolling(AppsCase):
     def roll(self, *words, expect=0):
         command = self.in_background("roll", "-auto-approve", *words, "worker")
-        nodes.until("the roll ends", lambda: self.supply_images() or command.poll() is not None, 900)
+        until("the roll ends", lambda: self.supply_images() or command.poll() is not None, 900)
         said = command.stdout.read()
         self.assertEqual(command.returncode, expect, said)
         return said

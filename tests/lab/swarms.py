@@ -8,8 +8,8 @@ responds on each worker."""
 import time
 
 import lab
-import nodes
 import swarm
+from polling import until
 
 
 class SwarmCase(lab.LabCase):
@@ -45,7 +45,7 @@ class SwarmCase(lab.LabCase):
         then()
         if words[0] == "replace":
             replaced = sum(not word.startswith("-") for word in words[1:])
-            nodes.until(
+            until(
                 "the group has replaced them",
                 lambda: len(instances - {each["id"] for each in self.swarm.all_nodes().values()}) >= replaced,
                 400,
@@ -126,7 +126,7 @@ class Carrying(SwarmCase):
         """Cuts the nodes off. The reported time starts when their links are back."""
         self.swarm.run("cut", *names)
         began = time.monotonic()
-        nodes.until("forty seconds", lambda: time.monotonic() - began > 40, 50)
+        until("forty seconds", lambda: time.monotonic() - began > 40, 50)
         began = time.monotonic()
         self.swarm.run("heal")
         self.whole(f"{case} for 40 s (since the cable is back)", began, hurt)

@@ -247,8 +247,7 @@ bool World::mends_marker() {
   for (const auto& [key, object] : store) {
     const bool is_marker = key == node::kMarkerKey;
     const bool is_report = key.starts_with(node::kReportPrefix);
-    if ((is_marker && !node::parse_marker(object.content).ok()) ||
-        (is_report && !node::parse_report(object.content).ok()))
+    if ((is_marker && !node::parse_marker(object.body).ok()) || (is_report && !node::parse_report(object.body).ok()))
       broken.push_back(key);
   }
   const bool told = std::any_of(machines_.begin(), machines_.end(), [](const Machine& each) {
@@ -548,7 +547,7 @@ Task<void> World::do_harm() {
 bool World::has_reported_data() const {
   return std::any_of(store.begin(), store.end(), [](const auto& object) {
     if (!object.first.starts_with(node::kReportPrefix)) return false;
-    const Result<node::Report, std::string> report = node::parse_report(object.second.content);
+    const Result<node::Report, std::string> report = node::parse_report(object.second.body);
     return report.ok() && report->has_data;
   });
 }
@@ -575,7 +574,7 @@ Task<void> World::operate() {
     if (mends_marker()) continue;
     const auto object = store.find(node::kMarkerKey);
     if (object != store.end()) {
-      const Result<node::Marker, std::string> marker = node::parse_marker(object->second.content);
+      const Result<node::Marker, std::string> marker = node::parse_marker(object->second.body);
       if (marker->kind == node::Marker::Kind::kRestore) continue;
       // An operator knows the cluster, and is not misled by a marker of another one.
       if (token.empty() || !newest_config(marker->token)->empty()) token = marker->token;

@@ -51,12 +51,12 @@ Task<Status<std::string>> Deployer::reconcile() {
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
   for (const std::string& app : names) {
     AppView view;
-    view.wanted = desired_.apps().at(app);
+    view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);
     view.now = now();
     if (const AppRecord* record = observed_.record(app)) {
       view.record = *record;
-      const Stamps* versions = desired_.secret_versions(app);
+      const SecretVersions* versions = desired_.secret_versions(app);
       view.secrets = versions == nullptr ? record->secrets : *versions;
     }
     view.alarm = co_await firing_alarm(app);

@@ -66,7 +66,7 @@ Task<Result<Composition, DeploymentError>> AppDeployment::read(std::string app, 
   const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
   if (!object.ok()) co_return Failure{retryable(object.error())};
   if (!*object) co_return Failure{DeploymentError{"version " + version + " is not in the bucket any more"}};
-  const Result<AppVersion, std::string> stored = parse_app_version((*object)->content);
+  const Result<AppVersion, std::string> stored = parse_app_version((*object)->body);
   if (!stored.ok()) co_return Failure{DeploymentError{stored.error()}};
   const AppFiles& files = stored->files;
   const FileReader reader = [&files](const std::string& path) {
@@ -135,8 +135,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!composition.ok()) co_return Failure{composition.error()};
   std::set<std::string> keys;
   for (const auto& [key, secret] : composition->secrets) keys.insert(secret.parameter);
-  Result<Stamps, std::string> secret_versions =
-      co_await read_stamps(parts_.client, parts_.settings.cluster, app, std::move(keys));
+  Result<SecretVersions, std::string> secret_versions =
+      co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
   if (!secret_versions.ok()) co_return Failure{retryable(secret_versions.error())};
   Result<Rendering, AppProblem> rendering =
       render(app, record.target.version, std::move(*composition), record.target.scales, *secret_versions);

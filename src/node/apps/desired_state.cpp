@@ -28,10 +28,10 @@ Task<Result<bool, std::string>> DesiredState::refresh(std::map<std::string, AppR
   const Duration now = clock_.monotonic();
   if (polled_ && now - *polled_ < kNotificationInterval) co_return false;
   polled_ = now;
-  const std::string key = kAppsBell;
+  const std::string key = kAppsNotification;
   const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
   if (!object.ok()) co_return Failure{object.error()};
-  const std::string notification = *object ? (*object)->content : "";
+  const std::string notification = *object ? (*object)->body : "";
   if (loaded_ && notification == notification_ && now - *loaded_ < kReloadInterval) co_return false;
   const Status<std::string> apps = co_await load_apps();
   if (!apps.ok()) co_return Failure{apps.error()};
@@ -46,13 +46,13 @@ Task<Status<std::string>> DesiredState::load_apps() {
   const std::string prefix = kDesiredApps;
   const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
   if (!keys.ok()) co_return Failure{keys.error()};
-  std::map<std::string, WantedApp> apps;
+  std::map<std::string, DesiredApp> apps;
   for (const std::string& key : *keys) {
     const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
     if (!object.ok()) co_return Failure{object.error()};
     const std::string name = app_name_in(key);
     if (!*object || !check_app_name(name).ok()) continue;
-    const Result<WantedApp, std::string> app = parse_wanted_app((*object)->content);
+    const Result<DesiredApp, std::string> app = parse_desired_app((*object)->body);
     warnings_.check(key, app);
     if (app.ok()) apps[name] = *app;
   }
@@ -61,12 +61,12 @@ Task<Status<std::string>> DesiredState::load_apps() {
 }
 
 Task<Status<std::string>> DesiredState::load_secret_versions(std::map<std::string, AppRecord> records) {
-  std::map<std::string, Stamps> versions;
+  std::map<std::string, SecretVersions> versions;
   for (const auto& [app, record] : records) {
     std::set<std::string> keys;
     for (const auto& [key, version] : record.secrets) keys.insert(key);
     if (keys.empty()) continue;
-    Result<Stamps, std::string> read = co_await read_stamps(client_, cluster_, app, std::move(keys));
+    Result<SecretVersions, std::string> read = co_await read_secret_versions(client_, cluster_, app, std::move(keys));
     if (!read.ok()) co_return Failure{read.error()};
     versions[app] = std::move(*read);
   }
@@ -74,15 +74,15 @@ Task<Status<std::string>> DesiredState::load_secret_versions(std::map<std::strin
   co_return Status<std::string>();
 }
 
-Task<Status<std::string>> DesiredState::write(std::string app, WantedApp desired) {
-  const std::string key = wanted_key(app);
+Task<Status<std::string>> DesiredState::write(std::string app, DesiredApp desired) {
+  const std::string key = desired_app_key(app);
   const std::string text = to_text(desired);
   const Status<std::string> written = co_await store_.put(key, text);
   if (written.ok()) apps_[app] = std::move(desired);
   co_return written;
 }
 
-const Stamps* DesiredState::secret_versions(const std::string& app) const {
+const SecretVersions* DesiredState::secret_versions(const std::string& app) const {
   const auto found = secret_versions_.find(app);
   return found == secret_versions_.end() ? nullptr : &found->second;
 }

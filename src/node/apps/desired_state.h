@@ -26,13 +26,15 @@ class DesiredState {
   // Returns whether a reload has succeeded since the last reset. Until then, an application may be missing from apps().
   bool is_loaded() const { return loaded_.has_value(); }
 
-  const std::map<std::string, WantedApp>& apps() const { return apps_; }
+  const std::map<std::string, DesiredApp>& apps() const { return apps_; }
   // Writes an application's desired state to the bucket and the cache.
-  Task<Status<std::string>> write(std::string app, WantedApp desired);
+  Task<Status<std::string>> write(std::string app, DesiredApp desired);
 
   // Returns the current versions of an application's secrets, or null if they are unknown.
-  const Stamps* secret_versions(const std::string& app) const;
-  void set_secret_versions(const std::string& app, Stamps versions) { secret_versions_[app] = std::move(versions); }
+  const SecretVersions* secret_versions(const std::string& app) const;
+  void set_secret_versions(const std::string& app, SecretVersions versions) {
+    secret_versions_[app] = std::move(versions);
+  }
 
  private:
   Task<Status<std::string>> load_apps();
@@ -46,8 +48,8 @@ class DesiredState {
   std::optional<Duration> polled_;  // both times are monotonic
   std::optional<Duration> loaded_;
   std::string notification_;  // as of the last reload
-  std::map<std::string, WantedApp> apps_;
-  std::map<std::string, Stamps> secret_versions_;
+  std::map<std::string, DesiredApp> apps_;
+  std::map<std::string, SecretVersions> secret_versions_;
 };
 
 }  // namespace terrace::node

@@ -62,20 +62,20 @@ Result<AppVersion, std::string> parse_app_version(const std::string& text) {
   });
 }
 
-std::string to_text(const WantedApp& wanted) {
-  Json document{{"request", wanted.request},
-                {"version", wanted.version},
-                {"scales", wanted.scales},
-                {"who", wanted.who},
-                {"time", wanted.time}};
-  if (wanted.is_removed) document["removed"] = true;
-  if (!wanted.repository.empty()) document["repository"] = wanted.repository;
+std::string to_text(const DesiredApp& desired) {
+  Json document{{"request", desired.request},
+                {"version", desired.version},
+                {"scales", desired.scales},
+                {"who", desired.who},
+                {"time", desired.time}};
+  if (desired.is_removed) document["removed"] = true;
+  if (!desired.repository.empty()) document["repository"] = desired.repository;
   return json_text(document, 2) + "\n";
 }
 
-Result<WantedApp, std::string> parse_wanted_app(const std::string& text) {
-  return parse_as<WantedApp>(text, "the desired state", [](const Json& document) {
-    return WantedApp{
+Result<DesiredApp, std::string> parse_desired_app(const std::string& text) {
+  return parse_as<DesiredApp>(text, "the desired state", [](const Json& document) {
+    return DesiredApp{
         need_text(document, "request"), need_text(document, "version"), object_at(document, "scales").get<Scales>(),
         flag_at(document, "removed"),   text_at(document, "who"),       text_at(document, "time"),
         text_at(document, "repository")};
@@ -98,7 +98,7 @@ Result<AppRecord, std::string> parse_app_record(const std::string& text) {
     record.target = target_in(object_at(document, "target"));
     record.deploy = text_at(document, "deploy");
     record.services = list_at(document, "services").get<std::vector<std::string>>();
-    record.secrets = object_at(document, "secrets").get<Stamps>();
+    record.secrets = object_at(document, "secrets").get<SecretVersions>();
     record.since = static_cast<int64_t>(number_at(document, "since"));
     record.good = target_in(object_at(document, "good"));
     record.failed = text_at(object_at(document, "failed"), "version");

@@ -13,18 +13,18 @@
 namespace terrace::node {
 
 inline constexpr const char* kAppsPrefix = "etcd/apps/";
-inline constexpr const char* kAppVersions = "etcd/apps/versions/";  // NAME/VERSION.json
-inline constexpr const char* kDesiredApps = "etcd/apps/wanted/";    // NAME.json
-inline constexpr const char* kAppsBell = "etcd/apps/bell.json";     // rewritten to notify the leader of a request
+inline constexpr const char* kAppVersions = "etcd/apps/versions/";       // NAME/VERSION.json
+inline constexpr const char* kDesiredApps = "etcd/apps/wanted/";         // NAME.json
+inline constexpr const char* kAppsNotification = "etcd/apps/bell.json";  // rewritten to notify the leader of a request
 inline constexpr const char* kAppsStatus = "etcd/apps/status.json";
 inline constexpr const char* kLogRequests = "etcd/apps/requests/";  // ID.json
-inline constexpr const char* kLogAnswers = "etcd/apps/answers/";    // ID.json
+inline constexpr const char* kLogResponses = "etcd/apps/answers/";  // ID.json
 inline constexpr const char* kAppRecords = "terrace/apps/";         // in etcd, followed by the name
 
 inline std::string version_key(const std::string& app, const std::string& version) {
   return kAppVersions + app + "/" + version + ".json";
 }
-inline std::string wanted_key(const std::string& app) {
+inline std::string desired_app_key(const std::string& app) {
   return kDesiredApps + app + ".json";
 }
 
@@ -38,7 +38,7 @@ std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);
 
 // The desired state of an application.
-struct WantedApp {
+struct DesiredApp {
   std::string request;  // a new id for each request
   std::string version;
   Scales scales;
@@ -46,10 +46,10 @@ struct WantedApp {
   std::string who;
   std::string time;
   std::string repository;  // the repository's version, if the application comes from there
-  bool operator==(const WantedApp&) const = default;
+  bool operator==(const DesiredApp&) const = default;
 };
-std::string to_text(const WantedApp& wanted);
-Result<WantedApp, std::string> parse_wanted_app(const std::string& text);
+std::string to_text(const DesiredApp& desired);
+Result<DesiredApp, std::string> parse_desired_app(const std::string& text);
 
 enum class AppPhase : uint8_t { kDeploying, kRollingBack, kRunning, kRolledBack, kFailed, kRemoving };
 std::string to_string(AppPhase phase);  // "rolled back"
@@ -68,7 +68,7 @@ struct AppRecord {
   AppTarget target;                   // last submitted to Docker
   std::string deploy;                 // id of its rendering; empty until Docker accepts it
   std::vector<std::string> services;  // names of the rendered services
-  Stamps secrets;                     // used for the rendering
+  SecretVersions secrets;             // used for the rendering
   int64_t since = 0;                  // start of the phase, in seconds since 1970
   AppTarget good;                     // the last target that ran; its version is empty if none did
   std::string failed;                 // the version that failed; `why` has the reason

@@ -54,15 +54,15 @@ Task<void> LogResponder::respond_to_all() {
   for (const std::string& key : *keys) {
     const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
     if (!object.ok() || !*object) continue;
-    const Result<LogRequest, std::string> request = parse_log_request((*object)->content);
-    LogAnswer response;
+    const Result<LogRequest, std::string> request = parse_log_request((*object)->body);
+    LogResponse response;
     if (request.ok()) {
       LogRequest parsed = *request;
       response = co_await logs_of(std::move(parsed));
     } else {
       response.error = request.error();
     }
-    const std::string response_key = kLogAnswers + key.substr(prefix.size());
+    const std::string response_key = kLogResponses + key.substr(prefix.size());
     const std::string text = to_text(response);
     const Status<std::string> put = co_await store_.put(response_key, text);
     warnings_.check("answering a request for logs", put);
@@ -79,8 +79,8 @@ Task<void> LogResponder::respond_to_all() {
   }
 }
 
-Task<LogAnswer> LogResponder::logs_of(LogRequest request) {
-  LogAnswer response;
+Task<LogResponse> LogResponder::logs_of(LogRequest request) {
+  LogResponse response;
   const Json services = observed_.docker().services;
   const Json tasks = observed_.docker().tasks;
   const std::string selector = request.app + "_" + request.service;

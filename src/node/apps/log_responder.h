@@ -23,7 +23,7 @@ class LogResponder {
  private:
   Task<void> run();
   Task<void> respond_to_all();
-  Task<LogAnswer> logs_of(LogRequest request);
+  Task<LogResponse> logs_of(LogRequest request);
 
   Loop& loop_;
   BucketStore& store_;

@@ -69,16 +69,16 @@ Result<LogRequest, std::string> parse_log_request(const std::string& text) {
   }
 }
 
-std::string to_text(const LogAnswer& response) {
+std::string to_text(const LogResponse& response) {
   Json lines = Json::array();
   for (const LogLine& each : response.lines) lines.push_back(Json::array({each.time, each.task, each.text}));
   return json_text(Json{{"lines", std::move(lines)}, {"error", response.error}});
 }
 
-Result<LogAnswer, std::string> parse_log_answer(const std::string& text) {
+Result<LogResponse, std::string> parse_log_response(const std::string& text) {
   try {
     const Json document = need_object(text);
-    LogAnswer response;
+    LogResponse response;
     for (const Json& each : document.at("lines")) response.lines.push_back({each.at(0), each.at(1), each.at(2)});
     response.error = text_at(document, "error");
     return response;

@@ -26,12 +26,12 @@ struct LogLine {
   bool operator==(const LogLine&) const = default;
 };
 
-struct LogAnswer {
+struct LogResponse {
   std::vector<LogLine> lines;  // the oldest first
   std::string error;           // why lines are missing
 };
-std::string to_text(const LogAnswer& response);
-Result<LogAnswer, std::string> parse_log_answer(const std::string& text);
+std::string to_text(const LogResponse& response);
+Result<LogResponse, std::string> parse_log_response(const std::string& text);
 
 // Parses the response to GET /services/ID/logs with timestamps and details. `tasks` maps task ids to names; lines of
 // other tasks get the name `service`.

@@ -23,9 +23,9 @@ std::string registries_parameter(const std::string& cluster) {
   return fmt::format("/{}/apps/registries", cluster);
 }
 
-Task<Result<Stamps, std::string>> read_stamps(aws::Client& client, std::string cluster, std::string app,
-                                              std::set<std::string> keys) {
-  Stamps secret_versions;
+Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
+                                                               std::string app, std::set<std::string> keys) {
+  SecretVersions secret_versions;
   const std::string prefix = secret_parameter(cluster, app, "");
   while (!keys.empty()) {
     Json names = Json::array();

@@ -16,8 +16,8 @@ std::string secret_parameter(const std::string& cluster, const std::string& app,
 std::string registries_parameter(const std::string& cluster);
 
 // Returns the current version of each secret in `keys`. Missing secrets are omitted.
-Task<Result<Stamps, std::string>> read_stamps(aws::Client& client, std::string cluster, std::string app,
-                                              std::set<std::string> keys);
+Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
+                                                               std::string app, std::set<std::string> keys);
 
 // Returns the decrypted value, or nullopt if the parameter does not exist.
 Task<Result<std::optional<std::string>, std::string>> read_secret(aws::Client& client, std::string parameter);

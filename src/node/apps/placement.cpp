@@ -17,7 +17,7 @@ bool holds(const std::string& constraint, const Json& node) {
   const size_t sign = differs == std::string::npos ? constraint.find("==") : differs;
   if (sign == std::string::npos) return false;
   const std::string key(trim(std::string_view(constraint).substr(0, sign)));
-  const std::string wanted(trim(std::string_view(constraint).substr(sign + 2)));
+  const std::string desired(trim(std::string_view(constraint).substr(sign + 2)));
   const Json& spec = object_at(node, "Spec");
   constexpr std::string_view kLabels = "node.labels.";
   std::string value;
@@ -32,7 +32,7 @@ bool holds(const std::string& constraint, const Json& node) {
   } else {
     return false;
   }
-  return equal_ignoring_case(value, wanted) == (differs == std::string::npos);
+  return equal_ignoring_case(value, desired) == (differs == std::string::npos);
 }
 
 Resources resources_in(const Json& resources) {

@@ -61,7 +61,7 @@ void label(Json& services, const char* label, const std::string& value) {
 }
 
 Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
-                   const Stamps& secret_versions) {
+                   const SecretVersions& secret_versions) {
   Rendering rendering;
   Json& document = composition.document;
   Json& services = document["services"];
@@ -95,7 +95,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
 }  // namespace
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const Stamps& secret_versions) {
+                                     const Scales& scales, const SecretVersions& secret_versions) {
   try {
     return rendered(app, version, std::move(composition), scales, secret_versions);
   } catch (const AppProblem& problem) {

@@ -19,7 +19,7 @@ inline constexpr const char* kDeployLabel = "terrace.deploy";
 using Scales = std::map<std::string, uint64_t>;
 
 // Secret versions by parameter. A version changes with the value, but reveals nothing about it.
-using Stamps = std::map<std::string, std::string>;
+using SecretVersions = std::map<std::string, std::string>;
 
 struct NewSecret {
   std::string name;  // in Docker
@@ -36,6 +36,6 @@ struct Rendering {
 };
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const Stamps& secret_versions);
+                                     const Scales& scales, const SecretVersions& secret_versions);
 
 }  // namespace terrace::node

@@ -11,7 +11,7 @@ using Json = nlohmann::json;
 
 std::string state_of(const AppReport& report, AppPhase phase) {
   if (phase == AppPhase::kRollingBack) return to_string(AppPhase::kDeploying);
-  if (phase == AppPhase::kRunning && report.running() < report.wanted()) return "degraded";
+  if (phase == AppPhase::kRunning && report.running() < report.desired()) return "degraded";
   return to_string(phase);
 }
 
@@ -20,10 +20,10 @@ Json to_json(const ServiceView& service) {
                 {"image", service.image},
                 {"ports", service.ports},
                 {"version", service.version},
-                {"tasks", service.wanted},
+                {"tasks", service.desired},
                 {"running", service.running},
                 {"state", to_string(service.phase)},
-                {"faults", service.faults}};
+                {"faults", service.errors}};
   if (!service.why.empty()) document["why"] = service.why;
   return document;
 }
@@ -34,12 +34,12 @@ ServiceView service_in(const Json& document) {
   service.image = text_at(document, "image");
   service.ports = list_at(document, "ports").get<std::vector<std::string>>();
   service.version = text_at(document, "version");
-  service.wanted = number_at(document, "tasks");
+  service.desired = number_at(document, "tasks");
   service.running = number_at(document, "running");
   for (const ServicePhase each : {ServicePhase::kRunning, ServicePhase::kDone, ServicePhase::kFailed}) {
     if (text_at(document, "state") == to_string(each)) service.phase = each;
   }
-  service.faults = list_at(document, "faults").get<std::vector<std::string>>();
+  service.errors = list_at(document, "faults").get<std::vector<std::string>>();
   service.why = text_at(document, "why");
   return service;
 }
@@ -50,7 +50,7 @@ Json to_json(const AppReport& app) {
   Json document{{"name", app.name},
                 {"version", app.version},
                 {"state", app.state},
-                {"tasks", app.wanted()},
+                {"tasks", app.desired()},
                 {"running", app.running()},
                 {"from", app.who},
                 {"since", rfc3339(std::chrono::seconds(app.since))},
@@ -84,13 +84,13 @@ AppReport app_in(const Json& document) {
 // Counts the tasks of a completed one-off service as running.
 uint64_t AppReport::running() const {
   uint64_t sum = 0;
-  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.wanted : each.running;
+  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.desired : each.running;
   return sum;
 }
 
-uint64_t AppReport::wanted() const {
+uint64_t AppReport::desired() const {
   uint64_t sum = 0;
-  for (const ServiceView& each : services) sum += each.wanted;
+  for (const ServiceView& each : services) sum += each.desired;
   return sum;
 }
 
@@ -98,13 +98,13 @@ std::string node_down_text(const std::string& instance, bool is_manager) {
   return (is_manager ? "The manager " : "The node ") + instance + " is down.";
 }
 
-AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,
+AppReport report_of(const std::string& name, const DesiredApp& desired, const AppRecord& record,
                     std::vector<ServiceView> services) {
   AppReport report;
   report.name = name;
   report.version = record.target.version;
   report.request = record.request;
-  report.who = wanted.repository.empty() ? wanted.who : "repository";
+  report.who = desired.repository.empty() ? desired.who : "repository";
   report.since = record.since;
   report.failed = record.failed;
   report.why = record.why;

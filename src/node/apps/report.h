@@ -24,7 +24,7 @@ struct AppReport {
   std::vector<ServiceView> services;
 
   uint64_t running() const;
-  uint64_t wanted() const;
+  uint64_t desired() const;
 };
 
 struct AppsReport {
@@ -38,7 +38,7 @@ struct AppsReport {
 // alone, so the wording is part of the report's format.
 std::string node_down_text(const std::string& instance, bool is_manager);
 
-AppReport report_of(const std::string& name, const WantedApp& wanted, const AppRecord& record,
+AppReport report_of(const std::string& name, const DesiredApp& desired, const AppRecord& record,
                     std::vector<ServiceView> services);
 
 std::string to_text(const AppsReport& report);

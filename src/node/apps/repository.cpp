@@ -43,16 +43,16 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder, con
   return view;
 }
 
-std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, WantedApp>& wanted,
+std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, DesiredApp>& desired,
                                          bool may_change, std::vector<std::string>* problems) {
   std::vector<RepositoryChange> changes;
   if (!view.exists) return changes;
   for (const auto& [name, files] : view.applications) {
     const std::string version = version_of(files);
-    const auto known = wanted.find(name);
-    const bool is_new = known == wanted.end();
+    const auto known = desired.find(name);
+    const bool is_new = known == desired.end();
     if (!is_new && (!may_change || known->second.repository == version)) continue;
-    WantedApp next = is_new ? WantedApp{} : known->second;  // the scales stay
+    DesiredApp next = is_new ? DesiredApp{} : known->second;  // the scales stay
     next.version = next.repository = version;
     next.is_removed = false;
     next.request = "repository " + version;
@@ -61,7 +61,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
   }
   if (!may_change) return changes;
   std::vector<std::string> gone;
-  for (const auto& [name, app] : wanted) {
+  for (const auto& [name, app] : desired) {
     const bool is_broken = std::find(view.broken.begin(), view.broken.end(), name) != view.broken.end();
     if (!app.repository.empty() && !app.is_removed && !is_broken && !view.applications.contains(name))
       gone.push_back(name);
@@ -73,7 +73,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
     return changes;
   }
   for (const std::string& name : gone) {
-    WantedApp next = wanted.at(name);
+    DesiredApp next = desired.at(name);
     next.is_removed = true;
     next.repository.clear();  // an operator may now deploy an application of this name
     next.request = "repository without " + name;

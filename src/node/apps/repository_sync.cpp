@@ -26,7 +26,7 @@ Task<Status<std::string>> RepositorySync::reconcile() {
   const std::vector<RepositoryChange> changes =
       changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);
   for (const RepositoryChange& each : changes) {
-    WantedApp app = each.wanted;
+    DesiredApp app = each.desired;
     app.time = rfc3339(clock_.wall());
     if (!each.files.empty()) {
       const std::string key = version_key(each.name, app.version);

@@ -93,22 +93,22 @@ AppStep step_after_failure(const AppRecord& record, const std::string& why, int6
 }
 
 AppStep next_step(const AppView& view) {
-  if (!view.wanted) return {};
-  const WantedApp& wanted = *view.wanted;
-  if (wanted.is_removed) {
+  if (!view.desired) return {};
+  const DesiredApp& desired = *view.desired;
+  if (desired.is_removed) {
     if (!view.record && view.services.empty()) return {};
     AppRecord record = view.record.value_or(AppRecord{});
     if (record.phase != AppPhase::kRemoving) record.since = view.now;
-    record.request = wanted.request;
+    record.request = desired.request;
     record.phase = AppPhase::kRemoving;
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
-  if (!view.record || view.record->request != wanted.request) {
+  if (!view.record || view.record->request != desired.request) {
     AppRecord record = view.record.value_or(AppRecord{});
-    record.request = wanted.request;
+    record.request = desired.request;
     record.failed.clear();
     record.why.clear();
-    return deploy(std::move(record), {wanted.version, wanted.scales}, AppPhase::kDeploying, view.now);
+    return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;
   if (is_in_progress(record.phase)) {

@@ -13,12 +13,12 @@
 namespace terrace::node {
 
 struct AppView {
-  std::optional<WantedApp> wanted;
+  std::optional<DesiredApp> desired;
   std::optional<AppRecord> record;
   std::vector<ServiceView> services;
-  Stamps secrets;     // current versions of the record's secrets, without deleted ones
-  std::string alarm;  // a service's alarm that is firing; may be empty
-  int64_t now = 0;    // seconds since 1970
+  SecretVersions secrets;  // current versions of the record's secrets, without deleted ones
+  std::string alarm;       // a service's alarm that is firing; may be empty
+  int64_t now = 0;         // seconds since 1970
 };
 
 enum class AppMove : uint8_t {

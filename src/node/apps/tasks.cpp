@@ -48,11 +48,11 @@ std::string task_error(const Json& task, Duration now) {
 // Returns whether a task runs its service's current program. Docker formats the other fields of the two differently.
 bool is_of(const Json& task, const Json& service_spec) {
   const Json& mine = object_at(object_at(task, "Spec"), "ContainerSpec");
-  const Json& wanted = object_at(service_spec, "ContainerSpec");
+  const Json& desired = object_at(service_spec, "ContainerSpec");
   return mine.empty() ||
-         (text_at(mine, "Image") == text_at(wanted, "Image") &&
-          list_at(mine, "Command") == list_at(wanted, "Command") && list_at(mine, "Args") == list_at(wanted, "Args") &&
-          list_at(mine, "Env") == list_at(wanted, "Env"));
+         (text_at(mine, "Image") == text_at(desired, "Image") &&
+          list_at(mine, "Command") == list_at(desired, "Command") &&
+          list_at(mine, "Args") == list_at(desired, "Args") && list_at(mine, "Env") == list_at(desired, "Env"));
 }
 
 // The tasks of one service, the newest first.
@@ -83,7 +83,7 @@ class Tasks {
   }
   static bool is_complete(const Json& task) { return text_at(object_at(task, "Status"), "State") == "complete"; }
 
-  std::vector<std::string> faults(const std::string& service) const {
+  std::vector<std::string> errors(const std::string& service) const {
     std::vector<std::string> found;
     for (const Json* each : tasks_) {
       const std::string error = task_error(*each, now_);
@@ -149,8 +149,8 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   }
   // Docker starts an update shortly after accepting it.
   const bool is_settled = state != "updating" && timestamp_at(service, "UpdatedAt") + monitor <= now;
-  if (is_settled && steady + done >= view.wanted) {
-    view.phase = done > 0 && done >= view.wanted ? ServicePhase::kDone : ServicePhase::kRunning;
+  if (is_settled && steady + done >= view.desired) {
+    view.phase = done > 0 && done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
   } else {
     view.why = error;
   }
@@ -173,12 +173,12 @@ ServiceView view_of(const std::string& app, const Json& service, const DockerVie
   const Result<Duration, std::string> watch = parse_duration(text_at(labels, "terrace.watch"));
   view.watch = watch.ok() ? *watch : kWatch;
   view.is_global = object_at(spec, "Mode").contains("Global");
-  view.wanted = number_at(replicated, "Replicas");
+  view.desired = number_at(replicated, "Replicas");
   for (const Json* each : tasks.newest()) {
     view.running += Tasks::is_running(*each) ? 1 : 0;
-    if (view.is_global && (should_run(*each) || Tasks::is_complete(*each))) ++view.wanted;
+    if (view.is_global && (should_run(*each) || Tasks::is_complete(*each))) ++view.desired;
   }
-  view.faults = tasks.faults(view.name);
+  view.errors = tasks.errors(view.name);
   set_phase(view, service, tasks, now);
   return view;
 }

@@ -29,11 +29,11 @@ struct ServiceView {
   std::string alarm;               // CloudWatch alarm that can fail a rollout; may be empty
   Duration watch{0};               // how long that alarm is watched
   bool is_global = false;
-  uint64_t wanted = 0;  // tasks
+  uint64_t desired = 0;  // tasks
   uint64_t running = 0;
   ServicePhase phase = ServicePhase::kStarting;
   std::string why;                  // Docker's reason why it is not running
-  std::vector<std::string> faults;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
+  std::vector<std::string> errors;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
   bool operator==(const ServiceView&) const = default;
 };
 

@@ -135,7 +135,7 @@ Task<Status<std::string>> ApplicationSync::check_out(std::string version, std::s
     if (!*object) co_return Failure{key + " was deleted while the prefix was read"};
     const std::string path = folder + "/" + relative(key, address.key);
     Status<FileError> done = parts_.files.make_directories(directory_of(path), 0755);
-    if (done.ok()) done = parts_.files.write_atomic(path, (*object)->content, 0644);
+    if (done.ok()) done = parts_.files.write_atomic(path, (*object)->body, 0644);
     if (!done.ok()) co_return Failure{done.error().message};
   }
   co_return Status<std::string>();

@@ -98,7 +98,7 @@ Task<Result<std::string, std::string>> Bootstrap::fetch(ObjectAddress object) {
   const Result<std::optional<StoredObject>, std::string> found = co_await store.get(object.key);
   if (!found.ok()) co_return Failure{found.error()};
   if (!*found) co_return Failure{fmt::format("s3://{}/{} does not exist", object.bucket, object.key)};
-  co_return (*found)->content;
+  co_return (*found)->body;
 }
 
 Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
@@ -403,7 +403,7 @@ Task<std::string> Bootstrap::asked_for() {
   std::string key = apply_marker_key(source_->key);
   const Result<std::optional<StoredObject>, std::string> marker = co_await store.get(key);
   if (!marker.ok() || !*marker) co_return std::string();
-  const Json document = checked_json((*marker)->content);
+  const Json document = checked_json((*marker)->body);
   co_return text_at(document, "version");
 }
 

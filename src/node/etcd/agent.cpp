@@ -83,7 +83,7 @@ Task<void> EtcdAgent::read_report(std::string key) {
   const Result<std::optional<StoredObject>, std::string> object = co_await effects_.store.get(key);
   if (!object.ok()) view_.unread_report = key;
   if (!object.ok() || !*object) co_return;
-  const Result<Report, std::string> report = parse_report((*object)->content);
+  const Result<Report, std::string> report = parse_report((*object)->body);
   if (report.ok()) {
     view_.reports.push_back(*report);
   } else {
@@ -111,7 +111,7 @@ Task<void> EtcdAgent::read_marker() {
   if (object.ok()) {
     view_.store_answers = true;
     if (*object) {
-      Result<Marker, std::string> marker = parse_marker((*object)->content);
+      Result<Marker, std::string> marker = parse_marker((*object)->body);
       if (marker.ok()) {
         marker->etag = (*object)->etag;
         view_.marker = *marker;
@@ -320,7 +320,7 @@ Task<bool> EtcdAgent::peers_are_named() {
     const std::string key = report_key(each.name);
     const Result<std::optional<StoredObject>, std::string> object = co_await effects_.store.get(key);
     if (!object.ok() || !*object) co_return false;
-    const Result<Report, std::string> report = parse_report((*object)->content);
+    const Result<Report, std::string> report = parse_report((*object)->body);
     if (!report.ok() || !report->named) co_return false;
   }
   co_return true;

@@ -42,7 +42,7 @@ Task<void> MemberList::refresh() {
     const std::string key = kInitialClusterKey;
     const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
     if (!object.ok() || !*object) co_return;
-    members = parse_initial_cluster((*object)->content);
+    members = parse_initial_cluster((*object)->body);
   }
   std::vector<std::string> addresses;
   for (const Member& each : members)

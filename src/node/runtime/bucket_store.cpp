@@ -35,7 +35,7 @@ Task<Result<std::optional<StoredObject>, std::string>> BucketStore::get(std::str
     co_return Answer(Failure{error_message(answer.error())});
   }
   StoredObject object;
-  object.content = base64_decode(text_at(*answer, "Body")).value_or("");
+  object.body = base64_decode(text_at(*answer, "Body")).value_or("");
   object.etag = text_at(*answer, "ETag");
   co_return Answer(std::optional<StoredObject>(std::move(object)));
 }

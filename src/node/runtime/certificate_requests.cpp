@@ -30,7 +30,7 @@ Task<Result<bool, std::string>> CertificateRequester::take_answer() {
   const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
   if (!object.ok()) co_return Failure{object.error()};
   if (!*object) co_return false;
-  const Result<std::vector<pki::Certificate>, std::string> chain = pki::read_certificates((*object)->content);
+  const Result<std::vector<pki::Certificate>, std::string> chain = pki::read_certificates((*object)->body);
   const Result<pki::PrivateKey, std::string> mine = certificate_.key();
   if (!mine.ok()) co_return Failure{mine.error()};
   if (!chain.ok() || chain->size() < 2 || !(chain->front().public_key == mine->public_key())) co_return false;
@@ -113,7 +113,7 @@ Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, 
     if (!*request) co_return Status<std::string>();
     const Result<bool, std::string> ours = co_await is_ours(instance);
     if (!ours.ok()) co_return Failure{ours.error()};
-    if (*ours) made = judge(authority, instance, (*request)->content);
+    if (*ours) made = judge(authority, instance, (*request)->body);
   }
   if (made.ok()) {
     std::string answer = *made + authority.bundle();

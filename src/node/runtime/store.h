@@ -5,15 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "aws/stored_object.h"
 #include "base/result.h"
 #include "base/task.h"
 
 namespace terrace::node {
 
-struct StoredObject {
-  std::string content;
-  std::string etag;
-};
+using aws::StoredObject;
 
 // A request that returns an error may still have taken effect.
 class DurableStore {

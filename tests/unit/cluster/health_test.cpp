@@ -55,7 +55,7 @@ HealthFacts healthy_facts() {
   node::AppReport app;
   app.name = "shop";
   app.state = "running";
-  app.services.emplace_back().wanted = 2;
+  app.services.emplace_back().desired = 2;
   app.services[0].running = 2;
   facts.swarm = node::AppsReport{time_ago(10), {app}, {}};
   facts.stacks.emplace_back().name = "vpc";

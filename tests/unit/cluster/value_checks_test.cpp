@@ -6,7 +6,7 @@
 
 #include "base/loop.h"
 #include "cluster/values.h"
-#include "diag/place.h"
+#include "diag/location.h"
 #include "support/memory_file_system.h"
 
 namespace terrace::cluster {

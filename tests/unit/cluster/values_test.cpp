@@ -1,6 +1,6 @@
 // What the operator has chosen, and what is said of names that nothing takes.
 #include "cluster/values.h"
-#include "diag/place.h"
+#include "diag/location.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "diag/place.h"
+#include "diag/location.h"
 #include "hcl/json.h"
 #include "hcl/native_body.h"
 #include "unit/hcl/dump.h"

@@ -1,6 +1,6 @@
 // Expressions with what Terraform 1.11 makes of them: tests/golden/lang/evaluation.txt holds its recorded answers.
 #include "lang/evaluator.h"
-#include "diag/place.h"
+#include "diag/location.h"
 
 #include <unistd.h>
 

@@ -58,14 +58,14 @@ TEST(AppsYaml, ExpandsAliasesAndMergeKeys) {
 }
 
 TEST(AppsYaml, ReadsFilesAsWindowsSavesThem) {
-  const Json wanted = {{"services", {{"web", {{"image", "a"}}}}}};
+  const Json desired = {{"services", {{"web", {{"image", "a"}}}}}};
   const std::string text = "services:\n  web:\n    image: a\n";
-  EXPECT_EQ(*read_yaml("\xEF\xBB\xBF" + text), wanted);
-  EXPECT_EQ(*read_yaml("services:\r\n  web:\r\n    image: a\r\n"), wanted);
-  EXPECT_EQ(*read_yaml("services:\r  web:\r    image: a\r"), wanted);
+  EXPECT_EQ(*read_yaml("\xEF\xBB\xBF" + text), desired);
+  EXPECT_EQ(*read_yaml("services:\r\n  web:\r\n    image: a\r\n"), desired);
+  EXPECT_EQ(*read_yaml("services:\r  web:\r    image: a\r"), desired);
   std::string wide = "\xFF\xFE";
   for (const char c : text) wide += {c, '\0'};
-  EXPECT_EQ(*read_yaml(wide), wanted);
+  EXPECT_EQ(*read_yaml(wide), desired);
 }
 
 TEST(AppsYaml, ReportsErrorsWithTheirLocation) {

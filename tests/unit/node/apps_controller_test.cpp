@@ -126,9 +126,9 @@ class AppsController : public testing::Test {
   }
   // Stores a request as `terrace apps deploy` does, but without the notification.
   void request(const std::string& app, const std::string& version) {
-    WantedApp desired;
+    DesiredApp desired;
     desired.request = desired.version = version;
-    fake_.bucket[wanted_key(app)] = to_text(desired);
+    fake_.bucket[desired_app_key(app)] = to_text(desired);
     fake_.bucket[version_key(app, version)] = to_text(AppVersion{{{"compose.yaml", kCompose}}, "me", ""});
   }
   void commit(const std::string& app, const std::string& compose) {
@@ -189,7 +189,7 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
   EXPECT_TRUE(refresh_after(seconds(0)));
   request("shop", "v1");
   EXPECT_FALSE(refresh_after(seconds(3)));
-  fake_.bucket[kAppsBell] = "1";
+  fake_.bucket[kAppsNotification] = "1";
   EXPECT_FALSE(refresh_after(seconds(2))) << "the notification is polled every three seconds";
   EXPECT_TRUE(refresh_after(seconds(1)));
   EXPECT_EQ(desired_.apps().at("shop").version, "v1");
@@ -201,14 +201,14 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
 TEST_F(AppsController, DesiredStateSkipsInvalidRequests) {
   request("shop", "v1");
   request("No_Name", "v1");
-  fake_.bucket[wanted_key("broken")] = "{";
+  fake_.bucket[desired_app_key("broken")] = "{";
   refresh_after(seconds(0));
   EXPECT_THAT(desired_.apps(), ElementsAre(testing::Key("shop")));
 }
 
 TEST_F(AppsController, AMissingBucketIsAnErrorAndNotAnEmptyState) {
   fake_.has_bucket = false;
-  EXPECT_FALSE(loop_.run(store_.get(kAppsBell)).ok());
+  EXPECT_FALSE(loop_.run(store_.get(kAppsNotification)).ok());
   EXPECT_FALSE(loop_.run(store_.list_keys(kDesiredApps)).ok());
   EXPECT_FALSE(loop_.run(desired_.refresh({})).ok());
   EXPECT_FALSE(desired_.is_loaded());
@@ -239,7 +239,7 @@ TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) 
   const auto version_after = [&](Duration later) {
     refresh_after(later);
     EXPECT_TRUE(loop_.run(sync.reconcile()).ok());
-    return parse_wanted_app(fake_.bucket.at(wanted_key("shop")))->version;
+    return parse_desired_app(fake_.bucket.at(desired_app_key("shop")))->version;
   };
   commit("shop", kCompose);
   commit("broken", "services: [");
@@ -290,7 +290,7 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
 TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
   request("shop", "v1");
   deploy_pass();
-  WantedApp removed = desired_.apps().at("shop");
+  DesiredApp removed = desired_.apps().at("shop");
   removed.is_removed = true;
   ASSERT_TRUE(loop_.run(desired_.write("shop", removed)).ok());
   deploy_pass();
@@ -337,7 +337,7 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
 TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   LogResponder responder(loop_, store_, docker_, observed_, log_);
   const std::string requests = kLogRequests;
-  const std::string responses = kLogAnswers;
+  const std::string responses = kLogResponses;
   run_on_one_of_two_nodes();
   refresh_after(seconds(0));
   fake_.docker_logs = "2026-01-01T00:00:00Z a=b started\n";
@@ -345,8 +345,8 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   fake_.bucket[requests + "2.json"] = to_text(LogRequest{"shop", "db", 10, ""});
   responder.start();
   loop_.run(settle());
-  EXPECT_EQ(parse_log_answer(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
-  EXPECT_EQ(parse_log_answer(fake_.bucket.at(responses + "2.json"))->error, "it has no service db");
+  EXPECT_EQ(parse_log_response(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
+  EXPECT_EQ(parse_log_response(fake_.bucket.at(responses + "2.json"))->error, "it has no service db");
   clock_.advance(minutes(60));
   responder.start();
   loop_.run(settle());

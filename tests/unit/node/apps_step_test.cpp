@@ -146,7 +146,7 @@ TEST(AppsTasks, ReportsDockersReason) {
                                              task(1, "failed", "shutdown", 20), task(1, "preparing", "running", 3)});
   EXPECT_EQ(view.phase, ServicePhase::kStarting);
   EXPECT_EQ(view.why, "No such image: nginx:1.27");
-  EXPECT_THAT(view.faults, ElementsAre("web.1 on worker-1, " + ago(9) + ": No such image: nginx:1.27",
+  EXPECT_THAT(view.errors, ElementsAre("web.1 on worker-1, " + ago(9) + ": No such image: nginx:1.27",
                                        "web.1 on worker-1, " + ago(20) + ": exit code 3"));
   for (const char* state : {"paused", "rollback_started", "rollback_completed", "rollback_paused"})
     EXPECT_EQ(seen(service(1, state), {task(1, "running")}).phase, ServicePhase::kFailed) << state;
@@ -203,7 +203,7 @@ ServiceView web(ServicePhase phase, const std::string& deploy = "d1") {
 
 AppView running() {
   AppView view;
-  view.wanted = WantedApp{"r1", "v1", {}, false, "ada@laptop", "", ""};
+  view.desired = DesiredApp{"r1", "v1", {}, false, "ada@laptop", "", ""};
   AppRecord record;
   record.request = "r1";
   record.phase = AppPhase::kRunning;
@@ -227,9 +227,9 @@ AppView deploying(const std::string& good = "v0") {
 TEST(AppsStep, DeploysTheDesiredStateOnce) {
   AppView view = running();
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
-  view.wanted->request = "r2";
-  view.wanted->version = "v2";
-  view.wanted->scales = {{"web", 3}};
+  view.desired->request = "r2";
+  view.desired->version = "v2";
+  view.desired->scales = {{"web", 3}};
   const AppStep step = next_step(view);
   EXPECT_EQ(step.move, AppMove::kDeploy);
   EXPECT_EQ(step.next.target, (AppTarget{"v2", {{"web", 3}}}));
@@ -342,7 +342,7 @@ TEST(AppsStep, ASlowVersionRecoversAfterTheTimeout) {
 
 TEST(AppsStep, RemovesTheServicesThenTheRecord) {
   AppView view = running();
-  view.wanted->is_removed = true;
+  view.desired->is_removed = true;
   EXPECT_EQ(next_step(view).move, AppMove::kRemove);
   view.services.clear();
   EXPECT_EQ(next_step(view).move, AppMove::kDeleteRecord);
@@ -357,8 +357,8 @@ TEST(AppsDocuments, AreReadBack) {
   record.secrets = {{"key", "1"}};
   record.target.scales = {{"web", 2}};
   EXPECT_EQ(*parse_app_record(to_text(record)), record);
-  const WantedApp wanted{"r", "v", {{"web", 2}}, true, "ada@laptop", "2026-01-01T00:00:00Z", "v"};
-  EXPECT_EQ(*parse_wanted_app(to_text(wanted)), wanted);
+  const DesiredApp desired{"r", "v", {{"web", 2}}, true, "ada@laptop", "2026-01-01T00:00:00Z", "v"};
+  EXPECT_EQ(*parse_desired_app(to_text(desired)), desired);
   const AppVersion version{{{"compose.yaml", "a\n"}, {"logo.png", std::string("\x89\0\xFF", 3)}}, "ada", "now"};
   EXPECT_EQ(parse_app_version(to_text(version))->files, version.files);
   for (const char* text : {"", "[]", "{}", R"({"request":1})", R"({"request":"r","phase":"?"})"})
@@ -367,19 +367,19 @@ TEST(AppsDocuments, AreReadBack) {
 
 TEST(AppsReport, ReportsTheState) {
   const AppView view = running();
-  AppReport report = report_of("shop", *view.wanted, *view.record, {seen(service(2), {task(1, "running")})});
+  AppReport report = report_of("shop", *view.desired, *view.record, {seen(service(2), {task(1, "running")})});
   EXPECT_EQ(report.state, "degraded");
   EXPECT_TRUE(report.is_ended);
   const AppsReport all{"2026-01-01T00:00:00Z", {report}, {"The manager i-1 is away."}};
   const AppsReport read = *parse_apps_report(to_text(all));
   EXPECT_EQ(to_text(read), to_text(all));
   EXPECT_EQ(read.applications.at(0).running(), 1U);
-  report = report_of("shop", *view.wanted, *deploying().record, {});
+  report = report_of("shop", *view.desired, *deploying().record, {});
   EXPECT_EQ(report.state, "deploying");
   EXPECT_FALSE(report.is_ended);
   AppRecord next = *deploying().record;
   next.deploy = "another";
-  report = report_of("shop", *view.wanted, next, {seen(service(1), {task(1, "running")})});
+  report = report_of("shop", *view.desired, next, {seen(service(1), {task(1, "running")})});
   EXPECT_EQ(report.services.at(0).phase, ServicePhase::kStarting) << "the previous version is still running";
 }
 
@@ -392,16 +392,16 @@ TEST(AppsRepository, IsFollowed) {
   std::vector<std::string> problems;
   std::vector<RepositoryChange> changes = changes_of(view, {}, false, &problems);
   ASSERT_EQ(changes.size(), 1U);
-  EXPECT_EQ(changes[0].wanted.version, version_of(view.applications["shop"]));
-  std::map<std::string, WantedApp> wanted = {{"shop", changes[0].wanted}};
-  wanted["shop"].scales = {{"web", 3}};
-  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
+  EXPECT_EQ(changes[0].desired.version, version_of(view.applications["shop"]));
+  std::map<std::string, DesiredApp> desired = {{"shop", changes[0].desired}};
+  desired["shop"].scales = {{"web", 3}};
+  EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty());
 
   view.applications["shop"]["compose.yaml"] = "2";
-  EXPECT_THAT(changes_of(view, wanted, false, &problems), IsEmpty()) << "this checkout may be outdated";
-  changes = changes_of(view, wanted, true, &problems);
+  EXPECT_THAT(changes_of(view, desired, false, &problems), IsEmpty()) << "this checkout may be outdated";
+  changes = changes_of(view, desired, true, &problems);
   ASSERT_EQ(changes.size(), 1U);
-  EXPECT_EQ(changes[0].wanted.scales, wanted["shop"].scales);
+  EXPECT_EQ(changes[0].desired.scales, desired["shop"].scales);
   EXPECT_THAT(problems, IsEmpty());
 }
 
@@ -409,24 +409,24 @@ TEST(AppsRepository, RemovesDeletedFoldersUnlessAllAreDeleted) {
   RepositoryView view;
   view.exists = true;
   view.applications = {{"shop", {{"compose.yaml", "1"}}}};
-  std::map<std::string, WantedApp> wanted;
-  wanted["shop"].repository = version_of(view.applications["shop"]);
-  wanted["old"].repository = "v1";
-  wanted["mine"].version = "v1";  // deployed by hand
+  std::map<std::string, DesiredApp> desired;
+  desired["shop"].repository = version_of(view.applications["shop"]);
+  desired["old"].repository = "v1";
+  desired["mine"].version = "v1";  // deployed by hand
   std::vector<std::string> problems;
-  std::vector<RepositoryChange> changes = changes_of(view, wanted, true, &problems);
+  std::vector<RepositoryChange> changes = changes_of(view, desired, true, &problems);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].name, "old");
-  EXPECT_TRUE(changes[0].wanted.is_removed);
+  EXPECT_TRUE(changes[0].desired.is_removed);
   view.broken = {"old"};
-  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty()) << "an invalid folder does not count as deleted";
+  EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty()) << "an invalid folder does not count as deleted";
   view = {};
   view.exists = true;
-  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
+  EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty());
   EXPECT_THAT(problems, ElementsAre(HasSubstr("no folder under stacks/ any more")));
   view.exists = false;
   problems.clear();
-  EXPECT_THAT(changes_of(view, wanted, true, &problems), IsEmpty());
+  EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty());
   EXPECT_THAT(problems, IsEmpty());
 }
 
@@ -446,8 +446,8 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   sort_and_truncate(&lines);
   EXPECT_THAT(lines, ElementsAre(LogLine{"2026-01-01T00:00:00.000000001Z", "web", "\xEF\xBF\xBD"},
                                  LogLine{"2026-01-01T00:00:00.000000002Z", "web.1", "hello  world"}));
-  const LogAnswer answer{lines, "one is away"};
-  EXPECT_EQ(parse_log_answer(to_text(answer))->lines, lines);
+  const LogResponse answer{lines, "one is away"};
+  EXPECT_EQ(parse_log_response(to_text(answer))->lines, lines);
   EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}),
               ElementsAre(LogLine{"2026-01-01T00:00:00Z", "web", "from a terminal"}));
   EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}), testing::SizeIs(1));

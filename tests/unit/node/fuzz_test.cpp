@@ -46,17 +46,17 @@ TEST(Fuzz, SwarmDocuments) {
 }
 
 TEST(Fuzz, AppDocuments) {
-  const WantedApp wanted{"r", "v", {{"web", 2}}, true, "ada", "now", "v"};
+  const DesiredApp desired{"r", "v", {{"web", 2}}, true, "ada", "now", "v"};
   const AppRecord record{"r",  AppPhase::kRunning, {"v", {{"web", 2}}}, "d", {"web"}, {{"key", "1"}}, 7, {"u", {}}, "w",
                          "why"};
-  EXPECT_EQ(fuzz_document(parse_wanted_app, wanted), "");
+  EXPECT_EQ(fuzz_document(parse_desired_app, desired), "");
   EXPECT_EQ(fuzz_document(parse_app_record, record), "");
   EXPECT_EQ(fuzz_document(parse_app_version, AppVersion{{{"compose.yaml", "a\n"}}, "ada", "now"}), "");
   EXPECT_EQ(
-      fuzz_document(parse_apps_report, AppsReport{"now", {report_of("shop", wanted, record, {ServiceView{}})}, {"p"}}),
+      fuzz_document(parse_apps_report, AppsReport{"now", {report_of("shop", desired, record, {ServiceView{}})}, {"p"}}),
       "");
   EXPECT_EQ(fuzz_document(parse_log_request, LogRequest{"shop", "web", 100, ""}), "");
-  EXPECT_EQ(fuzz_document(parse_log_answer, LogAnswer{{{"now", "web.1", "hello"}}, ""}), "");
+  EXPECT_EQ(fuzz_document(parse_log_response, LogResponse{{{"now", "web.1", "hello"}}, ""}), "");
 }
 
 TEST(Fuzz, ShortTexts) {

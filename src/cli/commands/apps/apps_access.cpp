@@ -43,7 +43,7 @@ std::optional<node::AppsReport> AppsAccess::report() {
     return std::nullopt;
   }
   if (!*object) return node::AppsReport{};
-  Result<node::AppsReport, std::string> report = node::parse_apps_report((*object)->content);
+  Result<node::AppsReport, std::string> report = node::parse_apps_report((*object)->body);
   if (!report.ok()) {
     fail("Reading the state of the applications", report.error());
     return std::nullopt;
@@ -75,7 +75,7 @@ int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) cons
 }
 
 // Resets a version or scale that was rolled back, so that an unrelated change does not request it again.
-bool AppsAccess::drop_rolled_back(const std::string& app, node::WantedApp* desired) {
+bool AppsAccess::drop_rolled_back(const std::string& app, node::DesiredApp* desired) {
   const std::optional<node::AppsReport> all = report();
   if (!all) return false;
   for (const node::AppReport& each : all->applications) {
@@ -87,16 +87,16 @@ bool AppsAccess::drop_rolled_back(const std::string& app, node::WantedApp* desir
 }
 
 std::optional<std::string> AppsAccess::update_desired(const std::string& app,
-                                                      const std::function<bool(node::WantedApp&)>& change) {
-  const std::string key = node::wanted_key(app);
+                                                      const std::function<bool(node::DesiredApp&)>& change) {
+  const std::string key = node::desired_app_key(app);
   for (int i = 0; i < kMaxAttempts; ++i) {
     const Result<std::optional<node::StoredObject>, std::string> before = context_.loop.run(store_->get(key));
-    node::WantedApp desired;
+    node::DesiredApp desired;
     Status<std::string> read;
     if (!before.ok()) {
       read = Failure{before.error()};
     } else if (*before) {
-      Result<node::WantedApp, std::string> parsed = node::parse_wanted_app((*before)->content);
+      Result<node::DesiredApp, std::string> parsed = node::parse_desired_app((*before)->body);
       if (parsed.ok()) desired = std::move(*parsed);
     }
     if (!read.ok()) {
@@ -123,7 +123,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
 
 bool AppsAccess::notify_leader() {
   const std::string text = nlohmann::json{{"id", context_.random.uuid()}}.dump();
-  const Status<std::string> written = context_.loop.run(store_->put(node::kAppsBell, text));
+  const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
   return written.ok() || refuse("Sending the request", written.error());
 }
 

@@ -34,7 +34,7 @@ class AppsAccess {
   // Updates the desired state of `app` and returns the ID of the request. `change` edits the stored state, or returns
   // false to cancel. It is called again after a concurrent write. Prints the error and returns nullopt on failure.
   std::optional<std::string> update_desired(const std::string& app,
-                                            const std::function<bool(node::WantedApp&)>& change);
+                                            const std::function<bool(node::DesiredApp&)>& change);
   // Notifies the swarm leader of a change, so that it reconciles at once.
   bool notify_leader();
 
@@ -55,7 +55,7 @@ class AppsAccess {
   int64_t now() const;
 
  private:
-  bool drop_rolled_back(const std::string& app, node::WantedApp* desired);
+  bool drop_rolled_back(const std::string& app, node::DesiredApp* desired);
 
   Context& context_;
   ClusterAccess cluster_;

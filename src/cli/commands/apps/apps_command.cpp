@@ -31,7 +31,7 @@ int list_apps(Context& context, const Arguments& arguments) {
   if (!json && !report->applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
     for (const node::AppReport& each : report->applications)
-      rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.wanted()), each.who,
+      rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.desired()), each.who,
                       age_text(each.since, access.now())});
     context.print(table_text(rows, context.terminal.color()));
   }
@@ -54,9 +54,9 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
   std::vector<std::string> errors;
   for (const node::ServiceView& each : app.services) {
-    rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.wanted), each.image,
+    rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.desired), each.image,
                     fmt::format("{}", fmt::join(each.ports, ", "))});
-    errors.insert(errors.end(), each.faults.begin(), each.faults.end());
+    errors.insert(errors.end(), each.errors.begin(), each.errors.end());
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
   if (!errors.empty()) context.print("\nTasks that failed\n");

@@ -56,7 +56,7 @@ class Deploy {
     const std::string text = to_text(node::AppVersion{reader_.taken(), user_at_host(), rfc3339(context_.clock.wall())});
     const Status<std::string> put = context_.loop.run(access_.store().put(node::version_key(name_, version), text));
     if (!put.ok()) return access_.fail("Sending the application", put.error());
-    const std::optional<std::string> request = access_.update_desired(name_, [&](node::WantedApp& desired) {
+    const std::optional<std::string> request = access_.update_desired(name_, [&](node::DesiredApp& desired) {
       if (!may_deploy(desired)) return false;
       desired.version = version;
       desired.is_removed = false;
@@ -103,7 +103,7 @@ class Deploy {
     Result<node::Composition, node::AppProblem> composition = node::read_composition(name_, read, variables);
     if (!composition.ok()) return composition;
     // Rendering finds the remaining errors.
-    node::Stamps secret_versions;
+    node::SecretVersions secret_versions;
     for (const auto& [key, secret] : composition->secrets) secret_versions[secret.parameter] = "";
     const Result<node::Rendering, node::AppProblem> rendering = render(name_, "", *composition, {}, secret_versions);
     if (!rendering.ok()) return Failure{rendering.error()};
@@ -114,7 +114,7 @@ class Deploy {
     context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(sentence) + "\n");
   }
 
-  bool may_deploy(const node::WantedApp& desired) {
+  bool may_deploy(const node::DesiredApp& desired) {
     if (desired.repository.empty() || desired.is_removed) return true;
     return context_.refuse(fmt::format("{} comes from the repository", name_), "Change it there.");
   }
@@ -122,10 +122,10 @@ class Deploy {
   // Checks, before anything is uploaded, that the repository does not manage this application.
   bool check_not_from_repository() {
     const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::wanted_key(name_)));
+        context_.loop.run(access_.store().get(node::desired_app_key(name_)));
     if (!object.ok()) return access_.refuse("Reading the desired state", object.error());
     if (!*object) return true;
-    const Result<node::WantedApp, std::string> desired = node::parse_wanted_app((*object)->content);
+    const Result<node::DesiredApp, std::string> desired = node::parse_desired_app((*object)->body);
     return !desired.ok() || may_deploy(*desired);
   }
 
@@ -160,8 +160,8 @@ class Deploy {
   bool check_secrets(const node::Composition& composition) {
     std::set<std::string> keys;
     for (const auto& [key, secret] : composition.secrets) keys.insert(secret.parameter);
-    const Result<node::Stamps, std::string> stored = context_.loop.run(
-        node::read_stamps(access_.cluster().aws().client(), access_.cluster().values().name, name_, keys));
+    const Result<node::SecretVersions, std::string> stored = context_.loop.run(
+        node::read_secret_versions(access_.cluster().aws().client(), access_.cluster().values().name, name_, keys));
     if (!stored.ok()) return access_.refuse("Reading the secrets", stored.error());
     for (const std::string& key : keys) {
       if (!stored->contains(key))
@@ -229,7 +229,7 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
                                          : fmt::format("{} has no version before {}", app, current),
                         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
   const std::string version = desired->name;
-  const std::optional<std::string> request = access.update_desired(app, [&](node::WantedApp& next) {
+  const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& next) {
     next.version = version;
     next.is_removed = false;
     return true;
@@ -271,7 +271,7 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
       return context.fail(fmt::format("{} has no service {}", app->name, service),
                           fmt::format("\"terrace apps status {}\" lists them.", app->name));
   }
-  const std::optional<std::string> request = access.update_desired(app->name, [&](node::WantedApp& desired) {
+  const std::optional<std::string> request = access.update_desired(app->name, [&](node::DesiredApp& desired) {
     for (const auto& [service, count] : changes) {
       desired.scales.erase(service);
       if (count) desired.scales[service] = *count;
@@ -306,7 +306,7 @@ int apps_remove_command(Context& context, const Arguments& arguments) {
           fmt::format("  Tasks to stop: {}. Volumes stay on the nodes.\n{}  Only 'yes' will be accepted to confirm.",
                       app->running(), repeated)))
     return context.fail("Removal cancelled", "Nothing was changed.");
-  const std::optional<std::string> request = access.update_desired(app->name, [](node::WantedApp& desired) {
+  const std::optional<std::string> request = access.update_desired(app->name, [](node::DesiredApp& desired) {
     desired.is_removed = true;
     return true;
   });

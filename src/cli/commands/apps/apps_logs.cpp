@@ -27,7 +27,7 @@ class Logs {
 
   int run(bool follows) {
     while (true) {
-      const std::optional<node::LogAnswer> response = request_lines();
+      const std::optional<node::LogResponse> response = request_lines();
       if (!response) return signals_.interrupt.requested ? 0 : 1;
       for (const node::LogLine& each : response->lines) {
         if (shown_.emplace(each.time, each.task, each.text).second) show(each);
@@ -41,10 +41,10 @@ class Logs {
 
  private:
   // Requests one batch of lines. Returns nullopt after Ctrl-C, or after printing an error.
-  std::optional<node::LogAnswer> request_lines() {
+  std::optional<node::LogResponse> request_lines() {
     const std::string id = context_.random.uuid() + ".json";
     const std::string key = node::kLogRequests + id;
-    const std::string response_key = node::kLogAnswers + id;
+    const std::string response_key = node::kLogResponses + id;
     const Status<std::string> put = context_.loop.run(access_.store().put(key, to_text(request_)));
     if (!put.ok()) access_.fail("Requesting the logs", put.error());
     if (!put.ok() || !access_.notify_leader()) return std::nullopt;
@@ -59,7 +59,7 @@ class Logs {
       }
       if (!*object) continue;
       (void)context_.loop.run(access_.store().erase(response_key));  // else the leader deletes it within an hour
-      Result<node::LogAnswer, std::string> response = node::parse_log_answer((*object)->content);
+      Result<node::LogResponse, std::string> response = node::parse_log_response((*object)->body);
       if (response.ok()) return std::move(*response);
       access_.fail("Reading the logs", response.error());
       return std::nullopt;

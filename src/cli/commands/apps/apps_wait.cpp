@@ -50,7 +50,7 @@ class Wait {
       return is_unresponsive(report) ? std::optional<int>(access_.fail_unresponsive(report, kStillRunning))
                                      : std::nullopt;
     }
-    const std::optional<node::WantedApp> desired = read_desired();
+    const std::optional<node::DesiredApp> desired = read_desired();
     if (!desired) return 1;
     if (desired->request != request_) {
       clear();
@@ -76,12 +76,12 @@ class Wait {
     return is_unresponsive;
   }
 
-  std::optional<node::WantedApp> read_desired() {
+  std::optional<node::DesiredApp> read_desired() {
     const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::wanted_key(app_)));
-    if (object.ok() && !*object) return node::WantedApp{};
-    const Result<node::WantedApp, std::string> desired =
-        object.ok() ? node::parse_wanted_app((*object)->content) : Failure{object.error()};
+        context_.loop.run(access_.store().get(node::desired_app_key(app_)));
+    if (object.ok() && !*object) return node::DesiredApp{};
+    const Result<node::DesiredApp, std::string> desired =
+        object.ok() ? node::parse_desired_app((*object)->body) : Failure{object.error()};
     if (desired.ok()) return *desired;
     access_.fail("Reading the desired state", desired.error());
     return std::nullopt;
@@ -93,7 +93,7 @@ class Wait {
     if (app.state == "running" || app.state == "degraded") {
       if (!options_.json)
         context_.print(
-            fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.wanted()));
+            fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
       return 0;
     }
     if (app.failed == app.version && app.state == "rolled back")
@@ -120,7 +120,7 @@ class Wait {
     for (const node::ServiceView& each : app.services) {
       const bool is_ready = each.version == app.version &&
                             (each.phase == node::ServicePhase::kRunning || each.phase == node::ServicePhase::kDone);
-      const std::string count = fmt::format("{} of {} tasks", each.running, each.wanted);
+      const std::string count = fmt::format("{} of {} tasks", each.running, each.desired);
       if (is_ready) {
         print_once(each.name + app.version, each.phase == node::ServicePhase::kDone
                                                 ? each.name + " is done"

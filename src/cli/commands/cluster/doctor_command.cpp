@@ -8,7 +8,7 @@
 #include "cli/run/cluster_access.h"
 #include "cluster/doctor.h"
 #include "cluster/value_checks.h"
-#include "diag/place.h"
+#include "diag/location.h"
 
 namespace terrace::cli {
 

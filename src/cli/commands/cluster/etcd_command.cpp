@@ -61,7 +61,7 @@ Task<Result<node::ClusterReport, std::string>> read_report(node::BucketStore& st
     co_return Failure{
         std::string("the etcd nodes have published nothing yet: no cluster has formed (see their logs: ") +
         "terrace ssh etcd journalctl -u terraced)"};
-  co_return node::parse_cluster_report((*object)->content);
+  co_return node::parse_cluster_report((*object)->body);
 }
 
 std::string age_of(Context& context, const std::string& moment) {
@@ -237,7 +237,7 @@ Task<Status<std::string>> ask_for_restore(node::BucketStore& store, std::string 
   // cluster's: the time is more than what any restore before had.
   marker.generation = static_cast<uint64_t>(whole_seconds(now));
   if (*object) {
-    const Result<node::Marker, std::string> known = node::parse_marker((*object)->content);
+    const Result<node::Marker, std::string> known = node::parse_marker((*object)->body);
     if (known.ok()) marker.generation = std::max(marker.generation, known->generation + 1);
   }
   const std::string text = to_text(marker);

@@ -92,7 +92,7 @@ Diagnostics RollObserver::read_applications(cluster::RollView& view) {
   if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
   for (const node::AppReport& app : report->applications) {
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
-    if (app.running() < std::min(before, app.wanted())) view.short_of_tasks.push_back(app.name);
+    if (app.running() < std::min(before, app.desired())) view.short_of_tasks.push_back(app.name);
   }
   return {};
 }

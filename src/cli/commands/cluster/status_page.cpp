@@ -157,7 +157,7 @@ std::string etcd_part(const node::ClusterReport& etcd, int64_t now) {
 std::string applications_part(const node::AppsReport& report, int64_t now) {
   Rows rows = {{"Application", "Version", "State", "Tasks", "Since", "Problem"}};
   for (const node::AppReport& each : report.applications)
-    rows.push_back({each.name, each.version, each.state, fmt::format("{} of {}", each.running(), each.wanted()),
+    rows.push_back({each.name, each.version, each.state, fmt::format("{} of {}", each.running(), each.desired()),
                     age_text(each.since, now), each.why});
   const std::string text = "<p>Reported " + html_text(ago(report.time, now)) + ".</p>\n";
   return section("Applications", text + (rows.size() > 1 ? table(rows) : "<p>None yet.</p>\n"));

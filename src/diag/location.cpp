@@ -1,4 +1,4 @@
-#include "diag/place.h"
+#include "diag/location.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // Lines and columns of the bytes of a file.
-#include "diag/place.h"
+#include "diag/location.h"
 
 #include <gtest/gtest.h>
 
@@ -9,27 +9,27 @@ namespace terrace {
 namespace {
 
 // Returns the location of the first "x" in the text.
-std::string place_of_x(const std::string& text) {
+std::string location_of_x(const std::string& text) {
   const SourceFile file{"f", text};
   const auto at = static_cast<uint32_t>(text.find('x'));
   return file_and_range({&file, at, at + 1});
 }
 
-TEST(Place, CountsLinesAndCharacters) {
-  EXPECT_EQ(place_of_x("x"), "f:1,1-2");
-  EXPECT_EQ(place_of_x("a\n\n\t x\n"), "f:3,3-4");
-  EXPECT_EQ(place_of_x("a\r\nb x\r\n"), "f:2,3-4");
-  EXPECT_EQ(place_of_x("\xef\xbb\xbf x"), "f:1,2-3");
-  EXPECT_EQ(place_of_x("e\xcc\x81\xf0\x9f\x91\xa8\xe2\x80\x8d\xf0\x9f\x91\xa9x"), "f:1,3-4");
+TEST(Location, CountsLinesAndCharacters) {
+  EXPECT_EQ(location_of_x("x"), "f:1,1-2");
+  EXPECT_EQ(location_of_x("a\n\n\t x\n"), "f:3,3-4");
+  EXPECT_EQ(location_of_x("a\r\nb x\r\n"), "f:2,3-4");
+  EXPECT_EQ(location_of_x("\xef\xbb\xbf x"), "f:1,2-3");
+  EXPECT_EQ(location_of_x("e\xcc\x81\xf0\x9f\x91\xa8\xe2\x80\x8d\xf0\x9f\x91\xa9x"), "f:1,3-4");
 }
 
-TEST(Place, NamesTheLastLineOfARangeOverSeveral) {
+TEST(Location, NamesTheLastLineOfARangeOverSeveral) {
   const SourceFile file{"f", "a = [\n]\n"};
   EXPECT_EQ(file_and_range({&file, 4, 7}), "f:1,5-2,2");
   EXPECT_EQ(file_and_line({&file, 6, 7}), "f:2");
 }
 
-TEST(Place, HandlesTheEdgesOfAFile) {
+TEST(Location, HandlesTheEdgesOfAFile) {
   const SourceFile file{"f",
                         "\xef\xbb\xbf"
                         "a\n"};
