@@ -64,7 +64,8 @@ class NetworkMirror final : public Origin {
     const Result<Json, std::string> index = co_await read(source + "/index.json");
     if (!index) co_return Failure{index.error()};
     std::vector<std::string> found;
-    for (const auto& [version, nothing] : index->value("versions", Json::object()).items()) found.push_back(version);
+    const Json versions = index->value("versions", Json::object());
+    for (const auto& [version, unused] : versions.items()) found.push_back(version);
     co_return found;
   }
 
