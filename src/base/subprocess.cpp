@@ -100,9 +100,9 @@ int exec_child(const SpawnOptions& options, const ExecArguments& exec, pid_t par
 // Uses vfork(2): fork copies the page tables of a large plan, and posix_spawn has no parent-death signal.
 [[gnu::noinline]] pid_t start_child(const SpawnOptions& options, const ExecArguments& exec, int report) {
   const pid_t parent = ::getpid();
-  const pid_t pid = ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+  const pid_t pid = ::vfork();
   if (pid != 0) return pid;
-  const int code = exec_child(options, exec, parent);  // NOLINT(clang-analyzer-unix.Vfork)
+  const int code = exec_child(options, exec, parent);
   [[maybe_unused]] const ssize_t written = ::write(report, &code, sizeof code);
   ::_exit(127);
 }
@@ -126,6 +126,7 @@ Result<Subprocess, std::string> Subprocess::spawn(const SpawnOptions& options) {
                            null_terminated(options.arguments), null_terminated(environment)};
   Result<Pipe, std::string> report = Pipe::open();
   if (!report) return Failure{report.error()};
+  ::signal(SIGCHLD, SIG_DFL);  // if our own parent left it ignored, the kernel would discard the exit status
   sigset_t all;
   sigset_t previous;
   sigfillset(&all);
@@ -168,7 +169,6 @@ void Subprocess::reap(int flags) {
   int raw = 0;
   const pid_t reaped = ::waitpid(pid_, &raw, flags);
   if (reaped == 0 || (reaped < 0 && errno == EINTR)) return;
-  // If SIGCHLD is ignored, the kernel reaps the child, waitpid fails, and the status reads as 0.
   status_ = WIFSIGNALED(raw) ? ExitStatus{.signal = WTERMSIG(raw)} : ExitStatus{.code = WEXITSTATUS(raw)};
 }
 

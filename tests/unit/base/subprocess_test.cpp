@@ -40,6 +40,11 @@ std::string spawned_output(SpawnOptions options) {
   return read_until_closed(pipe.reader);
 }
 
+TEST(Subprocess, ReportsAFailureIfSigchldWasIgnored) {
+  ::signal(SIGCHLD, SIG_IGN);
+  EXPECT_EQ(Subprocess::spawn(shell_options("exit 3"))->wait().code, 3);
+}
+
 TEST(Subprocess, ReportsTheExitCodeOrTheSignal) {
   EXPECT_TRUE(Subprocess::spawn(shell_options("exit 0"))->wait().success());
   const ExitStatus exited = Subprocess::spawn(shell_options("exit 3"))->wait();
