@@ -1,5 +1,8 @@
-"""An emulated AWS that needs no time for its work, for critical_path.py. While the emulator works on a request, terrace is stopped, and so is
-the clock by which answers are delayed and the run is timed. All of terrace's own time counts."""
+"""An emulated AWS that needs no time for its work, for critical_path.py.
+
+While the emulator works on a request, terrace is stopped, and so is the clock that delays responses and times the run.
+All of terrace's own time counts."""
+
 import os
 import signal
 import threading

@@ -54,7 +54,7 @@ class Executor {
         state_(session.edit()),
         loop_(loop),
         random_(random),
-        options_(options),
+        options_(std::move(options)),
         values_(run.desired()),
         group_(loop),
         finished_(loop) {}

@@ -68,8 +68,6 @@ foreach(script ${scripts})
     foreach(half 1 2)
       acceptance_test(${name}_${half} ${script} --part ${half}/2)
     endforeach()
-  elseif(name STREQUAL agent AND CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
-    # An agent with sanitizers needs libraries that its archive does not bring.
   else()
     acceptance_test(${name} ${script})
   endif()

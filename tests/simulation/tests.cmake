@@ -1,22 +1,32 @@
-# The etcd agent's decisions in simulated groups. Built with optimisation, for thousands of scenarios in seconds.
-set(node_source ${PROJECT_SOURCE_DIR}/src)
-add_executable(simulate simulation/simulate.cpp simulation/world.cpp simulation/etcd_model.cpp simulation/effects.cpp
-  ${node_source}/node/etcd/agent.cpp ${node_source}/node/etcd/membership.cpp ${node_source}/node/etcd/documents.cpp ${node_source}/base/json_fields.cpp
-  ${node_source}/base/ordered_reader.cpp  ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp)
-target_include_directories(simulate PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${node_source})
-target_compile_options(simulate PRIVATE -O2)
-target_link_libraries(simulate PRIVATE nlohmann_json::nlohmann_json OpenSSL::Crypto fmt::fmt)
-set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-add_test(NAME node/simulation COMMAND simulate 3000)
-add_test(NAME node/simulation_mutations COMMAND simulate -mutations)
+# The agent's decisions in simulated groups. A simulation compiles its own, optimised copy of the sources that it runs,
+# for thousands of scenarios in seconds.
+function(terrace_simulation name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "MODEL;AGENT")
+  list(TRANSFORM arg_MODEL PREPEND simulation/)
+  list(TRANSFORM arg_AGENT PREPEND ${PROJECT_SOURCE_DIR}/src/node/)
+  add_executable(${name} ${arg_MODEL} ${arg_AGENT})
+  target_link_libraries(${name} PRIVATE simulation_base)
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endfunction()
 
-# The swarm agent's, the same way.
-add_executable(simulate-swarm simulation/simulate_swarm.cpp simulation/swarm_world.cpp simulation/swarm_model.cpp
-  ${node_source}/node/swarm/swarm.cpp ${node_source}/node/swarm/swarm_leader.cpp ${node_source}/node/swarm/swarm_agent.cpp ${node_source}/node/etcd/membership.cpp
-  ${node_source}/base/loop.cpp ${node_source}/base/clock.cpp ${node_source}/base/random.cpp)
-target_include_directories(simulate-swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${node_source})
-target_compile_options(simulate-swarm PRIVATE -O2)
-target_link_libraries(simulate-swarm PRIVATE OpenSSL::Crypto fmt::fmt)
-set_target_properties(simulate-swarm PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-add_test(NAME node/swarm_simulation COMMAND simulate-swarm 1000)
-add_test(NAME node/swarm_mutations COMMAND simulate-swarm -mutations)
+set(shared base/clock base/json_fields base/loop base/ordered_reader base/random node/etcd/membership)
+list(TRANSFORM shared REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/src/\\1.cpp")
+add_library(simulation_base STATIC ${shared})
+target_include_directories(simulation_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
+target_compile_options(simulation_base PUBLIC -O2)
+target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
+
+terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.cpp
+  AGENT etcd/agent.cpp etcd/documents.cpp)
+terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp
+  AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp)
+
+# They only compute, so they are scheduled like the computing acceptance tests.
+function(simulation_test name program)
+  add_test(NAME node/${name} COMMAND nice -n 10 $<TARGET_FILE:${program}> ${ARGN})
+  set_tests_properties(node/${name} PROPERTIES PROCESSORS 2 COST 200)
+endfunction()
+simulation_test(simulation simulate 3000)
+simulation_test(simulation_mutations simulate -mutations)
+simulation_test(swarm_simulation simulate-swarm 1000)
+simulation_test(swarm_mutations simulate-swarm -mutations)

@@ -258,7 +258,7 @@ bool read_rule(std::string_view word, Rules& rules) {
   for (auto [known, bounds] :
        {std::pair("range", &rules.range), std::pair("length", &rules.length), std::pair("items", &rules.items)}) {
     if (name != known) continue;
-    const std::string text = values.back();
+    const std::string& text = values.back();
     const std::size_t dots = text.find("..");
     if (dots == std::string::npos) return false;
     for (std::size_t i = 0; i + 1 < values.size(); ++i) rules.others.push_back(number_in(values[i]).value_or(0));

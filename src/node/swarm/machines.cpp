@@ -137,8 +137,7 @@ Task<Status<std::string>> Registration::report(SwarmStatus status) {
   }
   const std::vector<std::string> endpoints = endpoints_();
   if (lease_ == 0 || endpoints.empty()) co_return Failure{std::string("this node is not registered yet")};
-  const std::string endpoint = endpoints.front();
-  co_return co_await write(endpoint);
+  co_return co_await write(endpoints.front());
 }
 
 Task<void> Registration::keep() {

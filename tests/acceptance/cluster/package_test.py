@@ -1,4 +1,5 @@
-"""The .deb and the archive do their main job where there is nothing but what they ask for, for a user who is not the one that installed them."""
+"""The .deb and the archive do their main job with only their dependencies, for a user who did not install them."""
+
 import os
 import pathlib
 import re
@@ -21,7 +22,12 @@ STABLE_NAMES = UPDATED_BY_THE_SYSTEM | {
 
 def with_dependencies(packages):
     """The packages and all that they depend on, as far as it is installed here."""
-    query = ["dpkg-query", "--show", "--showformat", "${db:Status-Abbrev}\t${Package}\t${Provides}\t${Pre-Depends}, ${Depends}\n"]
+    query = [
+        "dpkg-query",
+        "--show",
+        "--showformat",
+        "${db:Status-Abbrev}\t${Package}\t${Provides}\t${Pre-Depends}, ${Depends}\n",
+    ]
     needs, provider = {}, {}
     for line in subprocess.run(query, capture_output=True, text=True, check=True).stdout.splitlines():
         status, name, provides, depends = line.split("\t")
@@ -45,8 +51,14 @@ def make_root(root, packages):
         (root / name).symlink_to(f"usr/{name}")
     names = with_dependencies(packages)
     files = subprocess.run(["dpkg", "-L", *names], capture_output=True, text=True, check=True).stdout
-    files = "\n".join(line[1:] for line in files.splitlines() if line.startswith("/") and os.path.lexists(line) and not line.startswith("/usr/share/"))
-    packed = subprocess.run(["tar", "-C", "/", "-c", "--no-recursion", "-T", "-"], input=files.encode(), capture_output=True, check=True).stdout
+    files = "\n".join(
+        line[1:]
+        for line in files.splitlines()
+        if line.startswith("/") and os.path.lexists(line) and not line.startswith("/usr/share/")
+    )
+    packed = subprocess.run(
+        ["tar", "-C", "/", "-c", "--no-recursion", "-T", "-"], input=files.encode(), capture_output=True, check=True
+    ).stdout
     subprocess.run(["tar", "-x", "--keep-directory-symlink", "-C", root], input=packed, check=True)
     for folder in ("info", "updates", "triggers"):
         (root / "var/lib/dpkg" / folder).mkdir(parents=True)
@@ -76,7 +88,17 @@ class PackageTest(unittest.TestCase):
         moto = world.Moto()
         self.addCleanup(moto.close)
         environment = dict(world.environment(moto.endpoint), HOME=HOME, PATH="/usr/sbin:/usr/bin")
-        inside = ["unshare", "--mount", "--pid", "--fork", f"--mount-proc={root}/proc", "chroot", f"--userspec={USER}:{USER}", root, program]
+        inside = [
+            "unshare",
+            "--mount",
+            "--pid",
+            "--fork",
+            f"--mount-proc={root}/proc",
+            "chroot",
+            f"--userspec={USER}:{USER}",
+            root,
+            program,
+        ]
 
         def terrace(*arguments):
             done = subprocess.run([*inside, *arguments], env=environment, capture_output=True, text=True, check=False)
@@ -90,7 +112,9 @@ class PackageTest(unittest.TestCase):
 
     def test_the_deb_with_the_packages_that_it_names(self):
         [package] = self.folder.glob("*.deb")
-        depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], capture_output=True, text=True, check=True).stdout
+        depends = subprocess.run(
+            ["dpkg-deb", "-f", package, "Depends"], capture_output=True, text=True, check=True
+        ).stdout
         names = set(re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
         self.assertLessEqual(UPDATED_BY_THE_SYSTEM, names)
         self.assertLessEqual(names, STABLE_NAMES)
@@ -98,8 +122,14 @@ class PackageTest(unittest.TestCase):
         make_root(root, names)
         subprocess.run(["dpkg", f"--root={root}", "--install", package], check=True, capture_output=True)
         self.makes_a_network(root, "/usr/bin/terrace")
-        for file in ("man/man1/terrace-plan.1.gz", "bash-completion/completions/terrace", "zsh/vendor-completions/_terrace",
-                     "fish/vendor_completions.d/terrace.fish", "doc/terrace/copyright", "doc/terrace/licences/libre2-9"):
+        for file in (
+            "man/man1/terrace-plan.1.gz",
+            "bash-completion/completions/terrace",
+            "zsh/vendor-completions/_terrace",
+            "fish/vendor_completions.d/terrace.fish",
+            "doc/terrace/copyright",
+            "doc/terrace/licences/libre2-9",
+        ):
             self.assertTrue((root / "usr/share" / file).exists(), file)
 
     def test_the_archive_with_the_c_library_alone(self):

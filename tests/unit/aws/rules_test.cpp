@@ -141,7 +141,7 @@ TEST(Rules, NeverShowSensitiveValues) {
 TEST(Rules, ReportConflictingAndRequiredArguments) {
   const char* table =
       "a string o conflicts=b\nb string o\nc string o with=d\nd number o\ne string o one_with=f\nf list(string) o";
-  auto with = [&](Json more) {
+  auto with = [&](const Json& more) {
     Json config = {{"e", "x"}};
     config.update(more);
     return errors_of(table, config);

@@ -37,7 +37,7 @@ struct ValueChecksTest : testing::Test {
     stacks = stacks::find_stacks(files, backends).value;
   }
 
-  std::vector<Diagnostic> check(const std::string& text, std::vector<std::string> names = {"vpc", "etcd"},
+  std::vector<Diagnostic> check(const std::string& text, const std::vector<std::string>& names = {"vpc", "etcd"},
                                 const std::vector<config::VariableOption>& options = {}) {
     files.put(kValuesFile, text);
     return check_values(files, stacks, names, {}, options, sources).items();

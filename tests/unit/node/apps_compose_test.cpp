@@ -25,7 +25,7 @@ FileReader reader_of(const AppFiles& files) {
   };
 }
 
-Result<Composition, AppProblem> read(AppFiles files) {
+Result<Composition, AppProblem> read(const AppFiles& files) {
   return read_composition("web", reader_of(files), {{"TERRACE_REGION", "eu-west-1"}});
 }
 Result<Composition, AppProblem> read(const std::string& compose) {
