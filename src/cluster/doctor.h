@@ -15,7 +15,7 @@ struct Finding {
   Level level = Level::kOk;
   std::string name;  // "quota"
   std::string text;  // the observation
-  std::string fix;  // the advice; empty if no action is needed
+  std::string fix;   // the advice; empty if no action is needed
 };
 
 // Checks the account and region of `backend`. `stacks` are to be applied, and `created` are those that already exist. A

@@ -17,8 +17,8 @@ struct StackCost {
 };
 
 struct Costs {
-  std::vector<StackCost> stacks;  // those with a fixed cost, apart from storage and traffic
-  std::vector<std::string> no_prices;  // instance types without a price; their disks still count
+  std::vector<StackCost> stacks;            // those with a fixed cost, apart from storage and traffic
+  std::vector<std::string> no_prices;       // instance types without a price; their disks still count
   std::vector<StackCost> unused_balancers;  // those of `stacks` whose load balancer has no nodes
 
   double total() const;

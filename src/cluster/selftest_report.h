@@ -10,7 +10,7 @@ namespace terrace::cluster {
 struct CheckResult {
   enum class Outcome : uint8_t { kPassed, kFailed, kLeftOut };
   Outcome outcome = Outcome::kPassed;
-  std::string text;  // the observation, or why the check failed or was left out
+  std::string text;          // the observation, or why the check failed or was left out
   std::string details = {};  // lines for the report, such as the output of a command that failed
   std::string name = {};
   int64_t seconds = 0;

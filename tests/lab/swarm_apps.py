@@ -263,12 +263,12 @@ class Disturbed(AppsCase):
         self.swarm.load_image(1)
         self.terrace("apps", "deploy", self.web(1, mode="global"))
         for version, (case, verb) in enumerate(
-            [("the command is killed", None), ("the keeper loses power", "kill"), ("the keeper is cut off", "cut")], 2
+            [("the command is killed", None), ("the swarm leader loses power", "kill"), ("the swarm leader is cut off", "cut")], 2
         ):
             self.swarm.until_joined(3, 300)
             self.swarm.load_image(version)
             command = self.in_background("apps", "deploy", self.web(version, mode="global"))
-            wanted = command.stdout.readline().split()[-1]
+            desired = command.stdout.readline().split()[-1]
             until(
                 "one worker has it",
                 lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")),
@@ -281,7 +281,7 @@ class Disturbed(AppsCase):
                 self.swarm.run(verb, self.swarm.leader())
             until(
                 "terrace apps says so",
-                lambda wanted=wanted: self.app("web").items() >= {"state": "running", "version": wanted}.items(),
+                lambda desired=desired: self.app("web").items() >= {"state": "running", "version": desired}.items(),
                 300,
             )
             self.swarm.until_answers(version)

@@ -225,7 +225,7 @@ bool ClusterRun::approved() {
   });
   const std::string listed = joined(concerned);
   std::string cluster = access_.values().name;
-  std::string wanted = flags_.destroy && !cluster.empty() ? cluster : "yes";
+  std::string expected = flags_.destroy && !cluster.empty() ? cluster : "yes";
   std::string question =
       flags_.destroy ? "Do you really want to destroy what is shown above?" : "Do you want to perform these actions?";
   const bool alone = concerned.size() == 1;
@@ -234,11 +234,11 @@ bool ClusterRun::approved() {
           ? fmt::format(
                 "  This destroys everything in the {} {}{}. There is no undo.\n  Enter the cluster's name, {}, to "
                 "confirm.",
-                alone ? "stack" : "stacks", listed, alone ? "" : ", in reverse order of dependency", wanted)
+                alone ? "stack" : "stacks", listed, alone ? "" : ", in reverse order of dependency", expected)
           : fmt::format(
                 "  terrace will perform the actions described above in {}.\n  Only 'yes' will be accepted to approve.",
                 alone ? "the stack " + listed : "all stacks (" + listed + ")");
-  if (approve(context_, question, detail, wanted)) return true;
+  if (approve(context_, question, detail, expected)) return true;
   context_.print(flags_.destroy ? "Destroy cancelled. Nothing was changed.\n"
                                 : "Apply cancelled. Nothing was changed.\n");
   return false;

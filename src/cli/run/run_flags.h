@@ -33,15 +33,15 @@ struct RunFlags {
   bool only = false;
   bool roll = false;  // after the apply, replace the nodes that are out of date
   std::string out;
-  std::string html;  // the file of -html
-  std::string generated;  // the file of -generate-config-out
+  std::string html;         // the file of -html
+  std::string generated;    // the file of -generate-config-out
   bool is_destroy = false;  // the command is `destroy`, which has its own summary
   std::string state;
   std::string state_out;
   std::string backup;
 
   void add_to(Flags& flags, bool planning, bool applying);
-  void add_variables_to(Flags& flags);  // only -var and -var-file
+  void add_variables_to(Flags& flags);    // only -var and -var-file
   void add_state_files_to(Flags& flags);  // only -backup and -state-out
   // Loads the configuration in the working directory. The sources of its modules may depend on variables.
   Checked<std::shared_ptr<config::Configuration>> load_configuration(Context& context) const;

@@ -19,14 +19,14 @@ struct StackRun {
   std::unique_ptr<apply::Operation> operation;
   Diagnostics diagnostics;
   Event planned;
-  Event finished;  // its apply has ended, or will not start
+  Event finished;     // its apply has ended, or will not start
   bool made = false;  // there is a plan, perhaps with errors
   bool failed = false;
   std::string needs_failed;  // the stack whose failed plan kept this one from being planned
   bool changed = false;      // by this run
   bool not_applied = false;  // the stacks that depend on it cannot start
   std::string outcome;       // of the apply, for the summary
-  int added = 0;  // the objects that this run added, updated and destroyed
+  int added = 0;             // the objects that this run added, updated and destroyed
   int updated = 0;
   int destroyed = 0;
 };

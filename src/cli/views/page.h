@@ -28,9 +28,9 @@ struct GraphStack {
   std::string name;
   std::vector<std::string> needs;  // dependencies outside of the graph are ignored
   std::string note;                // below the name: "+36"
-  std::string kind;  // a class of page.css, which sets the colour
-  std::string anchor;  // the ID of the element that the box links to
-  std::string description = {};  // the tooltip; defaults to the note
+  std::string kind;                // a class of page.css, which sets the colour
+  std::string anchor;              // the ID of the element that the box links to
+  std::string description = {};    // the tooltip; defaults to the note
 };
 std::string stack_graph(const std::vector<GraphStack>& stacks);
 

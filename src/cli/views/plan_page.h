@@ -14,7 +14,7 @@ namespace terrace::cli {
 struct PagePlan {
   std::string name;  // of the stack, or of a root module's directory
   std::vector<std::string> needs;
-  const plan::Plan* plan = nullptr;  // null if the stack was not planned
+  const plan::Plan* plan = nullptr;              // null if the stack was not planned
   schema::ProviderRegistry* registry = nullptr;  // of its providers
   Diagnostics diagnostics;
   std::string directory;  // the base of the paths in the diagnostics

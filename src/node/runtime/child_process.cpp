@@ -8,7 +8,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr Duration kExitLook = std::chrono::milliseconds(20);
+constexpr Duration kExitPollInterval = std::chrono::milliseconds(20);
 constexpr Duration kStopLimit = std::chrono::seconds(10);  // etcd may outlive SIGTERM while it has no quorum
 
 }  // namespace
@@ -45,12 +45,12 @@ Task<void> ChildProcess::stop() {
       forced = true;
       child_->signal(SIGKILL);
     }
-    co_await loop_.sleep(kExitLook);
+    co_await loop_.sleep(kExitPollInterval);
   }
 }
 
 Task<int> ChildProcess::ended() {
-  while (is_alive()) co_await loop_.sleep(kExitLook);
+  while (is_alive()) co_await loop_.sleep(kExitPollInterval);
   co_return wait();
 }
 
@@ -71,7 +71,7 @@ Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> a
                         std::to_string(std::chrono::duration_cast<std::chrono::seconds>(limit).count()) +
                         " s and was stopped"};
     }
-    co_await loop.sleep(kExitLook);
+    co_await loop.sleep(kExitPollInterval);
   }
   co_return co_await program.ended();
 }

@@ -154,8 +154,8 @@ void SwarmTimers::observe(const SwarmPolicy& policy, Duration now, SwarmView* vi
   });
   view->without_managers = duration_of("without managers", !has_manager);
   view->lost = duration_of("lost", is_lost(*view));
-  view->no_other_manager = duration_of("hopeless " + state, has_no_other_manager(*view));
-  view->quorum_lost = duration_of("outnumbered " + state, is_quorum_lost(policy, *view));
+  view->no_other_manager = duration_of("no other manager " + state, has_no_other_manager(*view));
+  view->quorum_lost = duration_of("quorum lost " + state, is_quorum_lost(policy, *view));
   view->stuck = duration_of("stuck " + state, is_stuck(*view));
   if (view->engine.leads()) {
     const Duration grace_period = policy.wait_for_owners ? policy.grace_period : Duration{0};

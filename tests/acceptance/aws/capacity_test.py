@@ -13,7 +13,7 @@ import world
 
 QUOTA = "You have requested more vCPU capacity than your current vCPU limit of 5 allows. Launching EC2 instance failed."
 GROUP = """
-variable "patience" { default = "2s" }
+variable "timeout" { default = "2s" }
 variable "size" { default = 1 }
 resource "aws_launch_template" "it" {
   image_id      = "%s"
@@ -27,7 +27,7 @@ resource "aws_autoscaling_group" "it" {
   availability_zones        = ["us-west-2a"]
   suspended_processes       = ["AZRebalance"]
   enabled_metrics           = ["GroupMinSize"]
-  wait_for_capacity_timeout = var.patience
+  wait_for_capacity_timeout = var.timeout
   launch_template { id = aws_launch_template.it.id }
 }
 """
@@ -56,7 +56,7 @@ class FailedLaunches(unittest.TestCase):
 
     def waiting(self):
         """Starts an apply, and returns it once it has reported a failed launch."""
-        process = self.enterContext(self.terrace.start(*APPLY, "-var=patience=10m"))
+        process = self.enterContext(self.terrace.start(*APPLY, "-var=timeout=10m"))
         self.addCleanup(process.kill)
         self.assertTrue(any(QUOTA in line for line in process.stdout))
         return process

@@ -69,10 +69,10 @@ class Upgrade(unittest.TestCase):
         upgraded, new = contents(self.directory), contents(self.folder / "other" / "harbor")
         values = pathlib.Path("cluster.tfvars")
         # An existing cluster keeps its names and TLS versions, and still runs no containers.
-        wanted = new.pop(values).decode().replace('"harbor.internal"', '"cluster.local"')
+        expected = new.pop(values).decode().replace('"harbor.internal"', '"cluster.local"')
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
-            wanted = wanted.replace(f'"{value}"', "null")
-        self.assertEqual(upgraded.pop(values).decode(), wanted)
+            expected = expected.replace(f'"{value}"', "null")
+        self.assertEqual(upgraded.pop(values).decode(), expected)
         self.assertEqual(upgraded, new)
         self.assertIn("are up to date", self.terrace("upgrade"))
 

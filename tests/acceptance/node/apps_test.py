@@ -55,7 +55,7 @@ class Applications(unittest.TestCase):
 
     def until_published(self):
         """Waits for the controller's first status. Only rejected commands work without it."""
-        until("the keeper publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
+        until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
 
     def app(self, name, compose, **files):
         """Writes a folder with a Compose file and other files, and returns its path."""

@@ -66,12 +66,12 @@ Duration capacity_timeout(const Json& attributes) {
 Capacity desired_capacity(const Context& c) {
   if (capacity_timeout(c.planned) == Duration{0}) return {};
   const bool is_first = c.prior.is_null() || resumes_capacity_wait(c);
-  Capacity wanted{number_of(c.planned, "min_size"), number_of(c.planned, "wait_for_elb_capacity")};
+  Capacity desired{number_of(c.planned, "min_size"), number_of(c.planned, "wait_for_elb_capacity")};
   // A capacity that the plan does not change may have been scaled since.
   if (is_first || c.changed("desired_capacity"))
-    wanted.in_service = std::max(wanted.in_service, number_of(c.planned, "desired_capacity"));
-  if (is_first && wanted.balanced == 0) wanted.balanced = number_of(c.planned, "min_elb_capacity");
-  return wanted;
+    desired.in_service = std::max(desired.in_service, number_of(c.planned, "desired_capacity"));
+  if (is_first && desired.balanced == 0) desired.balanced = number_of(c.planned, "min_elb_capacity");
+  return desired;
 }
 
 std::set<std::string> instances_in_service(const Json& group) {
@@ -132,7 +132,7 @@ bool give_up_waiting(Context& c, const std::string& why, const std::string& last
   return false;
 }
 
-Task<bool> poll_capacity(Context& c, Capacity wanted) {
+Task<bool> poll_capacity(Context& c, Capacity desired) {
   Loop& loop = c.backend.loop();
   const Duration limit =
       std::min(capacity_timeout(c.planned), c.backend.longest_capacity_wait.value_or(Duration::max()));
@@ -147,17 +147,17 @@ Task<bool> poll_capacity(Context& c, Capacity wanted) {
     if (!group) co_return c.fail(group.error(), "waiting for the capacity of");
     std::set<std::string> healthy = instances_in_service(*group);
     Capacity has{weight_of(*group, healthy), 0};
-    if (has.in_service >= wanted.in_service && wanted.balanced > 0 && group->is_object()) {
+    if (has.in_service >= desired.in_service && desired.balanced > 0 && group->is_object()) {
       const bool ok = co_await keep_balanced(c, *group, healthy);
       if (!ok) co_return false;
       has.balanced = weight_of(*group, healthy);
     }
-    if (has.in_service >= wanted.in_service && has.balanced >= wanted.balanced) co_return true;
+    if (has.in_service >= desired.in_service && has.balanced >= desired.balanced) co_return true;
     if (!flag_at(c.planned, "ignore_failed_scaling_activities")) co_await report_failed_launches(c, failed);
     const std::string missing =
-        has.in_service < wanted.in_service
-            ? fmt::format("{} of {} instances are in service", has.in_service, wanted.in_service)
-            : fmt::format("{} of {} instances are healthy behind load balancers", has.balanced, wanted.balanced);
+        has.in_service < desired.in_service
+            ? fmt::format("{} of {} instances are in service", has.in_service, desired.in_service)
+            : fmt::format("{} of {} instances are healthy behind load balancers", has.balanced, desired.balanced);
     const Duration left = until - loop.clock().monotonic();
     if (left <= Duration{0}) co_return give_up_waiting(c, missing + " after " + waited, failed.last);
     const Duration pause = std::min<Duration>(left, std::chrono::seconds(std::min(1 << std::min(attempt, 4), 10)));
@@ -169,9 +169,9 @@ Task<bool> poll_capacity(Context& c, Capacity wanted) {
 }  // namespace
 
 Task<bool> wait_for_capacity(Context& c) {
-  const Capacity wanted = desired_capacity(c);
-  if (wanted.in_service == 0 && wanted.balanced == 0) co_return true;
-  const bool ok = co_await poll_capacity(c, wanted);
+  const Capacity desired = desired_capacity(c);
+  if (desired.in_service == 0 && desired.balanced == 0) co_return true;
+  const bool ok = co_await poll_capacity(c, desired);
   if (!ok) defer_capacity_wait(c);
   co_return ok;
 }
@@ -186,8 +186,8 @@ bool resumes_capacity_wait(const Context& c) {
 }
 
 bool may_lack_capacity(const Context& c, const Json& group) {
-  const Capacity wanted = desired_capacity(c);
-  return wanted.balanced > 0 || weight_of(group, instances_in_service(group)) < wanted.in_service;
+  const Capacity desired = desired_capacity(c);
+  return desired.balanced > 0 || weight_of(group, instances_in_service(group)) < desired.in_service;
 }
 
 Task<bool> drain_group(Context& c) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
@@ -58,7 +59,7 @@ int show(Context& context, const Arguments& arguments) {
   if (!trails) return access.fail("Reading the trail", trails.error());
   const nlohmann::json list = trails->value("trailList", nlohmann::json::array());
   const auto found =
-      std::find_if(list.begin(), list.end(), [&](const auto& each) { return each.value("TrailARN", "") == arn; });
+      std::find_if(list.begin(), list.end(), [&](const auto& each) { return arn == text_at(each, "TrailARN"); });
   if (found == list.end())
     return context.fail(
         "The trail does not exist",

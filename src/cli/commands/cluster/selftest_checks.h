@@ -74,7 +74,7 @@ class SelftestChecks {
   Duration timeout_;
   bool has_spare_node_ = false;
   std::vector<std::string> created_ = {"worker"};  // the stacks whose `up` succeeded
-  int64_t writes_ = 0;  // the probe's count of writes, as last seen
+  int64_t writes_ = 0;                             // the probe's count of writes, as last seen
   int64_t writes_before_snapshot_ = 0;
   std::string snapshot_;
 };

@@ -34,7 +34,7 @@ std::string swarm_role(const Json& node) {
   return containers.value("node", std::string()).empty() ? "-" : "worker";
 }
 
-// Why a node is not well, in the words of the part that has something to say.
+// Returns the reason that an unhealthy node reports.
 std::string why_of(const Json& node) {
   const Json& health = node["health"];
   if (node["state"] == "well" || !health.is_object()) return "";
@@ -98,14 +98,14 @@ bool is_swarm_complete(const Json& nodes) {
 std::string lab_status_text(const Json& status, bool color) {
   std::vector<std::vector<std::string>> rows = {
       {"NODE", "INSTANCE", "ADDRESS", "STATE", "ETCD", "TERM", "INDEX", "LAG", "BOOTS", "SWARM", ""}};
-  int well = 0;
+  int healthy = 0;
   for (const Json& node : status["nodes"]) {
-    well += node["state"] == "well" ? 1 : 0;
+    healthy += node["state"] == "well" ? 1 : 0;
     rows.push_back({node["name"], node["id"], node["address"], node["state"], etcd_role(node), number_of(node, "term"),
                     number_of(node, "index"), node.contains("lag") ? std::to_string(node["lag"].get<uint64_t>()) : "-",
                     std::to_string(node["boots"].get<int>()), swarm_role(node), why_of(node)});
   }
-  std::string out = fmt::format("{} of {} nodes are healthy; the API is {}\n\n{}\n", well, status["nodes"].size(),
+  std::string out = fmt::format("{} of {} nodes are healthy; the API is {}\n\n{}\n", healthy, status["nodes"].size(),
                                 status["api"].get<std::string>(), table_text(rows, color));
   for (const Json& event : status["events"])
     out += fmt::format("{}  {}\n", event["time"].get<std::string>().substr(11, 8), event["text"].get<std::string>());
