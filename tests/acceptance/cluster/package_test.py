@@ -14,10 +14,10 @@ USER = "1000"
 HOME = "/home/other"
 UPDATED_BY_THE_SYSTEM = {"libarchive13", "libcurl4", "libssl3", "zlib1g"}
 # Debian 13 and Ubuntu 24.04 have packages of these names, or packages that provide them.
-STABLE_NAMES = UPDATED_BY_THE_SYSTEM | {
-    *("ca-certificates", "libc6", "libcrypt1", "libgcc-s1", "libmpfr6", "libncursesw6", "libnghttp2-14"),
-    *("libgmp10", "libpugixml1v5", "libstdc++6", "libtinfo6"),
-}
+STABLE_NAMES = UPDATED_BY_THE_SYSTEM | set(
+    "ca-certificates libc6 libcrypt1 libgcc-s1 libgmp10 libmpfr6 libncursesw6 libnghttp2-14 libpugixml1v5 libstdc++6 "
+    "libtinfo6".split()
+)
 
 
 def with_dependencies(packages):
