@@ -139,7 +139,9 @@ Task<void> Containers::watch_for_termination() {
     if (why == Leaving::kNo) leaves_since_.reset();
     if (why != Leaving::kNo && !leaves_since_) leaves_since_ = now;
     const bool may_be_empty = leaves_since_ && now - *leaves_since_ >= draining;
-    is_empty_ = may_be_empty && co_await is_empty(docker_);
+    bool empty = false;
+    if (may_be_empty) empty = co_await is_empty(docker_);
+    is_empty_ = empty;
     Duration pause = kPollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }

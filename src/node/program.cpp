@@ -149,7 +149,8 @@ struct Program::Impl {
     if (!usable.ok()) {
       log_.write(LogLevel::kError, usable.error());
       // A configuration brought it, and the next one may mend it.
-      const bool followed = options_.part == Part::kAll && co_await open_session_by_metadata();
+      bool followed = false;
+      if (options_.part == Part::kAll) followed = co_await open_session_by_metadata();
       if (followed) (void)co_await bootstrap_->apply();
       code_ = 1;
       stop_.set();

@@ -60,7 +60,8 @@ Task<Result<GroupView, std::string>> ScalingGroup::list() {
   }
   std::erase_if(addresses_, [&](const auto& known) { return view.find(known.first) == nullptr; });
   // The group may have dropped this instance from its list before its end.
-  const bool let_go = view.find(me_.id) == nullptr && co_await is_let_go();
+  bool let_go = false;
+  if (view.find(me_.id) == nullptr) let_go = co_await is_let_go();
   if (let_go) view.instances.push_back(Instance{me_.id, me_.address, "Terminating:Wait"});
   co_return view;
 }
