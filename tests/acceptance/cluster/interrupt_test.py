@@ -2,6 +2,7 @@
 data that the run has read."""
 
 import json
+import os
 import pathlib
 import resource
 import signal
@@ -11,6 +12,7 @@ import threading
 import unittest
 
 import cluster
+import missing
 import world
 
 BACKEND = """terraform {
@@ -86,6 +88,8 @@ class InterruptTest(unittest.TestCase):
         self.assertEqual(made.states(), {})
 
     def test_an_unexpected_end_shows_nothing_that_was_read(self):
+        if "MEMORY_TIMES" in os.environ:
+            return missing.report("running out of memory", "sanitizers need unlimited address space")
         with tempfile.TemporaryDirectory(prefix="terrace-") as folder:
             secret = "hunter2" * 10_000_000
             state = {
