@@ -199,7 +199,8 @@ Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
     std::vector<std::string> ask = {"id", user.name};
     const int known = co_await run_tool(std::move(ask), kCommandLimit);
     std::vector<std::string> make = {"useradd", "--create-home", user.name};
-    const int made = known == 0 ? 0 : co_await run_tool(std::move(make), kCommandLimit);
+    int made = 0;
+    if (known != 0) made = co_await run_tool(std::move(make), kCommandLimit);
     if (made != 0) co_return Failure{"the user " + user.name + " cannot be created"};
   }
   // Flatcar puts authorized_keys together from this folder (update-ssh-keys).
@@ -209,9 +210,9 @@ Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
   if (systemd_ && *written) {
     std::vector<std::string> own = {"chown", "-R", user.name, home + "/.ssh"};
     std::vector<std::string> update = {"update-ssh-keys", "-u", user.name};
-    const int owned = co_await run_tool(std::move(own), kCommandLimit);
-    const int updated = owned != 0 ? owned : co_await run_tool(std::move(update), kCommandLimit);
-    if (updated != 0) co_return Failure{"the keys of " + user.name + " could not be installed"};
+    int code = co_await run_tool(std::move(own), kCommandLimit);
+    if (code == 0) code = co_await run_tool(std::move(update), kCommandLimit);
+    if (code != 0) co_return Failure{"the keys of " + user.name + " could not be installed"};
   }
   co_return Status<std::string>();
 }
