@@ -1,5 +1,6 @@
 #include "aws/timestamp.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdlib>
@@ -126,11 +127,15 @@ std::optional<Duration> parse_http_date(std::string_view text) {
   return moment(year, month, day, hour, minute, second, nanoseconds);
 }
 
+constexpr int64_t kMaxSeconds = 9'223'372'035;  // fits into a Duration with any fraction
+
 // "1398796238", "-5.25": kept to the nanosecond, without going through a floating-point number.
 std::optional<Duration> parse_unix(std::string_view text) {
   if (text.find_first_not_of("0123456789.-+eE") != std::string_view::npos) return std::nullopt;
   if (text.find_first_of("eE") != std::string_view::npos) {
-    return timestamp_of_seconds(std::strtod(std::string(text).c_str(), nullptr));
+    const double seconds = std::strtod(std::string(text).c_str(), nullptr);
+    if (std::abs(seconds) > kMaxSeconds) return std::nullopt;
+    return timestamp_of_seconds(seconds);
   }
   bool negative = !text.empty() && text.front() == '-';
   Reader reader{negative ? text.substr(1) : text};
@@ -141,8 +146,7 @@ std::optional<Duration> parse_unix(std::string_view text) {
     reader.rest.remove_prefix(1);
     ++count;
   }
-  constexpr int64_t kLatest = 9'223'372'036;  // what a Duration holds
-  if (count == 0 || seconds > kLatest) return std::nullopt;
+  if (count == 0 || seconds > kMaxSeconds) return std::nullopt;
   int64_t nanoseconds = reader.fraction();
   if (!reader.ok || !reader.rest.empty()) return std::nullopt;
   Duration value = std::chrono::seconds(seconds) + std::chrono::nanoseconds(nanoseconds);
@@ -175,6 +179,7 @@ std::optional<Duration> parse_timestamp(std::string_view text) {
 }
 
 Duration timestamp_of_seconds(double seconds) {
+  seconds = std::clamp<double>(seconds, -kMaxSeconds, kMaxSeconds);
   double whole = std::floor(seconds);
   auto microseconds = static_cast<int64_t>(std::llround((seconds - whole) * 1e6));
   return std::chrono::seconds(static_cast<int64_t>(whole)) + std::chrono::microseconds(microseconds);

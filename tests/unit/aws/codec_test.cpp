@@ -266,6 +266,8 @@ TEST(Timestamps, ReadAndWriteEveryForm) {
   EXPECT_EQ(iso8601_exact(*parse_timestamp("Sun, 25 Jan 2015 08:00:00 GMT")), "2015-01-25T08:00:00Z");
   EXPECT_EQ(iso8601_exact(*parse_timestamp("1422172800.123")), "2015-01-25T08:00:00.123Z");
   EXPECT_EQ(iso8601_exact(timestamp_of_seconds(1422172800.946)), "2015-01-25T08:00:00.946Z");
+  for (const char* text : {"1e999", "-1e19", "9223372036.9"}) EXPECT_FALSE(parse_timestamp(text)) << text;
+  EXPECT_EQ(iso8601_exact(timestamp_of_seconds(1e300)), "2262-04-11T23:47:15Z");
   EXPECT_EQ(http_date(std::chrono::seconds(1422172800)), "Sun, 25 Jan 2015 08:00:00 GMT");
   EXPECT_EQ(unix_seconds(std::chrono::milliseconds(1422172800500)), "1422172800.5");
   EXPECT_FALSE(parse_timestamp("yesterday"));
