@@ -44,7 +44,7 @@ const std::vector<Answered> kAnswers = {
     {"dynamodb", "GetItem", R"({"Item":{"LockID":{"S":"a"},"Info":{"S":"{}"},"N":{"N":"1"},"B":{"B":"YQ=="}}})"},
 };
 
-TEST(Fuzz, AwsResponses) {
+TEST(Fuzz, AwsAnswers) {
   Models models;
   int read = 0;
   for (const Answered& each : kAnswers) {

@@ -122,7 +122,7 @@ std::string thing_schema() {
       .str();
 }
 
-TEST(Fuzz, ProviderResponses) {
+TEST(Fuzz, ProviderAnswers) {
   const Value value =
       Value::object({{"a", Value::set(Type::number(), {Value::number(1), Value::unknown(Type::number())})},
                      {"b", Value::map(Type::string(), {{"k", Value::string("x")}})}});
