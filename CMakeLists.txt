@@ -11,7 +11,8 @@ set(CMAKE_OPTIMIZE_DEPENDENCIES ON) # a library is compiled without waiting for 
 add_compile_options(-Wall -Wextra)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # The optimiser reports overlaps and overflows in correct uses of std::string (GCC bug 105651).
-  add_compile_options(-Wno-restrict "$<$<CONFIG:Release>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>")
+  add_compile_options(-Wno-restrict
+    "$<$<CONFIG:Release>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>")
 endif()
 
 find_package(CURL REQUIRED)

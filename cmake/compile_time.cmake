@@ -54,5 +54,6 @@ function(terrace_share_templates)
     target_compile_options(${library} PUBLIC "SHELL:-include ${header}")
   endforeach()
   file(GLOB sources src/*/*instances.cpp src/base/ordered_reader.cpp)
-  set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
+  set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
 endfunction()
