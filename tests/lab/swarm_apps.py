@@ -263,7 +263,12 @@ class Disturbed(AppsCase):
         self.swarm.load_image(1)
         self.terrace("apps", "deploy", self.web(1, mode="global"))
         for version, (case, verb) in enumerate(
-            [("the command is killed", None), ("the swarm leader loses power", "kill"), ("the swarm leader is cut off", "cut")], 2
+            [
+                ("the command is killed", None),
+                ("the swarm leader loses power", "kill"),
+                ("the swarm leader is cut off", "cut"),
+            ],
+            2,
         ):
             self.swarm.until_joined(3, 300)
             self.swarm.load_image(version)
