@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "apply/executor.h"
+#include "base/age.h"
 #include "lang/members.h"
 #include "state/stored_value.h"
 #include "state/value_json.h"
@@ -155,7 +156,7 @@ Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolv
   intent.key = change.key;
   intent.provider = *resource.provider;
   intent.token = std::move(token);
-  intent.time_s = std::chrono::duration_cast<std::chrono::seconds>(loop_.clock().wall()).count();
+  intent.time_s = whole_seconds(loop_.clock().wall());
   intent.planned = state::encode_value(resolved.planned, resolved.type->implied_type);
   intent.unknown = state::encode_paths(state::unknown_paths(resolved.planned));
   intent.deposes = deposes;

@@ -14,6 +14,7 @@
 #include "aws/endpoint.h"
 #include "aws/retry.h"
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 
@@ -162,7 +163,7 @@ std::string proof_of_key(const SignInEffects& effects, const std::string& pem, c
   jwk["x"] = base64_url(coordinate(key, OSSL_PKEY_PARAM_EC_PUB_X));
   jwk["y"] = base64_url(coordinate(key, OSSL_PKEY_PARAM_EC_PUB_Y));
   const Json header = Json::object({{"typ", "dpop+jwt"}, {"alg", "ES256"}, {"jwk", jwk}});
-  const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(effects.loop.clock().wall()).count();
+  const int64_t now = whole_seconds(effects.loop.clock().wall());
   const Json claims = Json::object({{"htm", "POST"}, {"htu", url}, {"iat", now}, {"jti", effects.random.uuid()}});
   const std::string text = base64_url(header.dump()) + "." + base64_url(claims.dump());
   return text + "." + base64_url(signed_es256(key, text));

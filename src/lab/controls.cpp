@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+
 namespace terrace::lab {
 
 using Json = nlohmann::json;
@@ -65,7 +67,7 @@ std::string Controls::names_of_all() const {
   std::vector<std::string> names;
   for (const auto& [id, managed] : nodes_) names.push_back(managed.machine->name());
   std::sort(names.begin(), names.end());
-  return names.empty() ? "no node yet" : fmt::format("{}", fmt::join(names, ", "));
+  return names.empty() ? "no node yet" : joined(names);
 }
 
 node::Page Controls::respond(const node::PageRequest& request) {
@@ -73,13 +75,11 @@ node::Page Controls::respond(const node::PageRequest& request) {
   if (request.method == "GET" && request.path == "/events") return json_page(events(request));
   if (request.method != "POST") return node::Page{405, "text/plain", "only GET and POST\n"};
   const auto given = request.query.find("nodes");
-  std::string words = given == request.query.end() ? "" : given->second;
+  const std::string words = given == request.query.end() ? "" : given->second;
+  if (words.empty()) return bad_request("Which node? There are " + names_of_all() + ".");
   std::vector<ManagedNode*> nodes;
   bool api = false;
-  for (size_t at = 0; at <= words.size() && !words.empty();) {
-    const size_t comma = std::min(words.find(',', at), words.size());
-    const std::string word = words.substr(at, comma - at);
-    at = comma + 1;
+  for (const std::string& word : split(words, ',')) {
     if (word == "api") {
       api = true;
       continue;
@@ -94,7 +94,6 @@ node::Page Controls::respond(const node::PageRequest& request) {
       if (std::find(nodes.begin(), nodes.end(), each) == nodes.end()) nodes.push_back(each);
     }
   }
-  if (nodes.empty() && !api) return bad_request("Which node? There are " + names_of_all() + ".");
   return perform(request, nodes, api);
 }
 
@@ -105,7 +104,7 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     names.push_back(each->machine->name());
     ids.push_back(each->machine->instance().id);
   }
-  const std::string who = fmt::format("{}", fmt::join(names, ", "));
+  const std::string who = joined(names);
   Status<std::string> done;
   if (request.path == "/cut" || request.path == "/heal") {
     const bool cutting = request.path == "/cut";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/age.h"
 #include "plan/lacking.h"
 
 namespace terrace::plan {
@@ -44,7 +45,7 @@ Ephemerals::~Ephemerals() {
 // Renews a lease. The task may outlive the run, so it holds only `opened`.
 Task<void> Ephemerals::keep_renewing(Loop& loop, PlanObserver* observer, std::shared_ptr<Opened> opened) {
   while (opened->lease.renew_at_s && !opened->diagnostics.has_errors()) {
-    const int64_t now = std::chrono::duration_cast<std::chrono::seconds>(loop.clock().wall()).count();
+    const int64_t now = whole_seconds(loop.clock().wall());
     constexpr int64_t kDay = 86'400;
     Loop::Sleep pause =
         loop.sleep(std::chrono::seconds(std::clamp(*opened->lease.renew_at_s, now + 1, now + kDay) - now));

@@ -1,6 +1,7 @@
 #include "node/apps/report.h"
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 
 namespace terrace::node {
@@ -70,7 +71,7 @@ AppReport app_in(const Json& document) {
   app.request = text_at(document, "request");
   app.who = text_at(document, "from");
   const Duration since = aws::parse_timestamp(text_at(document, "since")).value_or(Duration{0});
-  app.since = std::chrono::duration_cast<std::chrono::seconds>(since).count();
+  app.since = whole_seconds(since);
   app.scales = object_at(document, "scales").get<Scales>();
   app.failed = text_at(object_at(document, "failed"), "version");
   app.why = text_at(object_at(document, "failed"), "why");

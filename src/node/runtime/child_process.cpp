@@ -2,6 +2,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "base/age.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::node {
@@ -67,9 +68,7 @@ Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> a
   while (program.is_alive()) {
     if (loop.clock().monotonic() >= end) {
       co_await program.stop();
-      co_return Failure{name + " did not finish within " +
-                        std::to_string(std::chrono::duration_cast<std::chrono::seconds>(limit).count()) +
-                        " s and was stopped"};
+      co_return Failure{name + " did not finish within " + std::to_string(whole_seconds(limit)) + " s and was stopped"};
     }
     co_await loop.sleep(kExitPollInterval);
   }
