@@ -1,7 +1,4 @@
 # Tests of the whole program against an emulated AWS. Each FOLDER/NAME_test.py is the test acceptance/NAME.
-if(NOT TARGET terrace)
-  return()
-endif()
 
 # These mostly wait for timers. They start early and take one of ctest's slots. All others take two, and run with a
 # lower priority, so that they do not delay those timers.

@@ -6,6 +6,7 @@ import sys
 from typing import NoReturn
 
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
+SANITIZERS = "MEMORY_TIMES" in os.environ  # set by ./terrace-dev asan
 
 
 def report(part: str, reason: str, test: str = "") -> None:

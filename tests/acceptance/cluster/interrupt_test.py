@@ -2,7 +2,6 @@
 data that the run has read."""
 
 import json
-import os
 import pathlib
 import resource
 import signal
@@ -88,7 +87,7 @@ class InterruptTest(unittest.TestCase):
         self.assertEqual(made.states(), {})
 
     def test_an_unexpected_end_shows_nothing_that_was_read(self):
-        if "MEMORY_TIMES" in os.environ:
+        if missing.SANITIZERS:
             return missing.report("running out of memory", "sanitizers need unlimited address space")
         with tempfile.TemporaryDirectory(prefix="terrace-") as folder:
             secret = "hunter2" * 10_000_000

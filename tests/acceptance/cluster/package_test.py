@@ -117,7 +117,7 @@ class PackageTest(unittest.TestCase):
         ).stdout
         names = set(re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
         self.assertLessEqual(UPDATED_BY_THE_SYSTEM, names)
-        sanitizers = {"libasan8", "libubsan1"} if "MEMORY_TIMES" in os.environ else set()
+        sanitizers = {"libasan8", "libubsan1"} if missing.SANITIZERS else set()
         self.assertLessEqual(names - sanitizers, STABLE_NAMES)
         root = self.folder / "debian"
         make_root(root, names)

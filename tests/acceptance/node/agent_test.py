@@ -27,7 +27,7 @@ class AgentTest(unittest.TestCase):
         return cls.folder / name
 
     def test_it_runs_where_there_is_nothing_else(self):
-        if "MEMORY_TIMES" in os.environ:
+        if missing.SANITIZERS:
             return missing.report("the agent in an empty root", "sanitizers need /proc")
         inside = ["/opt/terrace/lib/ld-linux-x86-64.so.2", "--library-path", "/opt/terrace/lib", "/opt/terrace/bin/terraced"]
         for arguments, code, words in ((["-help"], 0, "Usage: terraced COMMAND"), (["dance"], 1, "there is no command dance"),

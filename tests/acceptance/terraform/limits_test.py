@@ -7,6 +7,7 @@ import tempfile
 import unittest
 import zlib
 
+import missing
 import world
 
 MEMORY = 1 << 30
@@ -22,7 +23,7 @@ class LimitsTest(unittest.TestCase):
     def run_small(self, *words):
         """Runs terrace with limited memory, and returns its exit code and output. Sanitizers need unlimited address
         space."""
-        limit = resource.RLIM_INFINITY if "MEMORY_TIMES" in self.terrace.environment else MEMORY
+        limit = resource.RLIM_INFINITY if missing.SANITIZERS else MEMORY
         process = self.terrace.start(*words, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (limit, limit)))
         output = " ".join(process.communicate(timeout=120)[0].split())
         self.assertIn(process.returncode, (0, 1), output[-500:])
