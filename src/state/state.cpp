@@ -36,6 +36,12 @@ class Reader {
  public:
   Reader(JsonCursor& cursor, State& state) : cursor_(cursor), state_(state) {}
 
+  void applied_values() {
+    std::string name;
+    cursor_.begin_object();
+    while (cursor_.next_key(name)) state_.applied_values[name] = cursor_.string();
+  }
+
   void outputs() {
     std::string name;
     cursor_.begin_object();
@@ -458,6 +464,8 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
       reader.resources();
     else if (key == "check_results")
       reader.checks();
+    else if (key == "terrace_values")
+      reader.applied_values();
     else
       cursor.skip();
   }
@@ -524,6 +532,15 @@ std::string serialize_state(const State& state) {
   for (const auto& [address, resource] : state.resources) write_resource(json, address, resource);
   json.end_array();
   write_checks(json, state.checks);
+  if (!state.applied_values.empty()) {
+    json.key("terrace_values");
+    json.begin_object();
+    for (const auto& [name, value] : state.applied_values) {
+      json.key(name);
+      json.string(value);
+    }
+    json.end_object();
+  }
   json.end_object();
   return std::move(json.text()) + "\n";
 }

@@ -114,6 +114,9 @@ struct State {
   std::map<std::string, Output> outputs;
   std::map<ResourceAddress, Resource> resources;
   std::vector<CheckResult> checks;
+  // The values of a stack's variables at its last complete apply, as text and without sensitive ones. Only messages
+  // use them: same_content() ignores them, and Terraform drops them.
+  std::map<std::string, std::string> applied_values;
   std::shared_ptr<StringPool> pool = std::make_shared<StringPool>();
 
   bool empty() const { return resources.empty() && outputs.empty(); }

@@ -13,7 +13,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
-#include "cli/run/etcd_replacement.h"
+#include "cli/run/edit_checks.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
@@ -85,7 +85,7 @@ class RootRun {
     start();
     bool good = make_plan("OperationTypeApply");
     if (good && plan::applyable(operation_->run().plan()) && !flags_.auto_approve) good = approved();
-    if (good) good = approved_for_etcd();
+    if (good) good = is_safe_for_cluster();
     if (good) good = carry_out(signals);
     close();
     return good ? 0 : 1;
@@ -110,6 +110,8 @@ class RootRun {
     good = good && !diagnostics.has_errors();
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
+    flags_.auto_approve = true;  // a saved plan is applied without a question
+    if (good) good = is_safe_for_cluster();
     if (good) good = carry_out(signals);
     close();
     return good ? 0 : 1;
@@ -210,15 +212,11 @@ class RootRun {
     return yes;
   }
 
-  // In the folder of a cluster's stack etcd, deleting the group needs the same approval as in the cluster's directory.
-  bool approved_for_etcd() {
-    if (flags_.destroy || !working_directory().ends_with("/stacks/etcd")) return true;
+  bool is_safe_for_cluster() {
     Diagnostics said;
-    const bool yes = holds_in_cluster(context_, [&](ClusterAccess& access) {
-      return approve_etcd_replacement(context_, access, operation_->run().plan(), flags_.auto_approve, said);
-    });
+    const bool is_safe = approve_stack_edit(context_, operation_->run().plan(), flags_, said);
     view_->diagnostics(said);
-    return yes;
+    return is_safe;
   }
 
   bool carry_out(Signals& signals) {
@@ -286,6 +284,7 @@ int apply_command(Context& context, const Arguments& arguments) {
               "Creates or updates infrastructure according to the configuration or to a saved plan. Shows the plan and "
               "asks for approval first. In a cluster directory: apply [options] [STACK...|all].");
   run.add_to(flags, true, true);
+  run.add_data_loss_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;

@@ -7,9 +7,11 @@
 #include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/health_wait.h"
+#include "cli/run/local_files.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/signals.h"
+#include "cli/run/state_checks.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"
 #include "cluster/value_checks.h"
@@ -20,18 +22,21 @@
 
 namespace terrace::cli {
 
-bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
+bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names) {
   if (!run.find(names, flags.destroy)) return false;
   const Diagnostics& unused = access.values().unused;
   if (unused.has_errors() || !flags.json) context.show(unused);
   if (unused.has_errors()) return false;
-  if (flags.json) return true;  // the plans report invalid values, as JSON lines
-  std::vector<SourceFilePtr> sources;
-  const Diagnostics diagnostics = cluster::check_values(context.files, access.stacks(), run.selected(),
-                                                        context.environment.all(), flags.variables, sources);
-  context.show(diagnostics);
-  return !diagnostics.has_errors();
+  if (!flags.json) {  // the plans report invalid values, as JSON lines
+    std::vector<SourceFilePtr> sources;
+    const Diagnostics diagnostics = cluster::check_values(context.files, access.stacks(), run.selected(),
+                                                          context.environment.all(), flags.variables, sources);
+    context.show(diagnostics);
+    if (diagnostics.has_errors()) return false;
+  }
+  return check_state_places(context, access, flags, run.selected()) &&
+         check_local_files(context, access, flags, run.selected());
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
@@ -47,6 +52,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
   if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;
+  if (code == 0) run.show_data_loss();
   run.close();
   if (code != 0) return code;
   return flags.detailed_exitcode && run.has_changes() ? 2 : 0;
@@ -75,6 +81,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   if (applies) code = run.apply(signals);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
+  if (code == 0 && !share_local_files(context, access, flags, run.selected())) code = 1;
   return code;
 }
 
@@ -109,6 +116,7 @@ int up_command(Context& context, const Arguments& arguments) {
       "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
       "the swarm has formed. After an interruption, run the same command again to continue.");
   run.add_to(flags, false, true);
+  run.add_data_loss_to(flags);
   flags.boolean("roll", &run.roll,
                 "After the apply, replace the nodes that run with an older image, launch template or configuration, as "
                 "\"terrace roll\" does.");

@@ -8,7 +8,7 @@
 namespace terrace::cli {
 
 // Selects the stacks of a run and validates the operator's values. Prints the errors and returns false on failure.
-bool choose_stacks(Context& context, const ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
+bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names);
 
 // Plan or apply the named stacks and their dependencies. No name, or "all", selects every stack. apply_stacks() also

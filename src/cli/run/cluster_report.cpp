@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/activity.h"
 #include "cli/run/cluster_run.h"
+#include "cli/run/data_loss.h"
 #include "cli/run/nodes.h"
 #include "cli/run/stack_run.h"
 #include "cli/views/plan_listing.h"
@@ -113,6 +114,10 @@ void ClusterRun::show_failures() const {
 
 int ClusterRun::show_plans(Listing listing) {
   if (interrupted_) return 1;
+  if (refusal_.has_errors()) {
+    tell(selected_.front(), refusal_);
+    return 1;
+  }
   bool failed = false;
   if (flags_.json || context_.json_file) {
     for (const std::string& name : selected_) {
@@ -181,11 +186,7 @@ void ClusterRun::show_costs() const {
 
 bool ClusterRun::show_node_changes() {
   if (flags_.json || flags_.destroy || flags_.refresh_only || interrupted_) return true;
-  std::map<std::string, const plan::Plan*> plans;
-  for (const std::string& name : selected_) {
-    if (const plan::Plan* plan = plan_of(name)) plans.emplace(name, plan);
-  }
-  const std::vector<cluster::NodeChange> changes = cluster::node_changes(plans);
+  const std::vector<cluster::NodeChange> changes = cluster::node_changes(plans());
   if (changes.empty()) return true;
   if (!access_.connect()) return false;
   const std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
@@ -193,6 +194,10 @@ bool ClusterRun::show_node_changes() {
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
   context_.print(cluster::node_changes_text(changes, *groups, flags_.roll));
   return true;
+}
+
+void ClusterRun::show_data_loss() {
+  tell(selected_.front(), data_loss_warning(plans()));
 }
 
 bool ClusterRun::write_page(const std::string& path) {
@@ -209,14 +214,20 @@ bool ClusterRun::write_page(const std::string& path) {
 }
 
 bool ClusterRun::approved() {
-  if (flags_.auto_approve) return true;
-  if (!flags_.input || flags_.json) {
+  if (!flags_.auto_approve && (!flags_.input || flags_.json)) {
     tell_error(
         selected_.front(), "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false"));
     return false;
   }
+  if (!data_loss_warning(plans()).empty()) {
+    Diagnostics diagnostics;
+    const bool is_approved = approve_data_loss(context_, access_, plans(), flags_, diagnostics);
+    tell(selected_.front(), diagnostics);
+    return is_approved;
+  }
+  if (flags_.auto_approve) return true;
   std::vector<std::string> concerned = selected_;
   std::erase_if(concerned, [this](const std::string& name) {
     const auto run = runs_.find(name);

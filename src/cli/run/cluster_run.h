@@ -16,6 +16,7 @@
 #include "cli/run/signals.h"
 #include "cli/views/progress.h"
 #include "cli/views/run_view.h"
+#include "cluster/plans.h"
 #include "plan/plan.h"
 #include "providers/terraform_provider.h"
 
@@ -44,10 +45,15 @@ class ClusterRun final : public providers::SiblingOutputs {
 
   // Opens and plans every selected stack. `operation` is what the locks say. A signal ends it.
   void plan(const char* operation);
+  // Returns the errors if the edits would break the running cluster. Some values are refused before any stack is
+  // planned; plan_of() then returns null, and plan_errors() nothing.
+  const Diagnostics& refusal() const { return refusal_; }
   // Shows the plans and the total. Gives the exit code: 1 when a plan failed.
   int show_plans(Listing listing);
   // What the plans change for nodes that run, which keep what they were launched with. False after an error was shown.
   bool show_node_changes();
+  // Prints the last lines of plans that delete data.
+  void show_data_loss();
   // The roles whose nodes -roll replaces after the apply, as show_node_changes() said.
   const std::vector<std::string>& roles_to_roll() const { return roles_to_roll_; }
   // Writes them as a page for a browser. False after an error was shown.
@@ -55,6 +61,7 @@ class ClusterRun final : public providers::SiblingOutputs {
   bool has_changes() const { return changed_stacks() > 0; }
   // Nothing where the plan failed before anything could be compared; plan_errors() then says why.
   const plan::Plan* plan_of(const std::string& name) const;
+  cluster::Plans plans() const;
   const Diagnostics& plan_errors(const std::string& name) const;
 
   // Refuses, with an error, to make what AWS has already and no state knows: a state is an old copy, then.
@@ -83,6 +90,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   // Where what was made can be reached.
   void show_addresses() const;
   std::string planning_text() const;
+  // Sets refusal_, and the order of each stack's steps.
+  void check_edits();
   Task<bool> plan_all(const char* operation);
   Task<void> plan_one(std::string name, std::string operation);
   // The stack whose failed plan keeps `name` from being planned; empty where there is none.
@@ -98,8 +107,11 @@ class ClusterRun final : public providers::SiblingOutputs {
   std::optional<lang::Value> planned_outputs_of(const StackRun& run) const;
   std::vector<std::string> waits_for(const std::string& name) const;
   Task<void> apply_all(Signals& signals);
+  Task<void> delete_first(std::string name, Signals& signals);
   Task<void> apply_one(std::string name, Signals& signals);
   Task<bool> apply_stack(std::string name, StackRun& run, Signals& signals);
+  Task<bool> run_steps(std::string name, apply::Options options, Signals& signals);
+  Task<bool> wait_for_users(std::string name);
   Task<bool> plan_again(std::string name, StackRun& run);
   bool depends_on_changed(const std::string& name) const;
   int summarize();
@@ -111,6 +123,7 @@ class ClusterRun final : public providers::SiblingOutputs {
   std::vector<std::string> selected_;
   std::vector<std::string> roles_to_roll_;
   std::map<std::string, std::unique_ptr<StackRun>> runs_;
+  Diagnostics refusal_;
   std::unique_ptr<Doing> planning_;     // while it is planned
   std::unique_ptr<Progress> progress_;  // while it is applied
   Duration begun_{0};                   // the apply, by the monotonic clock

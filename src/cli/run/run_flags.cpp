@@ -61,6 +61,12 @@ void RunFlags::add_to(Flags& flags, bool planning, bool applying) {
   }
 }
 
+void RunFlags::add_data_loss_to(Flags& flags) {
+  flags.boolean("allow-data-loss", &allow_data_loss,
+                "In a cluster with protect_data, let -auto-approve delete or replace a bucket, a database, the file "
+                "system, etcd's group or the VPC.");
+}
+
 Diagnostics RunFlags::check(Context& context) {
   Diagnostics diagnostics;
   context.parallelism = parallelism;

@@ -29,6 +29,7 @@ struct RunFlags {
   std::string json_into;
   bool compact_warnings = false;
   bool auto_approve = false;
+  bool allow_data_loss = false;
   bool detailed_exitcode = false;
   bool only = false;
   bool roll = false;  // after the apply, replace the nodes that are out of date
@@ -43,6 +44,7 @@ struct RunFlags {
   void add_to(Flags& flags, bool planning, bool applying);
   void add_variables_to(Flags& flags);    // only -var and -var-file
   void add_state_files_to(Flags& flags);  // only -backup and -state-out
+  void add_data_loss_to(Flags& flags);    // only -allow-data-loss
   // Loads the configuration in the working directory. The sources of its modules may depend on variables.
   Checked<std::shared_ptr<config::Configuration>> load_configuration(Context& context) const;
   // Validates the addresses of -target and -replace, and rejects flags that exclude each other. Normalizes the

@@ -1,5 +1,5 @@
-// The progress of one stack in a run across stacks. cluster_run.cpp plans and applies it, and cluster_report.cpp prints
-// the result.
+// The progress of one stack in a run across stacks. cluster_run.cpp plans it, cluster_apply.cpp applies it, and
+// cluster_report.cpp prints the result.
 #pragma once
 
 #include <memory>
@@ -9,18 +9,22 @@
 #include "apply/operation.h"
 #include "base/loop.h"
 #include "cli/views/run_view.h"
+#include "cluster/stack_order.h"
 #include "diag/diagnostic.h"
 
 namespace terrace::cli {
 
 struct StackRun {
-  explicit StackRun(Loop& loop) : planned(loop), finished(loop) {}
+  explicit StackRun(Loop& loop) : planned(loop), deleted_first(loop), usable(loop), finished(loop) {}
   std::unique_ptr<RunView> view;  // with -json
   std::unique_ptr<apply::Operation> operation;
   Diagnostics diagnostics;
+  cluster::StackOrder order;
   Event planned;
-  Event finished;     // its apply has ended, or will not start
-  bool made = false;  // there is a plan, perhaps with errors
+  Event deleted_first;  // the steps in order.first have ended
+  Event usable;         // only its final deletions are left, so the stacks that depend on it can start
+  Event finished;       // its apply has ended, or will not start
+  bool made = false;    // there is a plan, perhaps with errors
   bool failed = false;
   std::string needs_failed;  // the stack whose failed plan kept this one from being planned
   bool changed = false;      // by this run

@@ -1,4 +1,4 @@
-#include "cli/run/etcd_replacement.h"
+#include "cli/run/data_loss.h"
 
 #include <algorithm>
 
@@ -27,8 +27,15 @@ std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access
 
 }  // namespace
 
-bool approve_etcd_replacement(Context& context, ClusterAccess& access, const plan::Plan& plan, bool auto_approve,
-                              Diagnostics& diagnostics) {
+Diagnostics data_loss_warning(const cluster::Plans&) {
+  return {};
+}
+
+bool approve_data_loss(Context& context, ClusterAccess& access, const cluster::Plans& plans, const RunFlags& flags,
+                       Diagnostics& diagnostics) {
+  if (!plans.contains("etcd")) return true;
+  const plan::Plan& plan = *plans.at("etcd");
+  const bool auto_approve = flags.auto_approve;
   const auto change = std::ranges::find_if(plan.changes, [&](const plan::ResourceChange& one) {
     return plan.resource_of(one).address.type == "aws_autoscaling_group" &&
            (one.action == plan::Action::kDelete || one.action == plan::Action::kDeleteThenCreate ||

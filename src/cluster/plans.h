@@ -1,0 +1,14 @@
+// The plans of a run across stacks.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "plan/plan.h"
+
+namespace terrace::cluster {
+
+// By stack. A stack whose plan failed is left out.
+using Plans = std::map<std::string, const plan::Plan*>;
+
+}  // namespace terrace::cluster
