@@ -65,7 +65,7 @@ Diagnostics Operation::load(const plan::SavedPlan& saved) {
       settings_.variables.options.push_back(
           {config::VariableOption::Kind::kValue, name + "=" + variable.value.as_string()});
   }
-  plan_time_ = parse_rfc3339(saved.plan.timestamp);
+  settings_.plan_time = parse_rfc3339(saved.plan.timestamp);
   auto setting = [&saved](const char* name) {
     auto found = saved.settings.find(name);
     return found == saved.settings.end() ? std::string() : found->second;
@@ -196,8 +196,8 @@ Task<Diagnostics> Operation::open(std::string operation) {
   std::map<std::string, lang::Value> values;
   for (const auto& [name, variable] : variables_) values[name] = variable.value;
   lang::FunctionContext context = functions();
-  if (plan_time_ == Duration::zero()) plan_time_ = effects_.loop.clock().wall();
-  context.plan_time = plan_time_;
+  if (settings_.plan_time == Duration::zero()) settings_.plan_time = effects_.loop.clock().wall();
+  context.plan_time = settings_.plan_time;
   desired_ = std::make_unique<plan::Configured>(*configuration_, *graph_, std::move(values), std::move(context),
                                                 settings_.workspace, effects_.providers);
   session_ = std::make_unique<state::StateSession>(*store_, files_, effects_.loop, effects_.random, "errored.tfstate",
@@ -211,16 +211,26 @@ Task<Diagnostics> Operation::open(std::string operation) {
   Task<Diagnostics> opening = session_->open();
   diagnostics.append(co_await opening);
   if (effects_.prepare_providers) diagnostics.append(effects_.prepare_providers(plan::uses_of(session_->state())));
+  if (effects_.prepare_files && !diagnostics.has_errors()) {
+    Task<Diagnostics> preparing = effects_.prepare_files(*configuration_, variables_, session_->state());
+    diagnostics.append(co_await preparing);
+  }
   run_ = std::make_unique<plan::PlanRun>(plan::Environment{effects_.loop, effects_.providers, effects_.plan_observer},
                                          *desired_, *session_);
   co_return diagnostics;
 }
 
 Task<Diagnostics> Operation::plan(plan::PlanOptions options) {
+  Diagnostics diagnostics;
+  if (effects_.check_files && options.mode == plan::Mode::kNormal) diagnostics = effects_.check_files();
+  if (diagnostics.has_errors()) {
+    run_->plan().errored = true;
+    co_return diagnostics;
+  }
   options.variables = variables_;
   Task<Diagnostics> making = run_->make(std::move(options));
-  Diagnostics diagnostics = co_await making;
-  run_->plan().timestamp = rfc3339(plan_time_);
+  diagnostics.append(co_await making);
+  run_->plan().timestamp = rfc3339(settings_.plan_time);
   co_return diagnostics;
 }
 

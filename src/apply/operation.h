@@ -35,6 +35,12 @@ struct Effects {
   std::function<void(const std::string&)> print_state;  // when a state can be stored nowhere
   // Told what the run will ask of providers, before any of them is made; may be empty.
   std::function<Diagnostics(const std::vector<schema::TypeUse>&)> prepare_providers = nullptr;
+  // Called once the state is read. It may add to `files` what only another machine has. May be empty.
+  std::function<Task<Diagnostics>(const config::Configuration&, const std::map<std::string, plan::Variable>&,
+                                  const state::State&)>
+      prepare_files = nullptr;
+  // Called before a plan that neither destroys everything nor only refreshes. An error stops the plan. May be empty.
+  std::function<Diagnostics()> check_files = nullptr;
 };
 
 struct OperationSettings {
@@ -45,6 +51,7 @@ struct OperationSettings {
   state::LocalBackend::Options state;  // paths of -state, -state-out and -backup
   bool lock = true;
   Duration lock_timeout{0};
+  Duration plan_time{0};  // what plantimestamp() says; zero for the time of open()
   bool validates = true;  // an import comes before its resource's arguments are written
 };
 
@@ -104,7 +111,6 @@ class Operation {
   std::string planned_workspace_;  // of a plan file
   std::map<std::string, plan::Variable> variables_;
   std::vector<std::string> planned_ephemeral_;  // of a plan file: variables that must be set again
-  Duration plan_time_{0};                       // what plantimestamp() says
   std::vector<SourceFilePtr> kept_sources_;
   std::unique_ptr<plan::Configured> desired_;
   std::unique_ptr<state::Backend> backend_;

@@ -2,11 +2,10 @@
 
 #include <cctype>
 
-#include <re2/re2.h>
-
 #include <fmt/format.h>
 
 #include "cli/block_header.h"
+#include "cli/error_causes.h"
 
 namespace terrace::cli {
 
@@ -28,6 +27,7 @@ RenderOptions Context::render_options() const {
 }
 
 void Context::show(const Diagnostics& diagnostics, const std::string& directory) const {
+  if (on_diagnostics) return on_diagnostics(diagnostics, directory);
   RenderOptions options = render_options();
   options.directory = directory;
   Diagnostics arranged = arrange(diagnostics);
@@ -60,13 +60,6 @@ bool approve(Context& context, const std::string& question, const std::string& d
   std::optional<std::string> answer = context.terminal.read_line();
   context.print("\n");
   return answer && *answer == wanted;
-}
-
-std::string cause_of(const Diagnostic& diagnostic) {
-  static const RE2 kPlace("[^ ]+\\.tf(\\.json)?:[0-9,:-]+|(s3://|stacks/)[^ :]+");
-  std::string detail = diagnostic.detail;
-  RE2::GlobalReplace(&detail, kPlace, "");
-  return diagnostic.summary + "\n" + detail;
 }
 
 bool Context::refuse(std::string summary, std::string detail) const {

@@ -56,6 +56,8 @@ struct Context {
   int parallelism = 0;                           // as the option of that name says; 0 without it
   std::optional<Duration> timeout = {};  // of `up`, where it is given: it also limits the wait for a group's instances
   std::shared_ptr<AppendFile> json_file = nullptr;  // of -json-into: takes the JSON lines
+  // If set, show() passes diagnostics and their directory here instead of printing them. `doctor` sets it.
+  std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
 
   // Diagnostics on standard error; warnings alone go to standard output, as Terraform's do.
   // `directory` is the configuration's, where it is not the working directory.
@@ -91,9 +93,5 @@ std::string value_prompt(const Context& context);
 // Asks with Terraform's words; true for "yes" alone.
 bool approve(Context& context, const std::string& question, const std::string& detail,
              const std::string& wanted = "yes");
-
-// What a diagnostic says wherever it stands: the places in it are left out, for stacks have the same variables and
-// backends in files of their own.
-std::string cause_of(const Diagnostic& diagnostic);
 
 }  // namespace terrace::cli

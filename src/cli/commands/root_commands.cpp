@@ -122,7 +122,7 @@ class RootRun {
     const apply::Effects own = providers_.effects(working_directory(), &view_->plan_observer());
     operation_ = std::make_unique<apply::Operation>(
         apply::Effects{files_ == nullptr ? own.files : *files_, own.loop, own.random, own.providers, own.backends,
-                       own.plan_observer, own.print_state, own.prepare_providers},
+                       own.plan_observer, own.print_state, own.prepare_providers, own.prepare_files, own.check_files},
         flags_.settings(context_, ""));
   }
 

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cli/activity.h"
+#include "cli/error_causes.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/data_loss.h"
 #include "cli/run/nodes.h"

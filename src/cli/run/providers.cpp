@@ -16,8 +16,9 @@
 namespace terrace::cli {
 
 struct Providers::Impl {
-  Impl(Context& the_context, providers::SiblingOutputs* the_siblings, AwsAccess* given)
+  Impl(Context& the_context, providers::SiblingOutputs* the_siblings, AwsAccess* given, FileSystem* the_inputs)
       : context(the_context),
+        inputs(the_inputs == nullptr ? the_context.files : *the_inputs),
         siblings(the_siblings),
         own(given == nullptr ? std::make_unique<AwsAccess>(the_context) : nullptr),
         aws(given == nullptr ? *own : *given) {}
@@ -46,6 +47,7 @@ struct Providers::Impl {
   }
 
   Context& context;
+  FileSystem& inputs;
   SystemProcesses processes{context.network};
   std::unique_ptr<plugins::PluginHost> host;
   providers::SiblingOutputs* siblings;
@@ -57,8 +59,8 @@ struct Providers::Impl {
   std::map<std::string, plugins::ExternalProviders> external;  // by directory
 };
 
-Providers::Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws)
-    : impl_(std::make_unique<Impl>(context, siblings, aws)) {}
+Providers::Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws, FileSystem* inputs)
+    : impl_(std::make_unique<Impl>(context, siblings, aws, inputs)) {}
 Providers::~Providers() = default;
 
 state::Backends& Providers::backends() {
@@ -77,7 +79,7 @@ apply::Effects Providers::effects(const std::string& directory, plan::PlanObserv
           .try_emplace(directory, context.files, *impl_->cli_config, directory, data_directory(context.environment),
                        [impl = impl_.get()]() -> plugins::PluginHost& { return impl->plugin_host(); })
           .first->second;
-  return {context.files,
+  return {impl_->inputs,
           context.loop,
           context.random,
           built_in,

@@ -18,7 +18,9 @@ namespace terrace::cli {
 class Providers {
  public:
   // `siblings` may be null. If `aws` is null, the providers create their own. Both must outlive the providers.
-  Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws = nullptr);
+  // Configurations read the disk through `inputs`, unless it is null.
+  Providers(Context& context, providers::SiblingOutputs* siblings, AwsAccess* aws = nullptr,
+            FileSystem* inputs = nullptr);
   ~Providers();
   // Returns the registry for the root module in `directory`. Relative paths to other states start there.
   schema::ProviderRegistry& registry(const std::string& directory);

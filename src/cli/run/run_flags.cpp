@@ -158,6 +158,7 @@ apply::OperationSettings RunFlags::settings(Context& context, const std::string&
   settings.state.state_out_path = state_out;
   settings.state.backup_path = backup;
   settings.lock = lock;
+  settings.plan_time = std::chrono::seconds(plan_time_s);
   settings.lock_timeout = lock_timeout;
   return settings;
 }
