@@ -108,7 +108,11 @@ void Executor::record_moves() {
 void Executor::prepare() {
   std::string lineage = state_.lineage;
   int64_t serial = state_.serial;
+  std::map<std::string, std::string> applied_values = state_.applied_values;
+  std::string history = state_.history;
   state_ = plan_.prior_state;
+  state_.history = std::move(history);
+  state_.applied_values = std::move(applied_values);
   state_.lineage = std::move(lineage);
   state_.serial = serial;
   if (plan_.mode == plan::Mode::kDestroy && !plan_.is_partial()) {
@@ -146,6 +150,9 @@ void Executor::prepare() {
 
 void Executor::prepare_order() {
   states_.assign(graph_.size(), NodeState::kWaiting);
+  for (uint32_t node = 0; node < options_.held.size(); ++node) {
+    if (options_.held[node]) states_[node] = NodeState::kHeld;
+  }
   waiting_.assign(graph_.size(), 0);
   dependents_.resize(graph_.size());
   for (uint32_t node = 0; node < graph_.size(); ++node) {
@@ -162,7 +169,7 @@ void Executor::prepare_order() {
   while (!counted.empty()) {
     uint32_t node = counted.back();
     counted.pop_back();
-    if (waiting_[node] == 0) make_ready(node);
+    if (waiting_[node] == 0 && states_[node] == NodeState::kWaiting) make_ready(node);
     for (uint32_t needed : graph_.needs(node)) {
       followed_[needed] = std::max(followed_[needed], followed_[node] + 1);
       if (--uncounted[needed] == 0) counted.push_back(needed);
@@ -188,9 +195,9 @@ void Executor::pump() {
     }
     states_[node] = NodeState::kStarted;
     ++running_;
-    group_.add(run_node(node));
+    group_->add(run_node(node));
   }
-  if (running_ == 0) finished_.set();
+  if (running_ == 0) finished_->set();
 }
 
 void Executor::release(uint32_t node) {
@@ -290,6 +297,7 @@ std::set<uint32_t> Executor::unfinished() const {
   for (uint32_t node = 0; node < graph_.size(); ++node) {
     const Step step = graph_.nodes()[node].step;
     if (step == Step::kCreatesDone || step == Step::kDestroysDone || states_[node] == NodeState::kDone) continue;
+    if (states_[node] == NodeState::kHeld) continue;
     const PlannedResource& resource = resource_of(plan_.changes[graph_.nodes()[node].subject]);
     if (resource.in_config) units.insert(resource.unit);
   }
@@ -335,6 +343,34 @@ void Executor::write_outputs() {
   }
 }
 
+Task<void> Executor::run_ready_steps() {
+  group_.emplace(loop_);
+  finished_.emplace(loop_);
+  pump();
+  Event& finished = *finished_;
+  co_await finished;
+  Task<void> joined = group_->join();
+  co_await joined;
+}
+
+// The held steps count as not started unless everything before them succeeds.
+Task<void> Executor::run_held_steps() {
+  bool resumes = !result_.diagnostics.has_errors() && !stopping();
+  if (resumes) {
+    write_outputs();
+    Task<Diagnostics> saving = session_.save();
+    const Diagnostics saved = co_await saving;
+    resumes = !saved.has_errors() && !result_.diagnostics.has_errors();  // the last save reports a failure
+  }
+  if (resumes) resumes = co_await options_.resume();
+  for (uint32_t node = 0; node < graph_.size(); ++node) {
+    if (states_[node] != NodeState::kHeld) continue;
+    states_[node] = NodeState::kWaiting;
+    if (resumes && waiting_[node] == 0) make_ready(node);
+  }
+  if (resumes) co_await run_ready_steps();
+}
+
 Task<ApplyResult> Executor::execute() {
   prepare();
   if (graph_.size() > 0) record_moves();
@@ -347,11 +383,9 @@ Task<ApplyResult> Executor::execute() {
     ticker_->observer = options_.observer;
     loop_.spawn(tick(loop_, ticker_));
   }
-  pump();
-  Event& finished = finished_;
-  co_await finished;
-  Task<void> joined = group_.join();
-  co_await joined;
+  co_await run_ready_steps();
+  const bool is_partial = !options_.held.empty() && !options_.resume;
+  if (!options_.held.empty() && options_.resume) co_await run_held_steps();
   ticker_->stopped = true;
   std::set<std::string> named;
   for (uint32_t node = 0; node < graph_.size(); ++node) {
@@ -364,8 +398,13 @@ Task<ApplyResult> Executor::execute() {
     }
   }
   result_.interrupted = options_.interrupt && options_.interrupt->requested;
-  write_outputs();
-  settle_checks();
+  if (!is_partial) {
+    write_outputs();
+    settle_checks();
+    if (!result_.diagnostics.has_errors() && result_.skipped.empty() && !plan_.is_partial() &&
+        plan_.mode != plan::Mode::kRefreshOnly)
+      state_.applied_values = options_.applied_values;
+  }
   Task<Diagnostics> saving = session_.save();
   Diagnostics saved = co_await saving;
   const bool is_saved = !saved.has_errors();

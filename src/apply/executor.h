@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -55,9 +56,7 @@ class Executor {
         loop_(loop),
         random_(random),
         options_(std::move(options)),
-        values_(run.desired()),
-        group_(loop),
-        finished_(loop) {}
+        values_(run.desired()) {}
 
   Task<ApplyResult> execute();
 
@@ -85,6 +84,8 @@ class Executor {
   void prepare_values();
   void prepare_order();
   void record_moves();
+  Task<void> run_ready_steps();
+  Task<void> run_held_steps();
   void make_ready(uint32_t node);
   void pump();
   void release(uint32_t node);
@@ -135,12 +136,12 @@ class Executor {
   Random& random_;
   Options options_;
   plan::ValueTable values_;
-  TaskGroup group_;
-  Event finished_;
+  std::optional<TaskGroup> group_;  // of one run_ready_steps()
+  std::optional<Event> finished_;   // no step runs or is ready
   ApplyResult result_;
   std::shared_ptr<Ticker> ticker_ = std::make_shared<Ticker>();
 
-  enum class NodeState : uint8_t { kWaiting, kStarted, kDone, kFailed, kSkipped };
+  enum class NodeState : uint8_t { kWaiting, kHeld, kStarted, kDone, kFailed, kSkipped };
   std::vector<NodeState> states_;
   std::vector<uint32_t> waiting_;                  // by node: the number of unfinished dependencies
   std::vector<std::vector<uint32_t>> dependents_;  // by node

@@ -103,8 +103,7 @@ void Executor::record(const std::vector<Outcome>& outcomes, const std::string& t
   if (written.ok()) return;
   journal_failed_ = true;
   result_.diagnostics.error("Journal could not be written",
-                            fmt::format("{}. No more operations were started. Finished ones are saved in the state.",
-                                        written.error().message));
+                            fmt::format("{}. No more operations were started.", written.error().message));
 }
 
 void Executor::put(const ResourceChange& change, const std::string& deposed, ObjectPtr object,

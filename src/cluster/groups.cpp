@@ -65,6 +65,12 @@ void add_instance(Node& node, const Json& instance) {
   if (node.instance_type.empty()) node.instance_type = text_at(instance, "InstanceType");
   if (instance.contains("State")) node.state = text_at(instance["State"], "Name");
   if (instance.contains("Placement")) node.zone = text_at(instance["Placement"], "AvailabilityZone");
+  node.vpc_id = text_at(instance, "VpcId");
+  node.subnet_id = text_at(instance, "SubnetId");
+  for (const Json& group : instance.value("SecurityGroups", Json::array()))
+    node.security_group_ids.push_back(text_at(group, "GroupId"));
+  if (instance.contains("IamInstanceProfile"))
+    node.instance_profile_arn = text_at(instance["IamInstanceProfile"], "Arn");
   node.launched = text_at(instance, "LaunchTime");
   if (std::optional<Duration> moment = aws::parse_timestamp(node.launched)) node.launched_s = whole_seconds(*moment);
 }

@@ -16,6 +16,10 @@ struct Node {
   std::string private_address;
   std::string public_address;  // empty without one
   std::string zone;
+  std::string vpc_id;
+  std::string subnet_id;
+  std::vector<std::string> security_group_ids;
+  std::string instance_profile_arn;
   std::string state;      // of the instance: pending, running, shutting-down, ...
   std::string lifecycle;  // in its group: InService, Pending:Wait, Terminating, ...
   bool healthy = false;   // as the group sees it

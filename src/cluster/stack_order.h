@@ -6,14 +6,30 @@
 #include <string>
 #include <vector>
 
+#include "cluster/plans.h"
+
 namespace terrace::cluster {
 
-// The steps of one stack that leave the usual order, which is that a stack is applied before those that depend on it.
-// Both masks are indexed by the steps of the plan's graph, and are empty if they select no step.
+struct Use;
+
+// How one stack deviates from the usual order, in which it is applied completely before those that depend on it.
 struct StackOrder {
-  std::vector<bool> first;      // deletions that run before any stack is applied
-  std::set<std::string> users;  // if not empty, the stack's final deletions wait until these stacks are applied
+  std::vector<bool> first;      // by step of its plan: deletions that run before any stack is applied; may be empty
+  bool deletes_last = false;    // final_deletions() wait for its other steps, and for `users`
+  std::set<std::string> users;  // stacks
 };
 using StackOrders = std::map<std::string, StackOrder>;
+
+struct Ordering {
+  StackOrders orders;
+  std::vector<const Use*> conflicts;  // the uses that no order ends in time
+};
+
+// For each use, deletes the old object last or, if its replacement has to wait for that, deletes the user first.
+// `stacks` lists each stack after those that it depends on.
+Ordering order_stacks(const Plans& plans, const std::vector<std::string>& stacks, const std::vector<Use>& uses);
+
+// Returns, by step, whether no create or update waits for it. These are deletions, and the reads of `check` blocks.
+std::vector<bool> final_deletions(const plan::Plan& plan);
 
 }  // namespace terrace::cluster

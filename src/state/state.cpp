@@ -466,6 +466,8 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
       reader.checks();
     else if (key == "terrace_values")
       reader.applied_values();
+    else if (key == "terrace_history")
+      state.history = cursor.string();
     else
       cursor.skip();
   }
@@ -540,6 +542,10 @@ std::string serialize_state(const State& state) {
       json.string(value);
     }
     json.end_object();
+  }
+  if (!state.history.empty()) {
+    json.key("terrace_history");
+    json.string(state.history);
   }
   json.end_object();
   return std::move(json.text()) + "\n";

@@ -117,6 +117,8 @@ struct State {
   // The values of a stack's variables at its last complete apply, as text and without sensitive ones. Only messages
   // use them: same_content() ignores them, and Terraform drops them.
   std::map<std::string, std::string> applied_values;
+  // The latest versions of a stack's state, oldest first; see state/history.h. Terraform drops it.
+  std::string history;
   std::shared_ptr<StringPool> pool = std::make_shared<StringPool>();
 
   bool empty() const { return resources.empty() && outputs.empty(); }

@@ -9,6 +9,7 @@
 #include "cli/run/stack_run.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/progress.h"
+#include "cluster/applied_values.h"
 
 namespace terrace::cli {
 
@@ -36,6 +37,14 @@ Diagnostics in_brief(Diagnostics diagnostics) {
     each.detail.clear();
   }
   return diagnostics;
+}
+
+std::string counts_text(const StackRun& run) {
+  return fmt::format("{} added, {} changed, {} destroyed", run.added, run.updated, run.destroyed);
+}
+
+std::map<std::string, std::string> values_of(const StackRun& run) {
+  return cluster::values_to_record(run.operation->run().plan(), *run.operation->configuration().root);
 }
 
 }  // namespace
@@ -83,9 +92,43 @@ std::vector<std::string> ClusterRun::waits_for(const std::string& name) const {
 }
 
 Task<void> ClusterRun::apply_all(Signals& signals) {
+  const std::vector<std::string> users_first(selected_.rbegin(), selected_.rend());
+  for (const std::string& name : users_first) co_await delete_first(name, signals);
   TaskGroup group(context_.loop);
   for (const std::string& name : selected_) group.add(apply_one(name, signals));
   co_await group.join();
+}
+
+// Deletes the objects that would keep another stack from replacing what they use. After a failure, no stack starts.
+Task<void> ClusterRun::delete_first(std::string name, Signals& signals) {
+  StackRun& run = *runs_.at(name);
+  if (run.order.first.empty() || run.not_applied || signals.interrupt.requested) co_return;
+  apply::Options options;
+  options.held = run.order.first;
+  options.held.flip();
+  const bool deleted = co_await run_steps(name, std::move(options), signals);
+  if (deleted) co_return;
+  for (const auto& [other, stopped] : runs_) {
+    stopped->not_applied = true;
+    if (other == name) continue;
+    stopped->outcome = fmt::format("{}: {} failed", stopped->changed ? counts_text(*stopped) : "not started", name);
+  }
+}
+
+// Lets the stacks that depend on `name` start, and returns whether those that used its old objects have been applied.
+Task<bool> ClusterRun::wait_for_users(std::string name) {
+  StackRun& run = *runs_.at(name);
+  run.usable.set();
+  bool is_later = false;
+  for (const std::string& other : selected_) {
+    is_later = is_later || other == name;
+    if (!run.order.users.contains(other)) continue;
+    // The final deletions of an earlier stack may in turn wait for this one.
+    Event& applied = is_later ? runs_.at(other)->finished : runs_.at(other)->usable;
+    co_await applied;
+    if (runs_.at(other)->not_applied) co_return false;
+  }
+  co_return true;
 }
 
 Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
@@ -93,11 +136,13 @@ Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
   std::string blocked;
   std::vector<std::string> before = waits_for(name);
   for (const std::string& other : before) {
-    Event& finished = runs_.at(other)->finished;
-    co_await finished;
+    Event& usable = runs_.at(other)->usable;
+    co_await usable;
     if (blocked.empty() && runs_.at(other)->not_applied) blocked = other;
   }
-  if (signals.interrupt.requested) {
+  if (run.not_applied) {
+    // delete_first() has set the outcome.
+  } else if (signals.interrupt.requested) {
     run.outcome = "not started: interrupted";
   } else if (!blocked.empty()) {
     run.outcome = flags_.destroy ? fmt::format("not started: {} depends on it and failed", blocked)
@@ -105,6 +150,8 @@ Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
   } else if (run.failed) {
     run.outcome = "not started: its plan failed";
   }
+  if (run.changed && run.outcome.starts_with("not started"))
+    run.outcome = counts_text(run) + ", the rest " + run.outcome;
   run.not_applied = !run.outcome.empty();
   if (!run.not_applied) {
     progress_->begin(name);
@@ -112,6 +159,7 @@ Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
     run.not_applied = !applied;
   }
   progress_->finish(name, run.not_applied);
+  run.usable.set();
   run.finished.set();
 }
 
@@ -143,7 +191,7 @@ Task<bool> ClusterRun::plan_again(std::string name, StackRun& run) {
 
 Task<bool> ClusterRun::apply_stack(std::string name, StackRun& run, Signals& signals) {
   bool reads_others = !flags_.destroy && !flags_.refresh_only;
-  if (reads_others && depends_on_changed(name)) {
+  if (reads_others && (run.changed || depends_on_changed(name))) {
     bool as_shown = co_await plan_again(name, run);
     if (!as_shown) co_return false;
   }
@@ -151,13 +199,32 @@ Task<bool> ClusterRun::apply_stack(std::string name, StackRun& run, Signals& sig
     // What the refresh found is saved all the same.
     apply::Options silent;
     silent.interrupt = &signals.interrupt;
+    silent.applied_values = values_of(run);
     apply::ApplyResult saved = co_await run.operation->apply(silent);
     if (saved.diagnostics.has_errors()) tell(name, saved.diagnostics);
-    run.outcome = saved.diagnostics.has_errors() ? first_error(saved.diagnostics) : "no changes";
+    run.outcome = saved.diagnostics.has_errors() ? first_error(saved.diagnostics)
+                  : run.changed                  ? counts_text(run)
+                                                 : "no changes";
+    if (run.changed && run.view) {
+      saved.destroyed = run.destroyed;
+      run.view->applied(saved, run.operation->session().state(), false);
+    }
     co_return !saved.diagnostics.has_errors();
   }
-  Printer printer(context_, *progress_, name);
   apply::Options options;
+  options.applied_values = values_of(run);
+  if (run.order.deletes_last) {
+    options.held = cluster::final_deletions(run.operation->run().plan());
+    options.resume = [this, name] { return wait_for_users(name); };
+  }
+  co_return co_await run_steps(name, std::move(options), signals);
+}
+
+// Runs the steps that `options` selects, and prints them. Sets the outcome, unless more steps are to follow.
+Task<bool> ClusterRun::run_steps(std::string name, apply::Options options, Signals& signals) {
+  StackRun& run = *runs_.at(name);
+  const bool is_first_part = !options.held.empty() && !options.resume;
+  Printer printer(context_, *progress_, name);
   if (flags_.parallelism > 0) options.parallelism = flags_.parallelism;
   options.interrupt = &signals.interrupt;
   const auto both = context_.json_file ? make_both_observers(printer, run.view->apply_observer()) : nullptr;
@@ -167,12 +234,14 @@ Task<bool> ClusterRun::apply_stack(std::string name, StackRun& run, Signals& sig
   run.changed = true;
   apply::ApplyResult result = co_await run.operation->apply(options);
   tell(name, result.diagnostics);
-  if (run.view) run.view->applied(result, run.operation->session().state(), flags_.destroy);
-  bool failed = result.diagnostics.has_errors() || result.interrupted;
+  const bool failed = result.diagnostics.has_errors() || result.interrupted || !result.skipped.empty();
+  result.destroyed += run.destroyed;
   run.added = result.added;
   run.updated = result.changed;
   run.destroyed = result.destroyed;
-  run.outcome = fmt::format("{} added, {} changed, {} destroyed", result.added, result.changed, result.destroyed);
+  if (is_first_part && !failed) co_return true;
+  if (run.view) run.view->applied(result, run.operation->session().state(), flags_.destroy);
+  run.outcome = counts_text(run);
   if (!result.skipped.empty()) run.outcome += fmt::format(", {} not started", result.skipped.size());
   if (result.diagnostics.has_errors()) run.outcome += ". " + first_error(in_brief(result.diagnostics));
   co_return !failed;

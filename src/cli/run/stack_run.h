@@ -15,16 +15,15 @@
 namespace terrace::cli {
 
 struct StackRun {
-  explicit StackRun(Loop& loop) : planned(loop), deleted_first(loop), usable(loop), finished(loop) {}
+  explicit StackRun(Loop& loop) : planned(loop), usable(loop), finished(loop) {}
   std::unique_ptr<RunView> view;  // with -json
   std::unique_ptr<apply::Operation> operation;
   Diagnostics diagnostics;
   cluster::StackOrder order;
   Event planned;
-  Event deleted_first;  // the steps in order.first have ended
-  Event usable;         // only its final deletions are left, so the stacks that depend on it can start
-  Event finished;       // its apply has ended, or will not start
-  bool made = false;    // there is a plan, perhaps with errors
+  Event usable;       // only its final deletions are left, so the stacks that depend on it can start
+  Event finished;     // its apply has ended, or will not start
+  bool made = false;  // there is a plan, perhaps with errors
   bool failed = false;
   std::string needs_failed;  // the stack whose failed plan kept this one from being planned
   bool changed = false;      // by this run

@@ -158,6 +158,7 @@ class Upgrade {
                      {"\"@REGION@\"", written("region", "\"\"")},
                      {"\"@ALLOW_SSH_CIDR@\"", written("allow_ssh_cidr", "[]")},
                      {"\"@CONTAINER_NETWORK@\"", written("container_network", "null")},
+                     {"\"@PROTECT_DATA@\"", written("protect_data", "false")},
                      {"\"@TLS_POLICY@\"", written("load_balancer_tls_policy", "null")}};
     return true;
   }
