@@ -34,6 +34,7 @@ Placeholders placeholders(const NewCluster& cluster) {
   return {{"\"@ALLOW_SSH_CIDR@\"", cidr_list(cluster.allow_ssh_cidrs)},
           {"\"@CONTAINER_NETWORK@\"", kContainerNetwork},
           {"\"@TLS_POLICY@\"", kTlsPolicy},
+          {"\"@PROTECT_DATA@\"", "true"},
           {"@CLUSTER_NAME@", cluster.name},
           {"@REGION@", cluster.region}};
 }
