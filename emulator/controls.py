@@ -10,17 +10,20 @@ from .consoles import Consoles
 from .instance_refreshes import InstanceRefreshes
 from .late_answers import LateAnswers
 from .launches import Launches
+from .moto_more import publish_image
+from .running_nodes import RunningNodes
 
 
 class Controls:
     def __init__(self, account: Account, late: LateAnswers, nodes: pathlib.Path | None) -> None:
         self.account, self.late = account, late
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
+        self.nodes = RunningNodes()
         self.launches.install()
         self.refreshes.install()
         self.consoles.install()
 
-    def by_path(self) -> dict[str, Callable[[str], None]]:
+    def by_path(self) -> dict[str, Callable[[str], object]]:
         return {
             "/new-account": self.new_account,
             "/verify-account": lambda _: setattr(self.account, "pending_verification", False),
@@ -29,6 +32,9 @@ class Controls:
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),
             "/console": self.set_console,
+            "/spread-launches": lambda _: setattr(self.launches, "spreads", True),
+            "/publish-image": publish_image,
+            "/watch-nodes": self.nodes.watch,
         }
 
     def new_account(self, options: str) -> None:

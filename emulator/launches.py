@@ -5,11 +5,12 @@ them, the group records another failed activity after every few DescribeAutoScal
 first launch always fails. It is retried after those requests, or once a client has read the failed activity."""
 
 import collections
+import contextlib
 import dataclasses
 import datetime
 import json
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from moto.autoscaling.models import FakeAutoScalingGroup, InstanceState, autoscaling_backends
@@ -17,6 +18,7 @@ from moto.autoscaling.responses import AutoScalingResponse
 from moto.core.responses import ActionResult
 from moto.ec2.models.launch_templates import LaunchTemplate
 from moto.ec2.utils import parse_user_data
+from moto.iam.models import iam_backends
 
 from .account import Account
 from .patching import around, operation_of
@@ -47,6 +49,29 @@ def template_of(group: Any) -> dict[str, str] | None:
     }
 
 
+def profile_of(group: Any, template: dict[str, Any]) -> dict[str, str] | None:
+    """Returns the instance profile that a launch template names, as DescribeInstances shows it."""
+    named = template.get("IamInstanceProfile") or {}
+    for profile in iam_backends[group.account_id]["aws"].instance_profiles.values():
+        if profile.name == named.get("Name") or profile.arn == named.get("Arn"):
+            return {"Arn": profile.arn, "Id": profile.id}
+    return None
+
+
+@contextlib.contextmanager
+def only_emptiest_subnet(group: Any) -> Iterator[None]:
+    """Leaves a group only the subnet that has the fewest of its instances, and of those the first by zone."""
+    before = group.vpc_zone_identifier, group.availability_zones
+    used = [state.instance.subnet_id for state in group.instance_states]
+    subnets = map(group.ec2_backend.get_subnet, group.vpc_zone_identifier.split(","))
+    subnet = min(subnets, key=lambda one: (used.count(one.id), one.availability_zone))
+    group.vpc_zone_identifier, group.availability_zones = subnet.id, [subnet.availability_zone]
+    try:
+        yield
+    finally:
+        group.vpc_zone_identifier, group.availability_zones = before
+
+
 @dataclasses.dataclass
 class Retry:
     polls_left: int = POLLS_BETWEEN_RETRIES
@@ -57,6 +82,7 @@ class Launches:
     def __init__(self, account: Account) -> None:
         self.account = account
         self.failure: str | None = None  # every launch fails with this message
+        self.spreads = False  # else all instances are in the first subnet, as in moto
         self.retries: dict[Any, Retry] = {}  # by group
         self.activities: dict[Any, collections.deque[dict[str, Any]]] = collections.defaultdict(
             lambda: collections.deque(maxlen=ACTIVITIES_KEPT)
@@ -121,7 +147,15 @@ class Launches:
     def install(self) -> None:
         @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
         def if_ec2_accepts(replace: Any, group: Any, count: int, tags: dict[str, str]) -> None:
-            self.launch(group, count, lambda allowed: replace(group, allowed, tags))
+            def start(allowed: int) -> None:
+                if not self.spreads:
+                    replace(group, allowed, tags)
+                    return
+                for _ in range(allowed):
+                    with only_emptiest_subnet(group):
+                        replace(group, 1, tags)
+
+            self.launch(group, count, start)
 
         @around(AutoScalingResponse, "describe_auto_scaling_groups")
         def counted(describe: Any, response: Any) -> Any:
@@ -181,5 +215,6 @@ def launch_from_versions() -> None:
             template.default_version_number = default
         for state in group.instance_states[before:]:
             state.launch_template = used
+            state.instance.iam_instance_profile = profile_of(group, template.get_version(used["Version"]).data)
 
     InstanceState.launch_template = None

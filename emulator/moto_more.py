@@ -4,10 +4,11 @@ import json
 
 from moto.autoscaling.models import AutoScalingBackend
 from moto.autoscaling.responses import AutoScalingResponse
+from moto.core import DEFAULT_ACCOUNT_ID
 from moto.core.responses import ActionResult, EmptyResult
 from moto.core.utils import utcnow
 from moto.ec2.exceptions import EC2ClientError
-from moto.ec2.models import EC2Backend
+from moto.ec2.models import EC2Backend, ec2_backends
 from moto.ec2.models.amis import Ami
 from moto.ec2.models.core import TaggedEC2Resource
 from moto.ec2.models.instances import Instance
@@ -19,6 +20,8 @@ from moto.efs.responses import EFSResponse
 from moto.moto_api._internal import mock_random
 from moto.rds import models as rds
 from moto.s3.models import FakeDeleteMarker
+
+from .tuning import REGION
 
 # With versioning suspended, moto calls dispose() on every version of a deleted key. A delete marker lacks that method.
 FakeDeleteMarker.dispose = lambda _: None
@@ -178,6 +181,15 @@ def date_images():
     EC2Backend._load_amis = with_one_date
 
 
+def publish_image(name):
+    """Adds a release of Flatcar under this name, newer than all others. Returns its id."""
+    backend = ec2_backends[DEFAULT_ACCOUNT_ID][REGION]
+    image = Ami(backend, random_id("ami"), name=name, owner_id="075585003325", public=True, architecture="x86_64",
+                virtualization_type="hvm", root_device_type="ebs", root_device_name="/dev/xvda")
+    backend.amis[image.id] = image
+    return image.id
+
+
 def fix_group_rules():
     """Makes a rule for another group return its description, and lets it change to a third group or to all
     protocols."""
@@ -243,3 +255,14 @@ def end_with_groups():
         delete(backend, group_name)
 
     AutoScalingBackend.delete_auto_scaling_group = unprotected
+
+
+def keep_subnet_groups():
+    """Keeps a DB subnet group when it is modified. moto forgets it."""
+    modify = rds.RDSBackend.modify_db_subnet_group
+
+    def kept(backend, name, description, subnets):
+        backend.subnet_groups[name] = modify(backend, name, description, subnets)
+        return backend.subnet_groups[name]
+
+    rds.RDSBackend.modify_db_subnet_group = kept

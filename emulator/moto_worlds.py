@@ -59,6 +59,7 @@ class World(ThreadedWSGIServer):
                 answer = [json.dumps(own(request.body.decode() or urllib.parse.unquote(environ["QUERY_STRING"]))).encode()]
             else:
                 answer = list(self.moto(environ, start_response, request))
+                self.controls.nodes.after(request)
             self.controls.after_request()
         if own:
             return answer
@@ -175,6 +176,7 @@ def main():
     moto_more.name_secrets_by_seed()
     moto_more.name_root_disks()
     moto_more.end_with_groups()
+    moto_more.keep_subnet_groups()
     moto_certificates.keep_server_certificates()
     moto_certificates.keep_instance_protocols()
     moto_certificates.validate_by_records()

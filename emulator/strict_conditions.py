@@ -354,11 +354,29 @@ def subnet_in_use(call):
     used += [one.subnet_id for one in ec2.all_instances() if one.state != "terminated"]
     used += [each for one in aws(call, "elb").load_balancers.values() for each in one.subnets]
     used += [one.subnet_id for one in aws(call, "efs").mount_targets_by_id.values()]
+    used += [each for one in aws(call, "rds").databases.values() for each in subnets_of_database(one)]
     return subnet if subnet in used else None
+
+
+def subnets_of_database(database):
+    """Returns the subnets in which a database has its interface."""
+    subnets = database.db_subnet_group._subnets if database.db_subnet_group else []
+    return [one.id for one in subnets if one.availability_zone == database.availability_zone][:1]
+
+
+def network_in_use(call):
+    """Finds a gateway or a security group of the VPC. moto itself looks for subnets and route tables."""
+    ec2, network = aws(call, "ec2"), call.asked["VpcId"]
+    has_gateway = any(one.vpc and one.vpc.id == network for one in ec2.internet_gateways.values())
+    has_group = any(one.name != "default" for one in ec2.groups.get(network, {}).values())
+    return network if has_gateway or has_group else None
 
 
 def public_addresses_left(call):
     network = call.asked["VpcId"]
+    gateways = [one for one in aws(call, "ec2").nat_gateways.values() if one.connectivity_type != "private"]
+    if any(one.vpc_id == network and one.state != "deleted" for one in gateways):
+        return network
     return next(
         (
             network
@@ -998,6 +1016,13 @@ def subnet_group_in_use(call):
     return any(one.db_subnet_group and one.db_subnet_group.name == name for one in aws(call, "rds").databases.values())
 
 
+def used_subnet_left_out(call):
+    name = call.asked["DBSubnetGroupName"].lower()
+    databases = [one for one in aws(call, "rds").databases.values() if one.db_subnet_group]
+    used = [each for one in databases if one.db_subnet_group.name == name for each in subnets_of_database(one)]
+    return next((subnet for subnet in used if subnet not in call.asked["SubnetIds"]), None)
+
+
 def no_such_group(path):
     return lambda call: next(
         (group for group in values(call, path) if not aws(call, "ec2").get_security_group_from_id(group)), None
@@ -1011,6 +1036,11 @@ def shrinks(call):
         and call.asked.get("AllocatedStorage") is not None
         and call.asked["AllocatedStorage"] < now.allocated_storage
     )
+
+
+def grows_too_little(call):
+    now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
+    return now and 10 * now.allocated_storage < 10 * call.asked.get("AllocatedStorage", 0) < 11 * now.allocated_storage
 
 
 def no_final_snapshot(call):

@@ -1,5 +1,5 @@
 variable "load_balancer_tls_policy" {
-  description = "AWS's security policy for port 443 of load balancers, such as ELBSecurityPolicy-TLS-1-2-2017-01. null uses AWS's default, which still accepts TLS 1.0."
+  description = "AWS's security policy for port 443 of load balancers, such as ELBSecurityPolicy-TLS-1-2-2017-01. null uses AWS's default, which still accepts TLS 1.0. Changes a running cluster: in place."
   type        = string
   default     = null
 

@@ -1,11 +1,11 @@
 variable "buckets_force_destroy" {
-  description = "Whether destroying a bucket deletes the objects in it. Otherwise a bucket that is not empty is kept."
+  description = "Whether destroying a bucket deletes the objects in it. Otherwise a bucket that is not empty is kept. Changes a running cluster: in place."
   type        = bool
   default     = false
 }
 
 variable "logs_days" {
-  description = "Days that logs are kept, in the logs bucket and of CloudTrail."
+  description = "Days that logs are kept, in the logs bucket and of CloudTrail. Changes a running cluster: in place."
   type        = number
   default     = 365
 

@@ -1,6 +1,6 @@
 # The same in every stack: what cluster.tfvars says about the cluster as a whole.
 variable "cluster_name" {
-  description = "Name of the cluster. All its resources have it in their names, so that clusters can share an account."
+  description = "Name of the cluster. All its resources have it in their names, so that clusters can share an account. Changes a running cluster: not at all, a change is refused."
   type        = string
 
   validation {
@@ -10,7 +10,7 @@ variable "cluster_name" {
 }
 
 variable "region" {
-  description = "AWS region that the cluster runs in, such as us-west-2."
+  description = "AWS region that the cluster runs in, such as us-west-2. Changes a running cluster: not at all, a change is refused."
   type        = string
 
   validation {
@@ -20,13 +20,13 @@ variable "region" {
 }
 
 variable "profile" {
-  description = "Profile of the AWS configuration files to use. null uses credentials from the environment."
+  description = "Profile of the AWS configuration files to use. null uses credentials from the environment. Changes a running cluster: not at all."
   type        = string
   default     = null
 }
 
 variable "allowed_account_ids" {
-  description = "Accounts that may be changed. With credentials of another account, nothing is changed. Empty allows every account."
+  description = "Accounts that may be changed. With credentials of another account, nothing is changed. Empty allows every account. Changes a running cluster: not at all."
   type        = list(string)
   default     = []
 
@@ -37,7 +37,7 @@ variable "allowed_account_ids" {
 }
 
 variable "internal_domain" {
-  description = "Domain of the names inside the VPC, such as harbor.internal."
+  description = "Domain of the names inside the VPC, such as harbor.internal. Changes a running cluster: with a roll."
   type        = string
   default     = "cluster.local"
 
@@ -50,7 +50,7 @@ variable "internal_domain" {
 }
 
 variable "tags" {
-  description = "Tags for all resources, in addition to Cluster and Stack."
+  description = "Tags for all resources, in addition to Cluster and Stack. Changes a running cluster: with a roll."
   type        = map(string)
   default     = {}
 
@@ -71,4 +71,12 @@ variable "tags" {
     ])
     error_message = "tags must have names of 1 to 128 characters and values of at most 256: letters, digits, spaces and _ . : / = + - @."
   }
+}
+
+# No stack uses it: terrace reads it.
+variable "protect_data" {
+  description = "Whether a plan that deletes or replaces a bucket, a database, the file system, etcd's group or the VPC needs -allow-data-loss next to -auto-approve. terrace new sets it. Changes a running cluster: not at all."
+  type        = bool
+  default     = false
+  nullable    = false
 }

@@ -1,5 +1,5 @@
 variable "domain" {
-  description = "Public domain, such as example.com. null: none, and names exist only in the VPC."
+  description = "Public domain, such as example.com. null: none, and names exist only in the VPC. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

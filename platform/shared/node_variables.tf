@@ -1,6 +1,6 @@
 # The same in the stacks of nodes: what cluster.tfvars says about nodes of every kind.
 variable "os" {
-  description = "What nodes run: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS, on instance types with NVMe disks)."
+  description = "What nodes run: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS, on instance types with NVMe disks). Changes a running cluster: with a roll."
   type        = string
   default     = "flatcar"
 
@@ -16,7 +16,7 @@ variable "os" {
 }
 
 variable "update_channel" {
-  description = "Channel for the image and the updates of nodes. Flatcar has stable, beta, alpha and lts, Fedora CoreOS stable, testing and next."
+  description = "Channel for the image and the updates of nodes. Flatcar has stable, beta, alpha and lts, Fedora CoreOS stable, testing and next. Changes a running cluster: with a roll."
   type        = string
   default     = "stable"
 
@@ -30,7 +30,7 @@ variable "update_channel" {
 }
 
 variable "image_id" {
-  description = "Image for new nodes. null: the newest of the channel, kept for image_days."
+  description = "Image for new nodes. null: the newest of the channel, kept for image_days. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -41,7 +41,7 @@ variable "image_id" {
 }
 
 variable "image_days" {
-  description = "Days after which new nodes get a newer image of the channel. Flatcar withdraws its images nine months after their release."
+  description = "Days after which new nodes get a newer image of the channel. Flatcar withdraws its images nine months after their release. Changes a running cluster: with a roll."
   type        = number
   default     = 60
 
@@ -52,7 +52,7 @@ variable "image_days" {
 }
 
 variable "ssh_public_key" {
-  description = "SSH public key for the user core, in OpenSSH format. null: the cluster's key (terrace keys create), if there is one."
+  description = "SSH public key for the user core, in OpenSSH format. null: the cluster's key (terrace keys create), if there is one. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -66,7 +66,7 @@ variable "ssh_public_key" {
 }
 
 variable "allow_ssh_cidr" {
-  description = "Addresses that may connect to the nodes by SSH, such as [\"203.0.113.7/32\"]. Empty closes it."
+  description = "Addresses that may connect to the nodes by SSH, such as [\"203.0.113.7/32\"]. Empty closes it. Changes a running cluster: in place."
   type        = list(string)
   default     = []
 
@@ -77,12 +77,12 @@ variable "allow_ssh_cidr" {
 
   validation {
     condition     = alltrue([for cidr in var.allow_ssh_cidr : try(cidrhost(cidr, 0) == split("/", cidr)[0], true)])
-    error_message = "allow_ssh_cidr must contain blocks that begin with their first address: ${join(", ", [for cidr in var.allow_ssh_cidr : try("${cidrhost(cidr, 0)}/${split("/", cidr)[1]}", cidr)])}."
+    error_message = "allow_ssh_cidr must contain blocks that begin with their first address: ${join(", ", [for cidr in var.allow_ssh_cidr : try(split("/", cidr)[1] < 8 ? "${split("/", cidr)[0]}/32" : "${cidrhost(cidr, 0)}/${split("/", cidr)[1]}", cidr)])}."
   }
 }
 
 variable "reboot_window" {
-  description = "When nodes may reboot into updates, one node of a role at a time: a start and a length such as \"05:30 3h\", with a day before it once a week (\"Sun 05:30 3h\"). Empty allows any time."
+  description = "When nodes may reboot into updates, one node of a role at a time: a start and a length such as \"05:30 3h\", with a day before it once a week (\"Sun 05:30 3h\"). Empty allows any time. Changes a running cluster: with a roll."
   type        = string
   default     = "05:30 3h"
 
@@ -107,7 +107,7 @@ variable "reboot_window" {
 }
 
 variable "time_zone" {
-  description = "Time zone of reboot_window, such as Europe/Berlin."
+  description = "Time zone of reboot_window, such as Europe/Berlin. Changes a running cluster: with a roll."
   type        = string
   default     = "UTC"
 
@@ -118,7 +118,7 @@ variable "time_zone" {
 }
 
 variable "flannel_network" {
-  description = "Network for containers, made by flannel, such as 10.1.0.0/16. It must not overlap vpc_cidr. null: no flannel."
+  description = "Network for containers, made by flannel, such as 10.1.0.0/16. It must not overlap vpc_cidr. null: no flannel. It can be turned on and off, but not changed to another block. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -133,7 +133,7 @@ variable "flannel_network" {
 }
 
 variable "os_version" {
-  description = "Release for new nodes, such as 4230.2.4 (Flatcar) or 41.20250105.3.0 (Fedora CoreOS). null: the newest of the channel."
+  description = "Release for new nodes, such as 4230.2.4 (Flatcar) or 41.20250105.3.0 (Fedora CoreOS). null: the newest of the channel. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -144,7 +144,7 @@ variable "os_version" {
 }
 
 variable "apps_repository" {
-  description = "Repository that nodes copy to /var/lib/apps: https://..., git@HOST:PATH with the deploy key in the SSM parameter /CLUSTER/apps/deploy-key, or s3://BUCKET/PREFIX/. null for none."
+  description = "Repository that nodes copy to /var/lib/apps: https://..., git@HOST:PATH with the deploy key in the SSM parameter /CLUSTER/apps/deploy-key, or s3://BUCKET/PREFIX/. null for none. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -158,7 +158,7 @@ variable "apps_repository" {
 }
 
 variable "apps_branch" {
-  description = "Branch of apps_repository."
+  description = "Branch of apps_repository. Changes a running cluster: with a roll."
   type        = string
   default     = "main"
 

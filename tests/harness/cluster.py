@@ -1,6 +1,7 @@
 """A cluster directory for the acceptance tests: `terrace new` and the few values that a test wants different."""
 import copy
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
@@ -53,6 +54,11 @@ class Cluster:
         other.directory = shutil.copytree(self.directory, pathlib.Path(other.folder.name, "harbor"))
         other.terrace = world.Terrace(other.directory, world.environment(endpoint))
         return other
+
+    def set(self, name, value):
+        """Gives a variable this value in cluster.tfvars, as it is written there."""
+        path = self.directory / "cluster.tfvars"
+        path.write_text(re.sub(rf"(?m)^{name} *=.*\n", "", path.read_text()) + f"{name} = {value}\n")
 
     def states(self):
         return world.in_states(self.directory)

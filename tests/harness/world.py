@@ -121,6 +121,18 @@ class Moto:
         """GetConsoleOutput returns these bytes."""
         ask(self.port, "/console", self.host, instance_id.encode() + b"=" + base64.b64encode(output))
 
+    def spread_launches(self):
+        """From now on a group launches each instance in its emptiest subnet."""
+        ask(self.port, "/spread-launches", self.host)
+
+    def publish_image(self, name):
+        """Adds a newer image of Flatcar, and returns its id."""
+        return json.loads(ask(self.port, f"/publish-image?{name}", self.host))
+
+    def watch_nodes(self):
+        """Returns the "changes" since the last call, the "losses" of running nodes, and what the "nodes" have now."""
+        return json.loads(ask(self.port, "/watch-nodes", self.host))
+
     def reset(self):
         ask(self.port, "/moto-api/reset", self.host)
 

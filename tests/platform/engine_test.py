@@ -183,12 +183,15 @@ class RefusedValuesTest(Folder):
 
     def test_ssh_from_everywhere(self):
         self.assert_refused("worker", "begin with their first address: 203.0.113.0/24, 10.0.0.1/32", allow_ssh_cidr='["203.0.113.7/24", "10.0.0.1/32"]')
+        self.assert_refused("worker", "begin with their first address: 10.0.0.0/32.", allow_ssh_cidr='["10.0.0.0/1"]')
         for cidr in ('["0.0.0.0/0"]', '["203.0.113.7"]', '["somewhere"]', '["2001:db8::1/128"]'):
             self.assert_refused("worker", "allow_ssh_cidr must contain IPv4 blocks, such as 203.0.113.7/32", allow_ssh_cidr=cidr)
 
     def test_networks_that_leave_no_room(self):
         for cidr in ("10.10.0.0/19", "10.0.0.0/8", "10.10.0.0", "fd00::/16x"):
             self.assert_refused("vpc", "vpc_cidr must be an IPv4 block from /16 to /18", vpc_cidr=cidr)
+        for cidr in ("127.0.0.0/16", "169.254.0.0/16", "230.1.0.0/16", "0.1.0.0/16"):
+            self.assert_refused("vpc", "AWS refuses these blocks", vpc_cidr=cidr)
         self.assert_refused("vpc", "zone_count must be 1, 2, 3 or 4", zone_count=5)
 
     def test_names_that_buckets_cannot_have(self):

@@ -30,6 +30,7 @@ class FilesTest(unittest.TestCase):
 
     def test_shared_files_are_the_same_in_every_stack(self):
         for name, stacks in {"versions.tf": STACKS, "providers.tf": STACKS, "cluster_variables.tf": STACKS,
+                             "ssh_addresses.tf": ["elb-ci", *NODE_STACKS],
                              "node_variables.tf": NODE_STACKS, "container_variables.tf": ["iam", *NODE_STACKS], "balancer_variables.tf": ["elb-ci", "elb-dockerhub"]}.items():
             targets = {(PLATFORM / "stacks" / stack / name).resolve() for stack in stacks}
             self.assertEqual(targets, {PLATFORM / "shared" / name})
@@ -55,6 +56,21 @@ class FilesTest(unittest.TestCase):
                 self.assertEqual(sorted(documented(folder, "Variables")), sorted(declared(folder, "variable")))
                 self.assertEqual(sorted(documented(folder, "Outputs")), sorted(declared(folder, "output")))
 
+    def test_readmes_say_what_a_change_does(self):
+        for stack in STACKS:
+            readme = (PLATFORM / "stacks" / stack / "README.md").read_text()
+            for name, body in declared(PLATFORM / "stacks" / stack, "variable").items():
+                with self.subTest(stack=stack, name=name):
+                    (sentence,) = re.findall(r'( Changes a running cluster: [^.]+\.)"\n', body)
+                    self.assertRegex(readme, rf"(?m)^\| `{name}` .*{re.escape(sentence)} \|$")
+
+    def test_a_variable_has_one_default_in_all_stacks(self):
+        defaults = {}
+        for stack in STACKS:
+            for name, body in declared(PLATFORM / "stacks" / stack, "variable").items():
+                default = re.findall(r"(?m)^  default += (.*)$", body)
+                self.assertEqual(defaults.setdefault(name, default), default, f"{name} in {stack}")
+
     def test_cluster_values_are_the_union_of_what_stacks_declare(self):
         text = (PLATFORM / "cluster" / "cluster.tfvars").read_text()
         named = re.findall(r"^(?:# )?([a-z_]+) +=", text, re.MULTILINE)
@@ -66,7 +82,8 @@ class FilesTest(unittest.TestCase):
         self.assertEqual(re.findall(r"^([a-z_]+) += (.+)$", text, re.MULTILINE),
                          [("cluster_name", '"@CLUSTER_NAME@"'), ("region", '"@REGION@"'),
                           ("allow_ssh_cidr", '"@ALLOW_SSH_CIDR@"'), ("internal_domain", '"@CLUSTER_NAME@.internal"'),
-                          ("container_network", '"@CONTAINER_NETWORK@"'), ("load_balancer_tls_policy", '"@TLS_POLICY@"')])
+                          ("container_network", '"@CONTAINER_NETWORK@"'), ("load_balancer_tls_policy", '"@TLS_POLICY@"'),
+                          ("protect_data", '"@PROTECT_DATA@"')])
 
 
 if __name__ == "__main__":

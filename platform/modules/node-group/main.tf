@@ -27,21 +27,6 @@ locals {
   }
 }
 
-locals {
-  networks = [
-    for name, cidr in { vpc_cidr = var.vpc_cidr, flannel_network = var.flannel_network, container_network = var.container_network } :
-    { name = name, cidr = cidr, first = split("/", cidr)[0], bits = tonumber(split("/", cidr)[1]) } if cidr != null
-  ]
-
-  # Two blocks overlap where they are the same once both are as large as the larger one.
-  overlapping = flatten([
-    for index, one in local.networks : [
-      for other in slice(local.networks, index + 1, length(local.networks)) : "${one.name} ${one.cidr} and ${other.name} ${other.cidr}"
-      if cidrhost("${one.first}/${min(one.bits, other.bits)}", 0) == cidrhost("${other.first}/${min(one.bits, other.bits)}", 0)
-    ]
-  ])
-}
-
 resource "aws_launch_template" "this" {
   name                   = local.name
   description            = "Nodes of ${local.name}"
@@ -91,8 +76,8 @@ resource "aws_launch_template" "this" {
 
   lifecycle {
     precondition {
-      condition     = length(local.overlapping) == 0
-      error_message = "Networks must not overlap: ${join("; ", local.overlapping)}. Change one of them in cluster.tfvars; vpc_cidr can't change once there is a VPC."
+      condition     = length(local.overlapping) == 0 || local.networks_are_applied
+      error_message = local.overlap_message
     }
 
     precondition {

@@ -1,7 +1,7 @@
 # One tier of the network: a subnet in each zone, all on one route table.
 locals {
   # A fixed quarter of the tier for each zone, so that a zone added later moves no subnet.
-  subnets = { for index, zone in var.zones : zone => cidrsubnet(var.cidr, 2, index) }
+  subnets = { for index, zone in var.zones : zone => cidrsubnet(var.cidr, 2, index) if zone != "" }
 }
 
 resource "aws_subnet" "this" {
@@ -12,9 +12,9 @@ resource "aws_subnet" "this" {
   cidr_block              = each.value
   map_public_ip_on_launch = var.public
 
-  tags = {
+  tags = merge(var.tags, {
     Name = "${var.name}-${each.key}"
-  }
+  })
 }
 
 resource "aws_route_table_association" "this" {

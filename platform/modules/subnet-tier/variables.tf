@@ -19,11 +19,11 @@ variable "cidr" {
 }
 
 variable "zones" {
-  description = "Availability zones, at most four; the position decides which quarter a zone gets."
+  description = "Availability zones, at most four; the position decides which quarter a zone gets. An empty name leaves its quarter unused."
   type        = list(string)
 
   validation {
-    condition     = length(var.zones) >= 1 && length(var.zones) <= 4
+    condition     = length(compact(var.zones)) >= 1 && length(var.zones) <= 4
     error_message = "A tier has room for one to four zones."
   }
 }
@@ -36,4 +36,10 @@ variable "public" {
 variable "route_table_id" {
   description = "Route table of every subnet of the tier."
   type        = string
+}
+
+variable "tags" {
+  description = "Tags of the subnets, in addition to Name."
+  type        = map(string)
+  default     = {}
 }

@@ -1,5 +1,5 @@
 variable "admiral_size" {
-  description = "Number of admiral nodes: minimum, desired and maximum."
+  description = "Number of admiral nodes: minimum, desired and maximum. Changes a running cluster: in place."
   type = object({
     min     = optional(number, 1)
     desired = optional(number, 1)
@@ -19,7 +19,7 @@ variable "admiral_size" {
 }
 
 variable "admiral_instance_type" {
-  description = "Instance type of the admiral nodes, x86-64."
+  description = "Instance type of the admiral nodes, x86-64. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.small"
 
@@ -35,7 +35,7 @@ variable "admiral_instance_type" {
 }
 
 variable "admiral_disk_gib" {
-  description = "Disks of each admiral node in GiB: root is the system's, docker the containers', data the services'."
+  description = "Disks of each admiral node in GiB: root is the system's, docker the containers', data the services'. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -55,7 +55,7 @@ variable "admiral_disk_gib" {
 }
 
 variable "admiral_load_balancers" {
-  description = "Load balancers that send requests to the admiral nodes: ci, dockerhub. Their stacks are created first."
+  description = "Load balancers that send requests to the admiral nodes: ci, dockerhub. Their stacks are created first. Changes a running cluster: in place."
   type        = list(string)
   default     = []
 

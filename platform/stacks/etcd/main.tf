@@ -66,6 +66,7 @@ module "nodes" {
   role                  = local.role
   vpc_id                = data.terraform_remote_state.vpc.outputs.vpc_id
   vpc_cidr              = data.terraform_remote_state.vpc.outputs.vpc_cidr
+  flannel_network       = var.flannel_network
   container_network     = var.container_network
   subnet_ids            = data.terraform_remote_state.vpc.outputs.subnet_ids["etcd"]
   instance_profile_name = data.terraform_remote_state.iam.outputs.instance_profile_names["etcd"]

@@ -1,5 +1,5 @@
 variable "etcd_size" {
-  description = "Members of the etcd cluster: an odd number."
+  description = "Members of the etcd cluster: an odd number. Changes a running cluster: in place."
   type        = number
   default     = 1
 
@@ -10,7 +10,7 @@ variable "etcd_size" {
 }
 
 variable "etcd_instance_type" {
-  description = "Instance type of the etcd nodes, x86-64."
+  description = "Instance type of the etcd nodes, x86-64. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.micro"
 
@@ -26,7 +26,7 @@ variable "etcd_instance_type" {
 }
 
 variable "etcd_disk_gib" {
-  description = "Disks of each etcd node in GiB: root is the system's, docker the containers', data etcd's."
+  description = "Disks of each etcd node in GiB: root is the system's, docker the containers', data etcd's. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -46,7 +46,7 @@ variable "etcd_disk_gib" {
 }
 
 variable "etcd_apps" {
-  description = "Whether etcd nodes also run the applications of apps_repository. Everybody who can change these is then root there, and can read the key of etcd's CA."
+  description = "Whether etcd nodes also run the applications of apps_repository. Everybody who can change these is then root there, and can read the key of etcd's CA. Changes a running cluster: with a roll."
   type        = bool
   default     = false
 }

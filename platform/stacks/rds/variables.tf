@@ -1,5 +1,5 @@
 variable "rds_instance_class" {
-  description = "Instance class of the databases."
+  description = "Instance class of the databases. RDS applies a change in the next maintenance window. Changes a running cluster: in place."
   type        = string
   default     = "db.t3.micro"
 
@@ -10,7 +10,7 @@ variable "rds_instance_class" {
 }
 
 variable "rds_storage_gib" {
-  description = "Storage of each database in GiB."
+  description = "Storage of each database in GiB. It can only grow, by at least 10 percent. RDS applies a change in the next maintenance window. Changes a running cluster: in place."
   type        = number
   default     = 20
 
@@ -21,7 +21,7 @@ variable "rds_storage_gib" {
 }
 
 variable "rds_backup_days" {
-  description = "Days that automated backups are kept. AWS's Free plan allows only 1."
+  description = "Days that automated backups are kept. AWS's Free plan allows only 1. Changes a running cluster: in place."
   type        = number
   default     = 7
 
@@ -32,7 +32,7 @@ variable "rds_backup_days" {
 }
 
 variable "rds_postgres_version" {
-  description = "Major version of a new PostgreSQL database. An existing one keeps its version."
+  description = "Major version of a new PostgreSQL database. An existing one keeps its version. Changes a running cluster: not at all."
   type        = string
   default     = "17"
 
@@ -43,7 +43,7 @@ variable "rds_postgres_version" {
 }
 
 variable "rds_mysql_version" {
-  description = "Major version of a new MySQL database. An existing one keeps its version."
+  description = "Major version of a new MySQL database. An existing one keeps its version. Changes a running cluster: not at all."
   type        = string
   default     = "8.4"
 
@@ -54,19 +54,19 @@ variable "rds_mysql_version" {
 }
 
 variable "rds_multi_az" {
-  description = "Whether each database has a standby in another zone."
+  description = "Whether each database has a standby in another zone. RDS applies a change in the next maintenance window. Changes a running cluster: in place."
   type        = bool
   default     = false
 }
 
 variable "rds_deletion_protection" {
-  description = "Whether AWS refuses to delete the databases. To destroy them, set it to false and apply first."
+  description = "Whether AWS refuses to delete the databases. To destroy them, set it to false and apply first. Changes a running cluster: in place."
   type        = bool
   default     = true
 }
 
 variable "rds_skip_final_snapshot" {
-  description = "Whether a database is destroyed without a final snapshot."
+  description = "Whether a database is destroyed without a final snapshot. Changes a running cluster: in place."
   type        = bool
   default     = false
 }

@@ -1,19 +1,29 @@
 # The network that the whole cluster lives in: one VPC, and a tier of subnets for each kind of resource.
 locals {
   stack = "vpc"
-  zones = slice(data.aws_availability_zones.available.names, 0, min(var.zone_count, length(data.aws_availability_zones.available.names)))
 
   # Each tier is the number-th 1/256 of the VPC: with the default vpc_cidr, 10.10.<number>.0/24.
   # Load balancers face the internet; databases have no route to it; nodes face it, or reach it through NAT.
-  nodes = var.topology == "private" ? "nat" : "public"
-
   tiers = {
-    etcd    = { number = 1, way = local.nodes }
-    admiral = { number = 2, way = local.nodes }
+    etcd    = { number = 1, way = "nodes" }
+    admiral = { number = 2, way = "nodes" }
     elb     = { number = 3, way = "public" }
     rds     = { number = 4, way = "private" }
-    worker  = { number = 5, way = local.nodes }
+    worker  = { number = 5, way = "nodes" }
   }
+  tier_cidrs = { for name, tier in local.tiers : name => cidrsubnet(var.vpc_cidr, 8, tier.number) }
+
+  # A subnet moves to a route table only when the table has its route to the internet.
+  tables_by_way = {
+    public  = aws_route.internet.route_table_id
+    private = aws_route_table.private.id
+    nodes   = local.has_nat ? one(aws_route.nat[*].route_table_id) : aws_route.internet.route_table_id
+  }
+
+  # Docker's bridge takes 172.17.0.0/16 on each node, and a swarm 172.18.0.0/16. Further networks take the blocks after
+  # those, and then 192.168.0.0/16.
+  in_dockers_bridges = can(regex("^172[.]1[78][.]", var.vpc_cidr))
+  in_dockers_pools   = can(regex("^(172[.](1[7-9]|2[0-9]|3[01])|192[.]168)[.]", var.vpc_cidr))
 
   route_tables = merge(
     { public = aws_route_table.public.id, private = aws_route_table.private.id },
@@ -23,12 +33,31 @@ locals {
 
 data "aws_region" "current" {}
 
-data "aws_availability_zones" "available" {
-  state = "available"
+# A VPC that already has such addresses gets only the warning below.
+data "aws_vpcs" "in_dockers_bridges" {
+  count = local.in_dockers_bridges ? 1 : 0
+
+  tags = {
+    Cluster = var.cluster_name
+  }
 
   filter {
-    name   = "zone-type"
-    values = ["availability-zone"]
+    name   = "cidr"
+    values = [var.vpc_cidr]
+  }
+
+  lifecycle {
+    postcondition {
+      condition     = length(self.ids) > 0
+      error_message = "vpc_cidr ${var.vpc_cidr} overlaps a bridge that Docker creates on each node, so nodes could not reach other subnets. Use another block, such as 10.10.0.0/16."
+    }
+  }
+}
+
+check "vpc_cidr" {
+  assert {
+    condition     = !local.in_dockers_pools
+    error_message = "vpc_cidr ${var.vpc_cidr} is among the blocks that Docker uses for the networks of a node. A node with such a network cannot reach other subnets. For a new cluster, use another block, such as 10.10.0.0/16."
   }
 }
 
@@ -76,7 +105,7 @@ resource "aws_route_table" "private" {
 # One gateway for all zones: it is cheaper than one for each zone. Losing its zone loses outbound traffic, not
 # the cluster.
 resource "aws_eip" "nat" {
-  count = var.topology == "private" ? 1 : 0
+  count = local.has_nat ? 1 : 0
 
   domain = "vpc"
 
@@ -88,7 +117,7 @@ resource "aws_eip" "nat" {
 }
 
 resource "aws_nat_gateway" "this" {
-  count = var.topology == "private" ? 1 : 0
+  count = local.has_nat ? 1 : 0
 
   allocation_id = aws_eip.nat[0].id
   subnet_id     = module.tier["elb"].subnet_ids[0]
@@ -101,7 +130,7 @@ resource "aws_nat_gateway" "this" {
 }
 
 resource "aws_route_table" "nat" {
-  count = var.topology == "private" ? 1 : 0
+  count = local.has_nat ? 1 : 0
 
   vpc_id = aws_vpc.this.id
 
@@ -111,7 +140,7 @@ resource "aws_route_table" "nat" {
 }
 
 resource "aws_route" "nat" {
-  count = var.topology == "private" ? 1 : 0
+  count = local.has_nat ? 1 : 0
 
   route_table_id         = aws_route_table.nat[0].id
   destination_cidr_block = "0.0.0.0/0"
@@ -136,8 +165,9 @@ module "tier" {
 
   name           = "${var.cluster_name}-${each.key}"
   vpc_id         = aws_vpc.this.id
-  cidr           = cidrsubnet(var.vpc_cidr, 8, each.value.number)
-  zones          = local.zones
-  public         = each.value.way == "public"
-  route_table_id = local.route_tables[each.value.way]
+  cidr           = local.tier_cidrs[each.key]
+  zones          = local.zone_by_position
+  public         = each.value.way == "public" || (each.value.way == "nodes" && var.topology == "public")
+  route_table_id = local.tables_by_way[each.value.way]
+  tags           = local.zone_tags
 }

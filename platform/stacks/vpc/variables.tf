@@ -1,5 +1,5 @@
 variable "vpc_cidr" {
-  description = "Addresses of the VPC. Each tier of subnets gets 1/256 of it, and each zone a quarter of that."
+  description = "Addresses of the VPC. Each tier of subnets gets 1/256 of it, and each zone a quarter of that. Changes a running cluster: not at all, a change is refused."
   type        = string
   default     = "10.10.0.0/16"
 
@@ -12,10 +12,15 @@ variable "vpc_cidr" {
     condition     = try(cidrhost(var.vpc_cidr, 0) == split("/", var.vpc_cidr)[0], true)
     error_message = "vpc_cidr must begin with its first address: ${try("${cidrhost(var.vpc_cidr, 0)}/${split("/", var.vpc_cidr)[1]}", "such as 10.10.0.0/16")}."
   }
+
+  validation {
+    condition     = !can(regex("^(0|127|169[.]254|22[4-9]|23[0-9])[.]", var.vpc_cidr))
+    error_message = "vpc_cidr must not be in 0.0.0.0/8, 127.0.0.0/8, 169.254.0.0/16 or 224.0.0.0/4: AWS refuses these blocks."
+  }
 }
 
 variable "zone_count" {
-  description = "Availability zones to spread each tier over, or as many as the region has."
+  description = "Availability zones to spread each tier over, or as many as the region has. A zone in which a node or a database runs cannot be removed. Changes a running cluster: in place."
   type        = number
   default     = 3
 
@@ -26,7 +31,7 @@ variable "zone_count" {
 }
 
 variable "topology" {
-  description = "public: nodes have public addresses. private: they have none, and reach the internet through a NAT gateway."
+  description = "public: nodes have public addresses. private: they have none, and reach the internet through a NAT gateway. Running nodes keep their addresses until terrace roll -all. Changes a running cluster: with a roll."
   type        = string
   default     = "public"
 

@@ -1,5 +1,5 @@
 variable "worker_size" {
-  description = "Number of workers: minimum, desired and maximum. With automatic = true the cluster changes it as the containers need."
+  description = "Number of workers: minimum, desired and maximum. With automatic = true the cluster changes it as the containers need. Changes a running cluster: in place."
   type = object({
     min       = optional(number, 1)
     desired   = optional(number, 1)
@@ -25,7 +25,7 @@ variable "worker_size" {
 }
 
 variable "worker_instance_type" {
-  description = "Instance type of the workers, x86-64."
+  description = "Instance type of the workers, x86-64. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.micro"
 
@@ -41,7 +41,7 @@ variable "worker_instance_type" {
 }
 
 variable "worker_disk_gib" {
-  description = "Disks of each worker in GiB: root is the system's, docker the containers', data the applications'."
+  description = "Disks of each worker in GiB: root is the system's, docker the containers', data the applications'. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -61,7 +61,7 @@ variable "worker_disk_gib" {
 }
 
 variable "worker_spot" {
-  description = "Spot instances for the workers: the instance types, how many workers are always on-demand, and the on-demand percentage of the others. null: none."
+  description = "Spot instances for the workers: the instance types, how many workers are always on-demand, and the on-demand percentage of the others. null: none. Changes a running cluster: with a roll."
   type = object({
     instance_types    = list(string)
     on_demand_base    = optional(number, 0)

@@ -858,6 +858,19 @@ class DataTest(unittest.TestCase):
                          [{"core_count": 4, "core_version": 1, "count": 16, "memory_size": 8192, "name": "Inferentia"}])
         self.assertIn("has no type with this name", self.refused('data "aws_ec2_instance_type" "none" { instance_type = "t99.micro" }'))
 
+    def test_ec2_instance_type_offerings(self):
+        found = self.apply("""
+            data "aws_ec2_instance_type_offerings" "old" {
+              location_type = "availability-zone"
+              filter {
+                name   = "instance-type"
+                values = ["t2.micro"]
+              }
+            }
+        """)["aws_ec2_instance_type_offerings.old"]
+        self.assertEqual(sorted(found["locations"]), ["us-west-2a", "us-west-2b", "us-west-2c"])
+        self.assertEqual(found["instance_types"], ["t2.micro"] * 3)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -216,6 +216,23 @@ class StrictTest(unittest.TestCase):
             {"Filters": [{"Name": "instance-id", "Values": ["i-12345678"] * 201}]},
         )
 
+    def test_networks_in_use(self):
+        ec2 = self.ec2
+        free, attached, guarded = (ec2.create_vpc(CidrBlock="10.3.0.0/16")["Vpc"]["VpcId"] for _ in range(3))
+        gateway = ec2.create_internet_gateway()["InternetGateway"]["InternetGatewayId"]
+        attachment = {"InternetGatewayId": gateway, "VpcId": attached}
+        ec2.attach_internet_gateway(**attachment)
+        self.group("guard", guarded)
+        self.rejects("DependencyViolation", ec2.delete_vpc, {"VpcId": free}, {"VpcId": attached}, {"VpcId": guarded})
+
+        subnet = ec2.create_subnet(VpcId=attached, CidrBlock="10.3.0.0/24")["Subnet"]["SubnetId"]
+        address = ec2.allocate_address(Domain="vpc")["AllocationId"]
+        nat = ec2.create_nat_gateway(SubnetId=subnet, AllocationId=address)["NatGateway"]["NatGatewayId"]
+        with self.assertRaisesRegex(ClientError, "DependencyViolation"):
+            ec2.detach_internet_gateway(**attachment)
+        ec2.delete_nat_gateway(NatGatewayId=nat)
+        ec2.detach_internet_gateway(**attachment)
+
     def test_endpoints_and_addresses(self):
         ec2 = self.ec2
         ec2.modify_vpc_attribute(VpcId=self.network, EnableDnsHostnames={"Value": True})
@@ -864,6 +881,13 @@ class StrictTest(unittest.TestCase):
             rds.modify_db_instance,
             {"DBInstanceIdentifier": "data", "AllocatedStorage": 30},
             {"AllocatedStorage": 19},
+            {"AllocatedStorage": 21},
+        )
+        self.rejects(
+            "InvalidParameterValue",
+            rds.modify_db_subnet_group,
+            {"DBSubnetGroupName": "two", "SubnetIds": self.subnets},
+            {"SubnetIds": self.subnets[1:]},
         )
         self.rejects(
             "InvalidDBSubnetGroupStateFault",

@@ -1,0 +1,1 @@
+../../shared/ssh_addresses.tf

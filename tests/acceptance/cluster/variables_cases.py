@@ -1,0 +1,87 @@
+"""The values that variables_test.py gives each variable of the platform. `check` takes only the first of each."""
+
+import dataclasses
+
+import world
+
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBTDCQGbXpxDvlOYcGBRFkBGRS6hHCgAkkIJMxHkqSw"
+NEWER_RELEASE = "4600.2.0"  # published after the cluster has started
+PROFILE = "operator"
+
+# The cluster that is edited has all stacks and these values. The others have their defaults.
+RUNNING = {
+    "etcd_size": "3",
+    "domain": '"example.com"',
+    "admiral_load_balancers": '["ci"]',
+    "apps_repository": '"https://git.example.com/apps"',
+    "ssh_public_key": f'"{KEY}U"',
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Edit:
+    value: str  # as in cluster.tfvars
+    refused: str = ""  # the edit must be refused, with this earlier value in the message
+    back_refused: str = ""  # the same for the way back
+    loses: str = ""  # a pattern of what the edit is meant to take from running nodes
+
+
+def values(*texts: str) -> list[Edit]:
+    return [Edit(text) for text in texts]
+
+
+DISKS = values("{ root = 20, data = 50 }", "{ docker = 30 }")
+TYPES = values('"m5.large"', '"t3.medium"')
+SWARM_PORTS = r"harbor-etcd lost (tcp|udp) port (2377|7946|9978) "
+
+CASES = {
+    "admiral_disk_gib": DISKS,
+    "admiral_instance_type": TYPES,
+    "admiral_load_balancers": values('["dockerhub"]', "[]", '["ci", "dockerhub"]'),
+    "admiral_size": values("{ min = 2, desired = 2, max = 3 }", "{ max = 4 }"),
+    "allow_ssh_cidr": values('["203.0.113.0/24", "192.0.2.1/32"]', "[]", '["198.51.100.7/32", "10.10.0.0/16"]'),
+    "allowed_account_ids": values(f'["{world.ACCOUNT}"]'),
+    "apps_branch": values('"release/2"'),
+    "apps_repository": values("null", f'"s3://{world.ACCOUNT}-harbor-config/apps/"'),
+    "buckets_force_destroy": values("true"),
+    "cluster_name": [Edit('"haven"', refused="harbor")],
+    "container_network": [Edit("null", loses=SWARM_PORTS), Edit('"10.200.0.0/14"', refused="10.240.0.0/13")],
+    "deployment_user": values("true"),
+    "domain": values('"example.org"', "null"),
+    "efs_backups": values("false"),
+    "etcd_apps": values("true"),
+    "etcd_disk_gib": DISKS,
+    "etcd_instance_type": TYPES,
+    "etcd_size": values("5", "1"),
+    "flannel_network": values('"10.1.0.0/16"'),
+    "image_days": values("0"),
+    "image_id": values('"ami-0f1a7ca4000000003"'),
+    "internal_domain": values('"haven.internal"'),
+    "load_balancer_tls_policy": values('"ELBSecurityPolicy-TLS-1-1-2017-01"', "null"),
+    "logs_days": values("30"),
+    "os": values('"fedora-coreos"'),
+    "os_version": values(f'"{NEWER_RELEASE}"'),
+    "profile": values(f'"{PROFILE}"'),
+    "protect_data": values("false"),
+    "rds_backup_days": values("1", "35"),
+    "rds_deletion_protection": values("false"),
+    "rds_instance_class": values('"db.t3.small"'),
+    "rds_multi_az": values("true"),
+    "rds_mysql_version": values('"8.0"'),
+    "rds_postgres_version": values('"16"', '"18"'),
+    "rds_skip_final_snapshot": values("true"),
+    "rds_storage_gib": [Edit("30", back_refused="30"), Edit("21", refused="20")],
+    "reboot_window": values('"Sun 01:00 2h"', '""'),
+    "region": [Edit('"us-east-2"', refused=world.REGION)],
+    "ssh_public_key": values(f'"{KEY}A"', "null"),
+    "tags": values('{ Owner = "platform team" }', '{ Name = "mine", Role = "mine" }'),
+    "time_zone": values('"Europe/Berlin"'),
+    "topology": values('"private"'),
+    "update_channel": values('"beta"', '"lts"'),
+    "vpc_cidr": [Edit('"10.20.0.0/16"', refused="10.10.0.0/16"), Edit('"10.10.0.0/17"', refused="10.10.0.0/16")],
+    "worker_disk_gib": DISKS,
+    "worker_instance_type": TYPES,
+    "worker_size": values("{ min = 2, desired = 3, max = 4 }", "{ max = 5, automatic = true }"),
+    "worker_spot": values('{ instance_types = ["t3.medium", "t3a.medium"], on_demand_base = 1 }'),
+    "zone_count": [Edit("4"), Edit("2", refused="3")],
+}
