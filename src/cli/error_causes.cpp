@@ -39,12 +39,27 @@ std::string general_cause(const std::string& text) {
   return {};
 }
 
+std::string general_cause(const Diagnostic& diagnostic) {
+  return diagnostic.severity == Severity::kError ? general_cause(diagnostic.summary + "\n" + diagnostic.detail) : "";
+}
+
 std::string cause_of(const Diagnostic& diagnostic) {
   static const RE2 kPlace("[^ ]+\\.tf(\\.json)?:[0-9,:-]+|(s3://|stacks/)[^ :]+|, RequestID: [^,]+");
+  if (std::string cause = general_cause(diagnostic); !cause.empty()) return cause;
   std::string text = diagnostic.summary + "\n" + diagnostic.detail;
-  if (std::string cause = general_cause(text); !cause.empty() && diagnostic.severity == Severity::kError) return cause;
   RE2::GlobalReplace(&text, kPlace, "");
   return text;
+}
+
+std::string unlock_command(const Diagnostic& diagnostic) {
+  static const RE2 kCommand("(terrace force-unlock [\\w-]+)");
+  return diagnostic.summary == "Error releasing the state lock" ? first_match(diagnostic.detail, kCommand) : "";
+}
+
+UnsavedState unsaved_state(const Diagnostic& diagnostic) {
+  if (diagnostic.summary != "Failed to persist state to backend") return UnsavedState::kNo;
+  if (diagnostic.detail.starts_with("The state was written to")) return UnsavedState::kInErroredFile;
+  return diagnostic.detail.find("was printed") == std::string::npos ? UnsavedState::kInJournal : UnsavedState::kPrinted;
 }
 
 std::string missing_permission(const std::string& text) {

@@ -9,9 +9,11 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/generated_configuration.h"
+#include "cli/commands/saved_plans.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
+#include "cli/run/cluster_plan.h"
 #include "cli/run/each_stack.h"
 #include "cli/run/edit_checks.h"
 #include "cli/run/own_process.h"
@@ -98,6 +100,12 @@ class RootRun {
     if (!bytes) {
       return fail("Failed to load plan file",
                   bytes.error().message + ". Give the path of a plan file that was created by \"terrace plan -out\".");
+    }
+    if (is_cluster_plan(*bytes)) {
+      return fail("The plan is for a cluster, not for one stack",
+                  fmt::format("{} has the plans of a cluster's stacks. Nothing was changed. Apply it in the cluster "
+                              "directory, which has cluster.tfvars.",
+                              path));
     }
     Checked<plan::SavedPlan> saved =
         plan::decode_plan(*bytes, path, registry_, providers_.effects(working_directory()).prepare_providers);
@@ -282,13 +290,16 @@ int apply_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("apply [options] [PLAN]",
               "Creates or updates infrastructure according to the configuration or to a saved plan. Shows the plan and "
-              "asks for approval first. In a cluster directory: apply [options] [STACK...|all].");
+              "asks for approval first. In a cluster directory: apply [options] [STACK...|all|PLAN].");
   run.add_to(flags, true, true);
   run.add_data_loss_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
-  if (is_cluster_directory(context)) return apply_stacks(context, run, rest);
+  if (is_cluster_directory(context)) {
+    const bool is_saved = rest.size() == 1 && names_file(context, rest[0]);
+    return is_saved ? apply_cluster_plan(context, run, rest[0]) : apply_stacks(context, run, rest);
+  }
   if (rest.size() > 1)
     return context.fail("Too many command line arguments", "Expected at most one positional argument: a plan file.");
   if (rest.size() == 1) return RootRun(context, run).apply_file(rest[0]);

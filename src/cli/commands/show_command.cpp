@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/saved_plans.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
+#include "cli/run/cluster_plan.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/root_state.h"
@@ -20,12 +22,14 @@ namespace terrace::cli {
 
 int show_command(Context& context, const Arguments& arguments) {
   bool json = false;
-  Flags flags("show [options] [PATH]",
-              "Shows the current state, a state file or a saved plan. In a cluster directory: show [STACK...|all].");
+  Flags flags(
+      "show [options] [PATH]",
+      "Shows the current state, a state file or a saved plan. In a cluster directory: show [STACK...|all|PATH].");
   flags.boolean("json", &json, "As JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (is_cluster_directory(context)) return show_stacks(context, json, rest);
+  if (is_cluster_directory(context) && (rest.size() != 1 || !names_file(context, rest[0])))
+    return show_stacks(context, json, rest);
   Providers providers(context, nullptr);
   schema::ProviderRegistry& registry = providers.registry(working_directory());
   const std::string path = rest.empty() ? std::string() : rest[0];
@@ -33,6 +37,7 @@ int show_command(Context& context, const Arguments& arguments) {
     Result<std::string, FileError> bytes = context.files.read(path);
     if (!bytes)
       return context.fail("Failed to load plan", fmt::format("Couldn't load the file: {}.", bytes.error().message));
+    if (is_cluster_plan(*bytes)) return show_cluster_plan(context, *bytes, path, json);
     if (plan::is_plan_file(*bytes)) {
       Checked<plan::SavedPlan> saved =
           plan::decode_plan(*bytes, path, registry, providers.effects(working_directory()).prepare_providers);

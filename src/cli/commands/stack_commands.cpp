@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/shell.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/saved_plans.h"
 #include "cli/run/cluster_directory.h"
+#include "cli/run/cluster_plan.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/health_wait.h"
 #include "cli/run/local_files.h"
@@ -24,27 +27,31 @@ namespace terrace::cli {
 
 bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names) {
-  if (!run.find(names, flags.destroy)) return false;
-  const Diagnostics& unused = access.values().unused;
-  if (unused.has_errors() || !flags.json) context.show(unused);
-  if (unused.has_errors()) return false;
-  if (!flags.json) {  // the plans report invalid values, as JSON lines
-    std::vector<SourceFilePtr> sources;
-    const Diagnostics diagnostics = cluster::check_values(context.files, access.stacks(), run.selected(),
-                                                          context.environment.all(), flags.variables, sources);
-    context.show(diagnostics);
-    if (diagnostics.has_errors()) return false;
+  for (const std::string& name : names) {
+    const Result<std::string, FileError> bytes = names_file(context, name) ? context.files.read(name) : std::string();
+    if (bytes && is_cluster_plan(*bytes))
+      return context.refuse("A plan file is not a stack",
+                            fmt::format("A saved plan names its stacks itself. To apply it, run:\n\n  terrace apply {}",
+                                        shell_word(name)));
   }
+  if (!run.find(names, flags.destroy) || show_refusal(context, flags, access.values().unused)) return false;
+  std::vector<SourceFilePtr> sources;
+  if (show_refusal(context, flags,
+                   cluster::check_values(context.files, access.stacks(), run.selected(), context.environment.all(),
+                                         flags.variables, sources)))
+    return false;
+  if (flags.saved != nullptr && !run.fits_saved_plan()) return false;
   return check_state_places(context, access, flags, run.selected()) &&
          check_local_files(context, access, flags, run.selected());
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
   Signals signals(context);
-  if (!flags.out.empty())
-    return context.fail("Cannot save a plan of several stacks",
-                        "-out works on one stack. For example: terrace -chdir=stacks/NAME plan "
-                        "-var-file=../../cluster.tfvars -out=tfplan");
+  if (flags.out == "all" || (!flags.out.empty() && has_configuration(context, "stacks/" + flags.out)))
+    return context.fail("Invalid value for -out",
+                        fmt::format("\"terrace apply {0}\" would mean the stacks, not the plan. Choose another name, "
+                                    "such as {0}.tfplan.",
+                                    flags.out));
   ClusterAccess access(context);
   ClusterRun run(context, access, flags);
   if (!choose_stacks(context, access, run, flags, names)) return 1;
@@ -52,6 +59,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
   if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;
+  if (code == 0 && !flags.out.empty() && !run.save(names)) code = 1;
   if (code == 0) run.show_data_loss();
   run.close();
   if (code != 0) return code;
@@ -77,7 +85,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   int code = run.show_plans(listing);
   if (code == 0 && run.has_changes() && (!run.makes_nothing_twice() || !run.show_node_changes() || !run.approved()))
     code = 1;
-  const bool applies = code == 0 && (run.has_changes() || listing == Listing::kFull);
+  const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
   if (applies) code = run.apply(signals);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};

@@ -41,30 +41,58 @@ std::string one_line(const nlohmann::json& value) {
   return text;
 }
 
+const Diagnostic* first_error_of(const Diagnostics& diagnostics) {
+  const auto first = std::ranges::find(diagnostics.items(), Severity::kError, &Diagnostic::severity);
+  return first == diagnostics.items().end() ? nullptr : &*first;
+}
+
 }  // namespace
 
 std::string first_error(const Diagnostics& diagnostics) {
-  const Diagnostic* first = nullptr;
-  int more = -1;
-  for (const Diagnostic& each : diagnostics.items()) {
-    if (each.severity != Severity::kError) continue;
-    if (first == nullptr) first = &each;
-    ++more;
-  }
+  const Diagnostic* first = first_error_of(diagnostics);
   if (first == nullptr) return {};
-  std::string text = first->summary;
-  const std::string& cause = first->brief.empty() ? first->detail : first->brief;
-  const std::string detail = cause.substr(0, cause.find('\n'));
-  // A long summary, such as that of an AWS error, already fills the line.
-  if (!detail.empty() && text.size() < kShortSummary) text += ": " + detail;
+  const bool is_request = first->code == Code::kRequestFailed;
+  std::string text = brief_error(is_request && !first->brief.empty() ? first->brief : first->summary);
+  const std::string detail = brief_error(first->brief.empty() ? first->detail : first->brief);
+  // A long summary already fills the line.
+  if (!is_request && !detail.empty() && text.size() < kShortSummary) text += ": " + detail.substr(0, detail.find(". "));
+  const std::string cause = general_cause(*first);
+  const auto more = std::ranges::count_if(diagnostics.items(), [&](const Diagnostic& each) {
+    return each.severity == Severity::kError && &each != first && unsaved_state(each) == UnsavedState::kNo &&
+           (cause.empty() || general_cause(each) != cause);
+  });
   if (more > 0) text += fmt::format(" (and {} more error{})", more, more == 1 ? "" : "s");
   return text;
 }
 
-std::string ClusterRun::heading(const std::string& name) const {
+std::string stack_heading(const Context& context, const std::string& name) {
   std::string line = "──── " + name + " ";
-  for (int i = static_cast<int>(name.size()) + 6; i < std::min(context_.terminal.width(), 100); ++i) line += "─";
-  return line;
+  for (int i = static_cast<int>(name.size()) + 6; i < std::min(context.terminal.width(), 100); ++i) line += "─";
+  return context.style("\n[bold]") + line + context.style("[reset]") + "\n";
+}
+
+std::string total_text(const Context& context, const cluster::Plans& plans) {
+  plan::Counts total;
+  std::size_t changed = 0;
+  for (const auto& [name, plan] : plans) {
+    const plan::Counts counts = plan::count_changes(*plan);
+    total.create += counts.create;
+    total.update += counts.update;
+    total.destroy += counts.destroy;
+    changed += plan::has_changes(*plan) ? 1 : 0;
+  }
+  return context.style("\n[bold]Total of all stacks:[reset] ") +
+         fmt::format("{} to add, {} to change, {} to destroy, in {} of {} stacks.\n", total.create, total.update,
+                     total.destroy, changed, plans.size());
+}
+
+bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics) {
+  if (diagnostics.has_errors() && (flags.json || context.json_file)) {
+    print_json_version(context);
+    make_json_view(context)->diagnostics(diagnostics);
+  }
+  if (!flags.json) context.show(diagnostics);
+  return diagnostics.has_errors();
 }
 
 std::size_t ClusterRun::changed_stacks() const {
@@ -73,107 +101,108 @@ std::size_t ClusterRun::changed_stacks() const {
   return changed;
 }
 
-void ClusterRun::show_errors(const std::string& name, std::map<std::string, std::string>& seen) {
-  const StackRun& run = *runs_.at(name);
-  Diagnostics shown;
-  std::map<std::string, int> repeated;  // counts by the first stack that had the error
-  for (const Diagnostic& each : run.diagnostics.items()) {
-    const auto [before, is_new] = seen.try_emplace(cause_of(each), name);
-    if (is_new || before->second == name)
-      shown.add(each);
-    else if (each.severity == Severity::kError)
-      ++repeated[before->second];
-  }
-  context_.show(shown, access_.stacks().at(name).directory);
-  for (const auto& [stack, count] : repeated)
-    context_.print(fmt::format("{} as in {}.\n", count == 1 ? "Same error" : "Same errors", stack));
-}
-
-// Repeats the errors at the end of a failed run, because they may be thousands of lines above.
+// Repeats the causes at the end of a failed run, because they may be thousands of lines above.
 void ClusterRun::show_failures() const {
-  std::size_t widest = 0, failed = 0;
-  for (const std::string& name : selected_) {
-    failed += runs_.at(name)->failed ? 1 : 0;
-    if (runs_.at(name)->failed) widest = std::max(widest, name.size());
-  }
-  context_.print(context_.style("\n[bold]") +
-                 fmt::format("{} of {} stacks could not be planned:", failed, selected_.size()) +
-                 context_.style("[reset]") + "\n");
-  context_.show(access_.other_profile());
-  std::map<std::string, std::string> seen;
+  struct Row {
+    std::string cause, stacks, error;
+  };
+  std::vector<Row> rows;
+  std::vector<std::string> blocked;
+  std::size_t failed = 0, widest = 0;
   for (const std::string& name : selected_) {
     const StackRun& run = *runs_.at(name);
     if (!run.failed) continue;
-    const std::string error = first_error(run.diagnostics);
-    const auto [first, is_new] = seen.try_emplace(error, name);
-    context_.print(fmt::format("  {:<{}}  {}\n", name, widest,
-                               !run.needs_failed.empty() ? "depends on " + run.needs_failed
-                               : is_new                  ? error
-                                                         : "same error as " + first->second));
+    ++failed;
+    if (!run.needs_failed.empty()) {
+      blocked.push_back(name);
+      continue;
+    }
+    const std::string cause = cause_of(*first_error_of(run.diagnostics));
+    auto row = std::ranges::find(rows, cause, &Row::cause);
+    if (row == rows.end())
+      row = rows.insert(row, {cause, name, first_error(run.diagnostics)});
+    else
+      row->stacks += ", " + name;
+    widest = std::max(widest, row->stacks.size());
   }
+  context_.show_once(access_.other_profile());
+  context_.print("\n" + errors_.permissions_text() + errors_.unsaved_text());
+  if (!blocked.empty())
+    context_.print(fmt::format("Not planned, because a stack that they depend on failed: {}.\n", joined(blocked)));
+  context_.print(context_.style("[bold]") +
+                 fmt::format("{} of {} stacks could not be planned:", failed, selected_.size()) +
+                 context_.style("[reset]") + "\n");
+  for (const Row& row : rows) context_.print(fmt::format("  {:<{}}  {}\n", row.stacks, widest, visible(row.error)));
+}
+
+// Returns whether a plan failed.
+bool ClusterRun::show_json_plans() {
+  bool failed = false;
+  for (const std::string& name : access_.stacks().order()) {
+    if (!runs_.contains(name)) continue;
+    StackRun& run = *runs_.at(name);
+    if (run.made || empty_.contains(name))
+      run.view->planned(run.operation->run().plan(), registry(name), run.diagnostics.has_errors());
+    run.view->diagnostics(run.diagnostics);
+    failed = failed || run.failed;
+  }
+  return failed;
+}
+
+void ClusterRun::show_plan(const std::string& name, Listing listing) {
+  const StackRun& run = *runs_.at(name);
+  if (!run.needs_failed.empty()) return;
+  // What could be planned without the network or a permission tells nothing.
+  const bool has_plan = run.made && (!run.failed || general_cause(*first_error_of(run.diagnostics)).empty());
+  const bool changes = has_plan && plan::has_changes(run.operation->run().plan());
+  const Diagnostics unseen = errors_.add(name, run.diagnostics);
+  if (changes || unseen.has_errors() || (listing == Listing::kFull && !run.failed))
+    context_.print(stack_heading(context_, name));
+  if (changes) {
+    const plan::Plan& plan = run.operation->run().plan();
+    const bool color = context_.terminal.color();
+    context_.print(listing == Listing::kFull ? plan_text(plan, registry(name), color, context_.terminal.width())
+                                             : plan_listing(plan, color));
+  } else if (listing == Listing::kFull && !run.failed) {
+    context_.print("No changes.\n");
+  }
+  context_.show(unseen, access_.stacks().at(name).directory);
+}
+
+std::string ClusterRun::no_changes_text() const {
+  if (!flags_.unchanged.empty()) return flags_.unchanged;
+  const std::string start = context_.style("\n[bold][green]No changes.[reset][bold] ");
+  const std::string end = ".\n" + context_.style("[reset]");
+  if (selected_.empty()) {
+    const std::string stacks = joined({empty_.begin(), empty_.end()});
+    return fmt::format("{}There is nothing to {}: {}{}", start, flags_.destroy ? "destroy" : "refresh",
+                       empty_.size() == access_.stacks().order().size() ? "the states of all stacks are empty"
+                       : empty_.size() == 1                             ? "the state of " + stacks + " is empty"
+                                                                        : "the states of " + stacks + " are empty",
+                       end);
+  }
+  if (flags_.destroy) return start + "There is nothing to destroy" + end;
+  if (flags_.refresh_only) return start + "Your infrastructure still matches the state of " + joined(selected_) + end;
+  return start + "Your infrastructure matches the configuration of " +
+         (selected_.size() == 1 ? selected_.front() : fmt::format("all {} stacks", selected_.size())) + end;
 }
 
 int ClusterRun::show_plans(Listing listing) {
   if (interrupted_) return 1;
   if (refusal_.has_errors()) {
-    tell(selected_.front(), refusal_);
+    tell(first_stack(), refusal_);
     return 1;
   }
-  bool failed = false;
   if (flags_.json || context_.json_file) {
-    for (const std::string& name : selected_) {
-      StackRun& run = *runs_.at(name);
-      if (run.operation && run.made)
-        run.view->planned(run.operation->run().plan(), registry(name), run.diagnostics.has_errors());
-      run.view->diagnostics(run.diagnostics);
-      failed = failed || run.failed;
-    }
+    const bool failed = show_json_plans();
     if (flags_.json) return failed ? 1 : 0;
   }
-  plan::Counts total;
-  std::map<std::string, std::string> seen;  // the first stack that had each error, by its cause
-  bool color = context_.terminal.color();
-  for (const std::string& name : selected_) {
-    StackRun& run = *runs_.at(name);
-    bool has_plan = run.operation && run.made && run.needs_failed.empty();
-    bool changes = has_plan && plan::has_changes(run.operation->run().plan());
-    if (listing == Listing::kFull || changes || run.failed)
-      context_.print(context_.style("\n[bold]") + heading(name) + context_.style("[reset]") + "\n");
-    if (has_plan) {
-      const plan::Plan& plan = run.operation->run().plan();
-      plan::Counts counts = plan::count_changes(plan);
-      if (changes) {
-        context_.print(listing == Listing::kFull ? plan_text(plan, registry(name), color, context_.terminal.width())
-                                                 : plan_listing(plan, color));
-      } else if (!run.failed && listing == Listing::kFull) {
-        context_.print("No changes.\n");
-      }
-      total.create += counts.create;
-      total.update += counts.update;
-      total.destroy += counts.destroy;
-    }
-    if (run.needs_failed.empty())
-      show_errors(name, seen);
-    else
-      context_.print(fmt::format("Not planned: it depends on {}, which could not be planned.\n", run.needs_failed));
-    failed = failed || run.failed;
-  }
-  std::size_t changed = changed_stacks();
-  if (!failed && changed == 0 && !flags_.unchanged.empty()) {
-    context_.print(flags_.unchanged);
-  } else if (!failed && changed == 0) {
-    context_.print(
-        context_.style("\n[bold][green]No changes.[reset][bold] Your infrastructure matches the configuration of ") +
-        (selected_.size() == 1 ? selected_.front() + ".\n" : fmt::format("all {} stacks.\n", selected_.size())) +
-        context_.style("[reset]"));
-  } else {
-    context_.print(context_.style("\n[bold]Total of all stacks:[reset] ") +
-                   fmt::format("{} to add, {} to change, {} to destroy, in {} of {} stacks.\n", total.create,
-                               total.update, total.destroy, changed, selected_.size()));
-  }
-  if (changed > 0) show_costs();
+  for (const std::string& name : selected_) show_plan(name, listing);
+  const bool failed = plans().size() < selected_.size();
+  if (!failed) context_.print(has_changes() ? total_text(context_, plans()) : no_changes_text());
+  if (!failed && has_changes()) show_costs();
   // Repeat these warnings, which were printed before the plans.
-  if (!access_.values().unused.empty() && (failed || changed > 0)) context_.show(access_.values().unused);
+  if (failed || has_changes()) context_.show(access_.values().unused);
   if (failed) show_failures();
   return failed ? 1 : 0;
 }
@@ -198,7 +227,7 @@ bool ClusterRun::show_node_changes() {
 }
 
 void ClusterRun::show_data_loss() {
-  tell(selected_.front(), data_loss_warning(plans()));
+  tell(first_stack(), data_loss_warning(plans()));
 }
 
 bool ClusterRun::write_page(const std::string& path) {
@@ -217,7 +246,7 @@ bool ClusterRun::write_page(const std::string& path) {
 bool ClusterRun::approved() {
   if (!flags_.auto_approve && (!flags_.input || flags_.json)) {
     tell_error(
-        selected_.front(), "Approval required",
+        first_stack(), "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false"));
     return false;
@@ -225,7 +254,7 @@ bool ClusterRun::approved() {
   if (!data_loss_warning(plans()).empty()) {
     Diagnostics diagnostics;
     const bool is_approved = approve_data_loss(context_, access_, plans(), flags_, diagnostics);
-    tell(selected_.front(), diagnostics);
+    tell(first_stack(), diagnostics);
     return is_approved;
   }
   if (flags_.auto_approve) return true;
@@ -257,7 +286,7 @@ bool ClusterRun::approved() {
 }
 
 void ClusterRun::show_remaining() {
-  if (selected_.size() < access_.stacks().order().size() || !access_.connect()) return;
+  if (runs_.size() < access_.stacks().order().size() || !access_.connect()) return;
   std::string text;
   std::string parameter = fmt::format("/{}/etcd/ca", access_.values().name);
   const Result<std::optional<std::string>, aws::ApiError> ca =
@@ -292,7 +321,18 @@ void ClusterRun::show_addresses() const {
                  (nodes.empty() ? "" : fmt::format("  terrace ssh {:<9} opens a shell on a node\n", nodes)));
 }
 
+void ClusterRun::show_how_to_continue() const {
+  const std::string unsaved = errors_.unsaved_text();
+  const bool was_interrupted = context_.signals != nullptr && context_.signals->interrupt.requested;
+  context_.print(fmt::format(
+      "\n{}{}{} {} to continue.\n", errors_.permissions_text(),
+      unsaved.empty() ? "All changes made so far are saved in the states. " : unsaved,
+      was_interrupted && unsaved.empty() ? "Run" : "Fix the problem and run",
+      flags_.saved == nullptr ? "the same command again" : "\"terrace plan\" with -out again, and apply the new plan"));
+}
+
 int ClusterRun::summarize() {
+  close();  // its errors come before the last lines
   if (flags_.json)
     return std::any_of(runs_.begin(), runs_.end(), [](const auto& run) { return run.second->not_applied; });
   std::vector<std::string> order = selected_;
@@ -312,14 +352,12 @@ int ClusterRun::summarize() {
   for (const std::string& name : order) widest = std::max(widest, name.size());
   for (const std::string& name : order) {
     const StackRun& run = *runs_.at(name);
-    context_.print(fmt::format("  {} {:<{}}  {}\n", run.not_applied ? "!" : "·", name, widest, run.outcome));
+    context_.print(fmt::format("  {} {:<{}}  {}\n", run.not_applied ? "!" : "·", name, widest, visible(run.outcome)));
   }
   if (!failed && flags_.destroy) show_remaining();
   if (!failed && !flags_.destroy && added > 0) show_addresses();
   if (!failed) return 0;
-  context_.print(
-      "\nAll changes made so far are saved in the states. Fix the problem and run the same command again to "
-      "continue.\n");
+  show_how_to_continue();
   return 1;
 }
 

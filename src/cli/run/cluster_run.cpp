@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "cli/run/edit_checks.h"
 #include "cli/run/own_process.h"
 #include "cli/run/stack_run.h"
@@ -31,7 +32,13 @@ lang::Value without_nulls(const lang::Value& outputs) {
 }  // namespace
 
 ClusterRun::ClusterRun(Context& context, ClusterAccess& access, RunFlags flags)
-    : context_(context), access_(access), flags_(std::move(flags)), providers_(context, this, &access.aws_access()) {
+    : context_(context),
+      access_(access),
+      flags_(std::move(flags)),
+      inputs_(context.files, working_directory(), apply::InputFiles::Use::kRecord),
+      providers_(context, this, &access.aws_access(), &inputs_),
+      errors_(context.shown_once) {
+  if (flags_.plan_time_s == 0) flags_.plan_time_s = whole_seconds(context.clock.wall());
   flags_.input = flags_.input && may_ask(context);
 }
 
@@ -68,11 +75,14 @@ void ClusterRun::plan(const char* operation) {
   else
     interrupted_ = !context_.signals->run(plan_all(operation));
   planning_.reset();
-  check_edits();
+  if (interrupted_) return;
+  std::erase_if(selected_, [this](const std::string& name) { return empty_.contains(name); });
+  if (flags_.saved != nullptr) refusal_ = compare_with_saved_plan();
+  if (!refusal_.has_errors()) check_edits();
 }
 
 void ClusterRun::check_edits() {
-  if (interrupted_ || flags_.destroy || flags_.refresh_only) return;
+  if (flags_.destroy || flags_.refresh_only) return;
   Checked<cluster::StackOrders> orders = order_edits(context_, access_, plans(), selected_);
   refusal_ = std::move(orders.diagnostics);
   for (auto& [name, order] : orders.value) runs_.at(name)->order = std::move(order);
@@ -118,7 +128,7 @@ RunView* ClusterRun::view_of(const std::string& name) const {
 
 void ClusterRun::tell(const std::string& name, const Diagnostics& diagnostics) {
   if (RunView* view = view_of(name)) view->diagnostics(diagnostics);
-  if (!flags_.json) context_.show(diagnostics, access_.stacks().at(name).directory);
+  if (!flags_.json) context_.show(errors_.add(name, diagnostics), access_.stacks().at(name).directory);
 }
 
 void ClusterRun::tell_error(const std::string& name, std::string summary, std::string detail) {
@@ -139,7 +149,7 @@ const Diagnostics& ClusterRun::plan_errors(const std::string& name) const {
 bool ClusterRun::makes_nothing_twice() {
   Diagnostics diagnostics;
   const bool is_safe = creates_no_duplicates(context_, access_, plans(), diagnostics);
-  tell(selected_.front(), diagnostics);
+  tell(first_stack(), diagnostics);
   return is_safe;
 }
 
@@ -147,10 +157,11 @@ void ClusterRun::close() {
   const bool was_ended = context_.signals != nullptr && context_.signals->interrupt.requested;
   if (!interrupted_ && (!was_ended || context_.signals->is_changing)) {
     context_.loop.run(close_all());
-    return;
+  } else {
+    (void)run_within(context_.loop, kUnlockingTime, close_all());
+    context_.loop.drop_tasks();
   }
-  (void)run_within(context_.loop, kUnlockingTime, close_all());
-  context_.loop.drop_tasks();
+  if (const std::string locks = errors_.take_locks_text(); !locks.empty()) context_.print("\n" + locks);
 }
 
 Task<bool> ClusterRun::close_all() {
@@ -193,15 +204,18 @@ Task<void> ClusterRun::plan_one(std::string name, std::string operation) {
   run.made = false;
   run.needs_failed.clear();
   RunFlags flags = flags_;
-  flags.variables.insert(flags.variables.begin(),
-                         {config::VariableOption::Kind::kFile, join_path(working_directory(), cluster::kValuesFile)});
+  flags.variables.insert(flags.variables.begin(), {config::VariableOption::Kind::kFile, cluster::kValuesFile});
+  for (config::VariableOption& option : flags.variables) {
+    if (option.kind == config::VariableOption::Kind::kFile) option.text = join_path(working_directory(), option.text);
+  }
   const std::string& directory = access_.stacks().at(name).directory;
   apply::OperationSettings settings = flags.settings(context_, directory);
   settings.workspace = state::kDefaultWorkspace;
   settings.variables.undeclared_allowed = true;
   plan::PlanObserver* observer = run.view ? &run.view->plan_observer() : nullptr;
   apply::Effects effects = providers_.effects(join_path(working_directory(), directory), observer);
-  if (flags_.json) effects.print_state = nullptr;
+  // The journal of a local state has what is needed to recover it, and a state holds secrets.
+  if (flags_.json || !access_.stacks().at(name).state.starts_with("s3://")) effects.print_state = nullptr;
   std::unique_ptr<apply::Operation> before = std::exchange(run.operation, nullptr);
   run.operation = std::make_unique<apply::Operation>(effects, std::move(settings));
   if (before) {
@@ -215,7 +229,11 @@ Task<void> ClusterRun::plan_one(std::string name, std::string operation) {
     Diagnostics opened = co_await run.operation->open(operation);
     run.diagnostics.append(std::move(opened));
   }
-  if (!run.diagnostics.has_errors()) {
+  const bool reads_plans = !flags_.destroy && !flags_.refresh_only;
+  if (!run.diagnostics.has_errors() && !reads_plans && run.operation->session().state().empty() &&
+      !run.operation->session().has_leftovers()) {
+    empty_.insert(name);
+  } else if (!run.diagnostics.has_errors()) {
     run.made = true;
     plan::PlanOptions options = flags_.plan_options();
     Diagnostics planned = co_await run.operation->plan(std::move(options));
@@ -223,7 +241,6 @@ Task<void> ClusterRun::plan_one(std::string name, std::string operation) {
     Diagnostics causes = plan::without_unknown_counts(planned);
     if (causes.has_errors()) planned = std::move(causes);
     // From outputs that nobody knows, a plan would replace what is in order. Destroying takes them from the states.
-    const bool reads_plans = !flags_.destroy && !flags_.refresh_only;
     if (reads_plans || planned.has_errors()) run.needs_failed = failed_need_of(name);
     if (!run.needs_failed.empty()) {
       run.made = false;

@@ -5,15 +5,18 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "apply/input_files.h"
 #include "cli/activity.h"
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
+#include "cli/run/stack_errors.h"
 #include "cli/views/progress.h"
 #include "cli/views/run_view.h"
 #include "cluster/plans.h"
@@ -30,6 +33,13 @@ enum class Listing : uint8_t {
 
 struct StackRun;
 
+// Returns the line above a stack's plan.
+std::string stack_heading(const Context& context, const std::string& name);
+// Returns the line below the plans of all stacks.
+std::string total_text(const Context& context, const cluster::Plans& plans);
+// Prints diagnostics that come before any stack's, as JSON lines if `flags` say so. Returns whether they have an error.
+bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics);
+
 class ClusterRun final : public providers::SiblingOutputs {
  public:
   // `access` outlives the run.
@@ -43,7 +53,10 @@ class ClusterRun final : public providers::SiblingOutputs {
   // Takes a stack out of the run; what others read of it comes from its state.
   void leave_out(const std::string& name) { std::erase(selected_, name); }
 
-  // Opens and plans every selected stack. `operation` is what the locks say. A signal ends it.
+  // For `apply FILE`: returns whether the account and the states are those of the plan. Prints the error otherwise.
+  bool fits_saved_plan();
+  // Opens and plans every selected stack. `operation` is what the locks say. A signal ends it. A run that destroys or
+  // only refreshes leaves out the stacks whose states are empty, so that none may be left.
   void plan(const char* operation);
   // Returns the errors if the edits would break the running cluster. Some values are refused before any stack is
   // planned; plan_of() then returns null, and plan_errors() nothing.
@@ -58,6 +71,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   const std::vector<std::string>& roles_to_roll() const { return roles_to_roll_; }
   // Writes them as a page for a browser. False after an error was shown.
   bool write_page(const std::string& path);
+  // Writes them to the file of -out. `names` are those given to find(). False after an error was shown.
+  bool save(const Arguments& names);
   bool has_changes() const { return changed_stacks() > 0; }
   // Nothing where the plan failed before anything could be compared; plan_errors() then says why.
   const plan::Plan* plan_of(const std::string& name) const;
@@ -79,7 +94,8 @@ class ClusterRun final : public providers::SiblingOutputs {
  private:
   class Printer;
 
-  std::string heading(const std::string& name) const;
+  // The stack under whose name the diagnostics of the whole run appear.
+  const std::string& first_stack() const { return selected_.empty() ? runs_.begin()->first : selected_.front(); }
   // With -json the stack's lines; null otherwise.
   RunView* view_of(const std::string& name) const;
   void tell(const std::string& name, const Diagnostics& diagnostics);
@@ -96,9 +112,14 @@ class ClusterRun final : public providers::SiblingOutputs {
   Task<void> plan_one(std::string name, std::string operation);
   // The stack whose failed plan keeps `name` from being planned; empty where there is none.
   std::string failed_need_of(const std::string& name) const;
-  // Shows errors that no stack before had, and names the stack that had the others.
-  void show_errors(const std::string& name, std::map<std::string, std::string>& said);
+  // Returns an error unless the states and the plans are the saved ones.
+  Diagnostics compare_with_saved_plan();
+  bool show_json_plans();
+  void show_plan(const std::string& name, Listing listing);
+  std::string no_changes_text() const;
   void show_failures() const;
+  // The last lines of a failed apply.
+  void show_how_to_continue() const;
   // What the stacks cost a month.
   void show_costs() const;
   Task<bool> close_all();
@@ -119,8 +140,11 @@ class ClusterRun final : public providers::SiblingOutputs {
   Context& context_;
   ClusterAccess& access_;
   RunFlags flags_;
+  apply::InputFiles inputs_;
   Providers providers_;
+  StackErrors errors_;
   std::vector<std::string> selected_;
+  std::set<std::string> empty_;  // left out by plan()
   std::vector<std::string> roles_to_roll_;
   std::map<std::string, std::unique_ptr<StackRun>> runs_;
   Diagnostics refusal_;

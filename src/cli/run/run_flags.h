@@ -10,6 +10,8 @@
 
 namespace terrace::cli {
 
+struct ClusterPlan;
+
 struct RunFlags {
   std::vector<config::VariableOption> variables;
   std::vector<std::string> targets;
@@ -32,8 +34,9 @@ struct RunFlags {
   bool allow_data_loss = false;
   bool detailed_exitcode = false;
   bool only = false;
-  bool roll = false;        // after the apply, replace the nodes that are out of date
-  int64_t plan_time_s = 0;  // what plantimestamp() says, in seconds since 1970; 0 for now
+  bool roll = false;                   // after the apply, replace the nodes that are out of date
+  int64_t plan_time_s = 0;             // what plantimestamp() says, in seconds since 1970; 0 for now
+  const ClusterPlan* saved = nullptr;  // of `apply FILE`: the run may do this and nothing else
   std::string out;
   std::string html;         // the file of -html
   std::string generated;    // the file of -generate-config-out

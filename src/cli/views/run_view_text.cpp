@@ -1,7 +1,10 @@
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/age.h"
 #include "base/text.h"
+#include "cli/error_causes.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
@@ -69,9 +72,13 @@ class TextView final : public RunView, plan::PlanObserver {
       for (std::size_t i = 1; i < result.skipped.size() && i < 20; ++i) context_.print(", " + result.skipped[i]);
       context_.print(result.skipped.size() > 20 ? fmt::format(" and {} more.\n", result.skipped.size() - 20) : ".\n");
     }
+    const bool is_unsaved = std::ranges::any_of(
+        result.diagnostics.items(), [](const Diagnostic& each) { return unsaved_state(each) != UnsavedState::kNo; });
     context_.print(
-        "All changes made so far are saved in the state. Fix the problem and run the same command again to "
-        "continue.\n");
+        is_unsaved
+            ? "The state could not be saved. The error above says how to continue.\n"
+            : "All changes made so far are saved in the state. Fix the problem and run the same command again to "
+              "continue.\n");
   }
 
  private:

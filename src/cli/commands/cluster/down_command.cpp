@@ -41,7 +41,8 @@ class Down {
       int code = shown.show_plans(listing);
       const bool has_changes = code == 0 && shown.has_changes();
       if (has_changes && !approve_all(shown, protections)) code = 1;
-      if (code == 0 && protections.empty() && (has_changes || listing == Listing::kFull)) code = shown.apply(signals_);
+      const bool applies = has_changes || (listing == Listing::kFull && !shown.selected().empty());
+      if (code == 0 && protections.empty() && applies) code = shown.apply(signals_);
       approved = destroyed_by(shown);
       shown.close();
       if (code != 0 || protections.empty()) return code;
