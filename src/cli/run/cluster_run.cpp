@@ -67,7 +67,7 @@ void ClusterRun::plan(const char* operation) {
     auto [run, added] = runs_.emplace(name, std::make_unique<StackRun>(context_.loop));
     if (flags_.json || context_.json_file) run->second->view = make_json_view(context_, name);
   }
-  refusal_ = check_fixed_values(access_, access_.values().all, flags_.destroy);
+  refusal_ = check_fixed_values(context_, access_);
   if (refusal_.has_errors()) return;
   planning_ = std::make_unique<Doing>(context_, planning_text());
   if (context_.signals == nullptr)

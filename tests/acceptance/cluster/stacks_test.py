@@ -32,6 +32,17 @@ class StacksTest(unittest.TestCase):
         self.terrace("up", "-auto-approve", "vpc")
         self.assertIn("This destroys everything in the stack vpc. ", self.terrace("down", "vpc", expect=1))
 
+    def test_refresh_and_down_leave_out_stacks_that_do_not_exist(self):
+        self.addCleanup(self.moto.reset)
+        self.assertIn("nothing to destroy: the states of etcd, worker are empty", self.terrace("down", "etcd"))
+        self.assertIn("nothing to refresh", self.terrace("refresh", "all"))
+        self.terrace("up", "-auto-approve", "vpc")
+        self.terrace("plan", "-refresh-only", "all")
+        for command in (["refresh"], ["down", "-auto-approve"]):
+            summary = self.terrace(*command, "all").split("complete!")[1]
+            self.assertEqual([line.split()[1] for line in summary.splitlines() if line.startswith("  · ")], ["vpc"])
+        self.assertEqual([path.parent.name for path in self.directory.glob("stacks/*/terraform.tfstate")], ["vpc"])
+
     def test_new_warns_of_a_name_that_another_clusters_policy_covers(self):
         for name, warns in (("harbor-east", True), ("harborage", False)):
             output = self.within("..")("new", name, "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
@@ -145,9 +156,9 @@ class StacksTest(unittest.TestCase):
         proxy.before = lambda _, request: rejected if request.operation == "DescribeAvailabilityZones" else None
         terrace = world.Terrace(self.directory, {**self.terrace.environment, "AWS_ENDPOINT_URL": proxy.endpoint})
         output = terrace("plan", "all", expect=1)
-        last = output[output.rindex("could not be planned:") :]
-        self.assertRegex(last, r"(?m)^  vpc +.*UnauthorizedOperation")
-        self.assertEqual([line.split()[1:] for line in last.splitlines()[2:]], [["depends", "on", "vpc"]] * 2, last)
+        lines = output.splitlines()
+        self.assertEqual(lines[-3], "Not planned, because a stack that they depend on failed: etcd, worker.")
+        self.assertRegex(lines[-1], r"^  vpc +.*UnauthorizedOperation")
         self.assertNotIn("launch_template", output)  # nothing is planned from unknown outputs
         self.assertNotIn("Invalid for_each argument", output)
 
