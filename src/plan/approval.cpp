@@ -35,7 +35,7 @@ bool fulfills(const lang::Value& approved, const lang::Value& now) {
   return std::ranges::equal(before, after, fulfills);
 }
 
-// Returns the first attribute that `now` sets to another value than `approved` showed, or an empty string.
+// Returns the first attribute that `now` changes in another way than `approved` showed, or an empty string.
 std::string unapproved_attribute(const ResourceChange& approved, const ResourceChange& now) {
   if (!approved.after.has_content() || !now.after.has_content()) return {};
   const lang::Value shown = approved.after.without_marks_deep();
@@ -45,6 +45,10 @@ std::string unapproved_attribute(const ResourceChange& approved, const ResourceC
     if (before.has_content() && before.attribute(attribute.name).identical(value)) continue;
     const lang::Value* expected = shown.find_attribute(attribute.name);
     if (expected == nullptr || !fulfills(*expected, value)) return attribute.name;
+    // The approved update left it alone, and this one would undo what somebody has changed since.
+    if (approved.action == Action::kUpdate &&
+        approved.before.attribute(attribute.name).without_marks_deep().identical(*expected))
+      return attribute.name;
   }
   return {};
 }

@@ -117,12 +117,16 @@ void ClusterRun::show_failures() const {
       blocked.push_back(name);
       continue;
     }
-    const std::string cause = cause_of(*first_error_of(run.diagnostics));
+    const Diagnostic& error = *first_error_of(run.diagnostics);
+    const std::string cause = cause_of(error);
     auto row = std::ranges::find(rows, cause, &Row::cause);
-    if (row == rows.end())
+    if (row == rows.end()) {
       row = rows.insert(row, {cause, name, first_error(run.diagnostics)});
-    else
+    } else {
       row->stacks += ", " + name;
+      // The failed request was only the first stack's.
+      if (error.code == Code::kRequestFailed && !general_cause(error).empty()) row->error = cause;
+    }
     widest = std::max(widest, row->stacks.size());
   }
   context_.show_once(access_.other_profile());

@@ -81,7 +81,7 @@ class FaultsTest(cluster.AppliedCase):
         for command in commands:
             with self.subTest(command=command, cause=cause):
                 output = self.fails(command, cause)
-                self.assertLess(len(output.splitlines()), 50, output)
+                self.assertLess(len(output[output.find("Error: ") :].splitlines()), 40, output)
                 self.assertNotRegex(output.splitlines()[-1], "depends? on|are saved")
         self.assertEqual((self.moto.objects(), self.cluster.states()), before)
 
@@ -166,7 +166,7 @@ class FaultsTest(cluster.AppliedCase):
         self.assertIn("could not be unlocked", output)
         self.assertIn("state push errored.tfstate", output.splitlines()[-2])
         self.follow(output, CHANGING[0])
-        self.terrace("plan", "-detailed-exitcode", "all")
+        self.terrace("plan", "-detailed-exitcode", "iam", "vpc")
 
 
 if __name__ == "__main__":

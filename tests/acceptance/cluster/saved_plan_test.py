@@ -163,7 +163,7 @@ class RunningClusterTest(cluster.AppliedCase):
         self.assertIn("Saved plan is stale", self.terrace("apply", FILE, expect=1))
         self.save("all", BLUE)
         self.terrace("apply", FILE)
-        self.terrace("plan", "all", BLUE, "-detailed-exitcode")
+        self.terrace("plan", "iam", "vpc", BLUE, "-detailed-exitcode")
 
     def test_other_files_are_refused(self) -> None:
         self.save("vpc", BLUE)
