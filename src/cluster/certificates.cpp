@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/values.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -36,6 +38,29 @@ pki::AlternativeNames site_names(const CertificateOwner& owner) {
 constexpr hours kChangeLasts = 2 * kDay;
 
 }  // namespace
+
+CertificateOwner certificate_owner(const Values& values) {
+  return {values.name, values.text("domain"), values.text("internal_domain", "cluster.local")};
+}
+
+std::vector<std::string> certificate_file_names() {
+  std::vector<std::string> names;
+  for (const std::string name : {kRootCa, kEtcdCa, "etcd-server", "etcd-peer", "etcd-client", "site"})
+    names.insert(names.end(), {name + ".pem", name + "-key.pem"});
+  return names;
+}
+
+Status<FileError> make_certificate_folder(FileSystem& files) {
+  const std::string ignore = join_path(kCertificateFolder, ".gitignore");
+  const Status<FileError> made = files.make_directories(kCertificateFolder, 0755);
+  return !made || files.exists(ignore) ? made : files.write_atomic(ignore, "*\n");
+}
+
+bool is_issued_by_terrace(const pki::Certificate& certificate) {
+  const pki::Subject& issuer = certificate.issuer;
+  return issuer.common_name == issuer.organization + " root CA" ||
+         issuer.common_name == issuer.organization + " etcd CA";
+}
 
 const char* to_string(CertificateState state) {
   switch (state) {
@@ -166,6 +191,23 @@ Status<std::string> Certificates::read() {
   return {};
 }
 
+void Certificates::read_without_keys(const std::map<std::string, std::string>& certificates) {
+  checks_keys_ = false;
+  for (size_t i = 0; i < plans_.size(); ++i) {
+    const auto found = certificates.find(plans_[i].name + ".pem");
+    texts_[i] = found == certificates.end() ? std::nullopt : std::optional(found->second);
+    judge(i);
+  }
+}
+
+// A copy of another cluster's certs/ keeps only its root CA.
+bool Certificates::is_of_other_cluster(size_t index) const {
+  const std::optional<pki::Certificate>& certificate = reports_[index].certificate;
+  if (!certificate || plans_[index].issuer.empty()) return false;
+  const std::string& cluster = certificate->subject.organization;
+  return !cluster.empty() && cluster != owner_.cluster;
+}
+
 // How the certificate is, from its files' texts. Those that sign it are judged before.
 void Certificates::judge(size_t index) {
   const Plan& plan = plans_[index];
@@ -204,8 +246,14 @@ void Certificates::judge_signature(const Plan& plan, CertificateReport& report, 
   }
   const CertificateReport& issuer = this->report(plan.issuer);
   const std::string& issuer_name = plans_[index_of(plan.issuer)].common_name;
-  if (certificate.issuer.common_name != issuer_name)
+  // The CAs in a copy of another cluster's certs/ have that cluster's name.
+  const bool is_copied =
+      is_issued_by_terrace(certificate) &&
+      (plan.issuer == kEtcdCa || (issuer.certificate && issuer.certificate->subject_text == certificate.issuer_text));
+  if (certificate.issuer.common_name != issuer_name && !is_copied)
     return is(CertificateState::kForeign, "was issued by " + certificate.issuer_text);
+  if (is_of_other_cluster(index))
+    return is(CertificateState::kStale, "was issued for the cluster " + certificate.subject.organization);
   if (!issuer.certificate || !pki::issued_by(certificate, *issuer.certificate))
     return is(CertificateState::kStale, "is signed by an earlier " + plan.issuer);
   // A chain up to the root goes with it, where there is something between.
@@ -213,7 +261,7 @@ void Certificates::judge_signature(const Plan& plan, CertificateReport& report, 
   if (text != certificate.pem + chain) return is(CertificateState::kStale, "carries an earlier " + plan.issuer);
   if (names_of(certificate.names) != names_of(plan.names))
     return is(CertificateState::kStale, "is not valid for the names of this cluster");
-  if (plan.is_ca()) return;
+  if (plan.is_ca() || !checks_keys_) return;
   if (!keys_[index]) return is(CertificateState::kStale, "has no key file");
   Result<pki::PrivateKey, std::string> key = pki::read_key(*keys_[index]);
   if (!key || !(key->public_key() == certificate.public_key))
@@ -271,8 +319,8 @@ Result<pki::PrivateKey, std::string> Certificates::open_ca(std::string_view name
   if (!keys_[index])
     return Failure<std::string>{fmt::format(
         "{} is missing, and it is needed to sign certificates. Run this command on the machine that created it, "
-        "or copy the folder {}/ from there.",
-        report.key_file, kCertificateFolder)};
+        "or download it with \"terrace certs fetch\".",
+        report.key_file)};
   Result<pki::PrivateKey, std::string> key = decrypt(index, passphrase);
   if (!key) return key;
   if (report.certificate && !(key->public_key() == report.certificate->public_key))
@@ -287,6 +335,7 @@ Result<pki::PrivateKey, std::string> Certificates::key_for(size_t index, std::st
   const Plan& plan = plans_[index];
   auto renewal = named_.find(index);
   bool anew = renewal != named_.end() && renewal->second == Renewal::kNewKey;
+  anew = anew || is_of_other_cluster(index);
   if (keys_[index] && !anew) {
     if (plan.is_ca()) return open_ca(plan.name, passphrase);
     Result<pki::PrivateKey, std::string> kept = pki::read_key(*keys_[index]);
@@ -323,6 +372,14 @@ Status<std::string> Certificates::issue(size_t index, std::string_view passphras
   wanted.subject.organization = owner_.cluster;
   wanted.names = plan.names;
   wanted.validity = pki::valid_from_now(clock_, plan.length, kBackdate);
+  if (report.certificate) {
+    // What the root has signed names it, also if another cluster created it.
+    if (is_root && is_issued_by_terrace(*report.certificate)) wanted.subject = report.certificate->subject;
+    // The start tells which of two certificates is newer, also if the operators' clocks differ.
+    const pki::Moment next = report.certificate->validity.not_before + pki::Moment(1);
+    if (next < wanted.validity.not_before + kBackdate)
+      wanted.validity.not_before = std::max(wanted.validity.not_before, next);
+  }
   wanted.is_ca = plan.is_ca();
   wanted.path_length = plan.path_length;
   wanted.key_usages =

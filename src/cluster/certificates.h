@@ -29,6 +29,16 @@ struct CertificateOwner {
   std::string internal_domain = "cluster.local";  // of names inside of the cluster
 };
 
+struct Values;
+CertificateOwner certificate_owner(const Values& values);
+
+// Returns the names of all certificate and key files: "rootCA.pem", "rootCA-key.pem", ...
+std::vector<std::string> certificate_file_names();
+// Creates certs/, with a .gitignore for everything in it.
+Status<FileError> make_certificate_folder(FileSystem& files);
+// Returns whether the issuer has the name of a CA that terrace creates, for whatever cluster.
+bool is_issued_by_terrace(const pki::Certificate& certificate);
+
 enum class CertificateState : uint8_t {
   kMissing,
   kStale,    // ours, but not what it should be: signed by an earlier CA, for other names, with another key
@@ -66,6 +76,8 @@ class Certificates {
 
   // Looks at the files. The error names one that cannot be read.
   Status<std::string> read();
+  // Takes `certificates`, by file name, instead of the files. Their keys are not checked.
+  void read_without_keys(const std::map<std::string, std::string>& certificates);
   // In the order in which they sign each other.
   const std::vector<CertificateReport>& reports() const { return reports_; }
   const CertificateReport& report(std::string_view name) const;
@@ -107,6 +119,7 @@ class Certificates {
   };
   void judge(size_t index);
   void judge_signature(const Plan& plan, CertificateReport& report, const std::string& text);
+  bool is_of_other_cluster(size_t index) const;
   size_t next_due() const;
   // The key that belongs to a CA's certificate. The error says what does not fit.
   Result<pki::PrivateKey, std::string> open_ca(std::string_view name, std::string_view passphrase);
@@ -126,6 +139,7 @@ class Certificates {
   std::vector<std::optional<std::string>> keys_;   // of the key files
   std::map<size_t, pki::PrivateKey> opened_;       // CAs' keys: decrypting is slow by design
   std::map<size_t, Renewal> named_;
+  bool checks_keys_ = true;
 };
 
 // What an operator has to do about certificates that are there: expired, expiring, or not as they should be.

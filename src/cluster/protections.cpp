@@ -56,14 +56,13 @@ Task<Contents> contents_of(aws::Backend& backend, std::string bucket, const std:
 
 }  // namespace
 
-Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans) {
+Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans, std::set<std::string> known) {
   std::vector<Protection> found;
   each_destroyed(plans, "aws_db_instance", [&](const std::string& stack, const lang::Value& database) {
     if (truth_of(database, "deletion_protection"))
       found.push_back(
           {Protection::Kind::kDatabase, stack, text_of(database, "identifier"), "is protected from deletion"});
   });
-  std::set<std::string> known;
   each_destroyed(plans, "aws_s3_object", [&](const std::string&, const lang::Value& object) {
     known.insert(text_of(object, "bucket") + "/" + text_of(object, "key"));
   });
@@ -81,6 +80,14 @@ Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructio
     found.push_back(std::move(bucket));
   }
   co_return found;
+}
+
+bool destroys_bucket(const Destructions& plans, const std::string& bucket) {
+  bool found = false;
+  each_destroyed(plans, "aws_s3_bucket", [&](const std::string&, const lang::Value& each) {
+    found = found || text_of(each, "bucket") == bucket;
+  });
+  return found;
 }
 
 std::vector<std::string> final_snapshots(const Destructions& plans) {

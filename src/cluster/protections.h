@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,11 @@ struct Protection {
 using Destructions = std::map<std::string, const plan::Plan*>;
 
 // Returns the protected objects that the plans destroy. An unreadable bucket counts as empty: deleting it reports the
-// error.
-Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans);
+// error. The objects in `known` ("BUCKET/KEY") don't protect their bucket.
+Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans,
+                                               std::set<std::string> known = {});
+
+bool destroys_bucket(const Destructions& plans, const std::string& bucket);
 
 // Returns the names of the final snapshots that destroying the databases leaves behind.
 std::vector<std::string> final_snapshots(const Destructions& plans);

@@ -4,8 +4,18 @@ locals {
   nodes   = "${path.module}/../../nodes"
   folders = ["common", var.os, var.role]
 
-  # Backup and metadata files of editors and file managers are ignored.
-  leftover = "(^|/)([.]DS_Store|[.]_[^/]*|[.][^/]*[.]sw[a-p]|[^/]*~|#[^/]*#|[.]#[^/]*|[^/]*[.](orig|rej))$"
+  # Files that editors, file managers and git leave behind are skipped, by their name or their folder's.
+  leftovers = [
+    "[.](DS_Store|AppleDouble|LSOverride|Spotlight-V100|Trashes|fseventsd|localized|directory|idea|vscode|history)",
+    "[.](git|gitkeep|gitignore|gitattributes|terraform)",
+    "[.](_|#|~lock[.]|nfs[0-9a-f]{8}|fuse_hidden|goutputstream-|Trash-)[^/]*",
+    "(?i:(eh)?thumbs[.]db|desktop[.]ini)|__MACOSX|__pycache__|Icon[[:cntrl:]]|4913|#[^/]*#",
+    "[.][^/]*[.]sw[a-p]",
+    "[^/]*(~|___jb_(tmp|old|bak)___|:Zone[.]Identifier)",
+    "[^/]*[.](?i:orig|rej|bak|bkp|backup|old|sw[nop]|kate-swp|save([.][0-9]+)?|tmp[0-9]*|dpkg-old|rpmsave)",
+    "[^/]*( copy( [0-9]+)?| - Copy| [(](copy|[0-9]+|[^/]*conflicted copy[^/]*)[)]|_(BACKUP|BASE|LOCAL|REMOTE)_[0-9]+)([.][^/]*)?",
+  ]
+  leftover = "(^|/)(${join("|", local.leftovers)})(/|$)"
 
   # The second and the third disk, as the image names them on a first boot. From then on they go by label.
   disks = {

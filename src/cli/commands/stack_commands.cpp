@@ -41,8 +41,7 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
                                          flags.variables, sources)))
     return false;
   if (flags.saved != nullptr && !run.fits_saved_plan()) return false;
-  return check_state_places(context, access, flags, run.selected()) &&
-         check_local_files(context, access, flags, run.selected());
+  return check_state_places(context, access, flags, run.selected());
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
@@ -89,7 +88,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   if (applies) code = run.apply(signals);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
-  if (code == 0 && !share_local_files(context, access, flags, run.selected())) code = 1;
+  if (code == 0 && !share_local_files(context, access, flags.json)) code = 1;
   return code;
 }
 

@@ -9,6 +9,7 @@
 #include "cli/error_causes.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/data_loss.h"
+#include "cli/run/local_files.h"
 #include "cli/run/nodes.h"
 #include "cli/run/stack_run.h"
 #include "cli/views/plan_listing.h"
@@ -16,8 +17,8 @@
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/table.h"
+#include "cluster/leftovers.h"
 #include "cluster/node_changes.h"
-#include "cluster/parameters.h"
 #include "cluster/prices.h"
 #include "cluster/state_values.h"
 
@@ -213,7 +214,8 @@ int ClusterRun::show_plans(Listing listing) {
 
 void ClusterRun::show_costs() const {
   if (flags_.destroy || flags_.refresh_only) return;
-  const bool has_certificate = context_.files.exists("certs/site.pem");
+  const bool has_certificate =
+      std::ranges::count(selected_, "elb-dockerhub") > 0 && has_site_certificate(context_, access_);
   const std::string text = cluster::costs_text(cluster::monthly_costs(access_.values(), selected_, has_certificate));
   if (!text.empty()) context_.print(text + "\n");
 }
@@ -291,13 +293,10 @@ bool ClusterRun::approved() {
 
 void ClusterRun::show_remaining() {
   if (runs_.size() < access_.stacks().order().size() || !access_.connect()) return;
-  std::string text;
-  std::string parameter = fmt::format("/{}/etcd/ca", access_.values().name);
-  const Result<std::optional<std::string>, aws::ApiError> ca =
-      context_.loop.run(cluster::read_parameter(access_.aws(), parameter));
-  if (ca && ca->has_value())
-    text +=
-        fmt::format("  the etcd CA in the Parameter Store, {}. To delete it:\n    terrace certs delete\n", parameter);
+  const auto remaining = context_.loop.run(cluster::remaining_text(access_.aws(), access_.values()));
+  std::string text = remaining ? *remaining
+                               : fmt::format("  perhaps a key pair and parameters, which could not be listed: {}\n",
+                                             remaining.error().message);
   const std::string& state = access_.stacks().at(selected_.front()).state;
   if (state.starts_with("s3://"))
     text +=

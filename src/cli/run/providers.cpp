@@ -2,6 +2,7 @@
 
 #include "base/processes.h"
 #include "cli/activity.h"
+#include "cli/run/stack_files.h"
 #include "plan/uses.h"
 #include "plugins/external.h"
 #include "plugins/host.h"
@@ -53,6 +54,7 @@ struct Providers::Impl {
   providers::SiblingOutputs* siblings;
   std::unique_ptr<AwsAccess> own;
   AwsAccess& aws;
+  StackFiles stack_files{context, aws};
   CurlTlsPeer tls_peer;
   std::map<std::string, providers::Registry> registries;
   std::optional<Checked<plugins::CliConfig>> cli_config;       // read on first use
@@ -79,14 +81,16 @@ apply::Effects Providers::effects(const std::string& directory, plan::PlanObserv
           .try_emplace(directory, context.files, *impl_->cli_config, directory, data_directory(context.environment),
                        [impl = impl_.get()]() -> plugins::PluginHost& { return impl->plugin_host(); })
           .first->second;
-  return {impl_->inputs,
-          context.loop,
-          context.random,
-          built_in,
-          backends(),
-          observer,
-          [&context](const std::string& text) { context.print(text); },
-          [&external, &own](const std::vector<schema::TypeUse>& uses) { return external.add(uses, own); }};
+  apply::Effects effects{
+      impl_->inputs,
+      context.loop,
+      context.random,
+      built_in,
+      backends(),
+      observer,
+      [&context](const std::string& text) { context.print(text); },
+      [&external, &own](const std::vector<schema::TypeUse>& uses) { return external.add(uses, own); }};
+  return impl_->stack_files.in(directory, std::move(effects));
 }
 
 schema::ProviderRegistry& Providers::registry(const std::string& directory) {

@@ -237,7 +237,7 @@ class CertsTest(unittest.TestCase):
         self.assertIn("is not the published one", other.terrace("certs", "show", expect=1))
         before = self.published()
         output = " ".join(other.terrace("certs", "create", expect=1).split())
-        self.assertIn("Copy the folder certs/ from the machine that created it", output)
+        self.assertIn('Run "terrace up s3" on the machine that created it', output)
         self.assertEqual(list((other.directory / "certs").glob("*.pem")), [])
         shutil.copytree(self.certs, other.directory / "certs", dirs_exist_ok=True)
         self.assertIn("Nothing to do", other.terrace("certs", "create"))
@@ -267,6 +267,7 @@ class CertsTest(unittest.TestCase):
         self.assert_whole()
 
     def test_killed_at_any_request_goes_on(self):
+        self.terrace("up", "-auto-approve", "s3")
         moto = self.moto
         for command in (("create",), ("renew", "-new-key", "etcd-ca")):
             recorder = moments.Recorder(moto, self.directory)
@@ -279,6 +280,7 @@ class CertsTest(unittest.TestCase):
                     self.ssm = world.session(moto.endpoint)("ssm")
                     self.terrace("certs", *command)
                     self.assert_whole()
+                    self.assertEqual(json.loads(self.terrace("certs", "show", "-json"))["local_copy"], "same")
             self.assertGreater(len(recorder.proxy.requests), 1)
             self.assertGreater(len(recorder.moments), 1)
 
@@ -292,11 +294,13 @@ class CertsTest(unittest.TestCase):
         self.terrace("certs", "show", expect=1)
 
     def test_delete_leaves_nothing(self):
+        self.terrace("up", "-auto-approve", "s3")
         self.terrace("certs", "create")
         self.refused("certs", "delete", words=["Nothing was deleted"])
         self.terrace("certs", "delete", "-auto-approve")
         self.assertEqual(self.files(), {})
         self.assertEqual(self.ssm.describe_parameters()["Parameters"], [])
+        self.refused("certs", "fetch", words=["The config bucket has no certificates"])
         self.assertIn("This cluster has no certificates", self.terrace("certs", "delete"))
         self.terrace("certs", "create")
         self.assert_whole()

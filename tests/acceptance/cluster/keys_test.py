@@ -139,9 +139,8 @@ class KeysTest(unittest.TestCase):
         self.assertIn("the stack s3 was never created", self.terrace("keys", "exists", expect=1))
         self.assertIn("config bucket, which does not exist yet", self.terrace("keys", "create"))
         self.assertEqual(self.where(1)["stored"], False)
+        self.refused("fetch", words=["The config bucket has no SSH key", "terrace up s3"])
         self.bucket()
-        self.assertIn("missing", self.terrace("keys", "exists", expect=1))
-        self.terrace("keys", "create")
         self.assert_whole()
 
     def test_a_second_machine_fetches_the_key(self):
@@ -166,7 +165,7 @@ class KeysTest(unittest.TestCase):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key()], check=True)
         self.assertIn("a different key", self.terrace("keys", "exists", expect=1))
         self.assertEqual((self.where(1)["key_pair_is_same"], self.where(1)["stored_is_same"]), (False, False))
-        self.refused("create", words=["EC2 has a different key", "Move that file away"])
+        self.refused("create", words=["EC2 has a different key", "terrace keys fetch"])
         self.assertEqual(self.stored(), right)
         self.ec2.delete_key_pair(KeyName="harbor")
         self.refused("create", words=["The keys do not match", f"s3://{BUCKET}/{STORED}"])
@@ -242,9 +241,8 @@ class KeysTest(unittest.TestCase):
         self.assertEqual(sorted(codes), [0, 1], outputs)
         won, lost = (self.cluster, other) if codes[0] == 0 else (other, self.cluster)
         self.assertEqual(self.stored(), self.key(won).read_text())
-        self.refused("create", of=lost, words=["EC2 has a different key", "Move that file away"])
-        self.key(lost).unlink()
-        lost.terrace("keys", "create")
+        self.refused("create", of=lost, words=["EC2 has a different key", "terrace keys fetch"])
+        lost.terrace("keys", "fetch")
         self.assertEqual(self.key(lost).read_text(), self.key(won).read_text())
 
     def test_killed_at_any_request_goes_on(self):

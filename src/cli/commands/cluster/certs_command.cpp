@@ -1,14 +1,17 @@
 // certs: the cluster's certificates. They lie in certs/ of the cluster directory, keys with mode 0600 and those of CAs
 // encrypted by a passphrase that only the operator has. The etcd CA is published in SSM's Parameter Store, where etcd
-// nodes alone may read it, for they sign certificates for themselves.
+// nodes alone may read it, for they sign certificates for themselves. Other operators get certs/ from the config
+// bucket.
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "aws/objects.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
 #include "cluster/certificates.h"
 #include "cluster/parameters.h"
+#include "cluster/stored_certificates.h"
 
 namespace terrace::cli {
 
@@ -17,6 +20,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 using cluster::CertificateReport;
 using cluster::CertificateState;
+using cluster::LocalCopy;
 using cluster::Published;
 
 constexpr const char* kPassphraseVariable = "TERRACE_CA_PASSPHRASE";
@@ -33,6 +37,7 @@ class Certs {
   int create();
   int renew(const Arguments& names, cluster::Renewal how);
   int show();
+  int fetch();
   int remove(bool approved);
 
  private:
@@ -41,7 +46,16 @@ class Certs {
   void say(const std::string& line) const {
     if (!json_) context_.print(line);
   }
+  std::string bucket() const { return access_.bucket("config"); }
+  LocalCopy local_copy() const { return cluster::compare_certificates(local_, stored_); }
   bool take_folder();
+  bool read_folder();
+  bool read_stored();
+  bool catch_up();
+  bool write_files(const std::string& folder, const cluster::CertificateFiles& files);
+  bool record(const cluster::CertificateFiles& stored);
+  bool download();
+  bool store();
   bool may_publish();
   int bring_up();
   bool get_passphrase();
@@ -55,12 +69,14 @@ class Certs {
   bool json_;
   std::unique_ptr<FileLock> lock_;
   std::optional<cluster::Certificates> certificates_;
+  cluster::LocalCertificates local_;
+  std::optional<cluster::StoredCertificates> stored_;
   std::optional<std::string> bundle_;
   std::string passphrase_;
 };
 
 bool Certs::take_folder() {
-  Status<FileError> made = context_.files.make_directories(cluster::kCertificateFolder, 0755);
+  Status<FileError> made = cluster::make_certificate_folder(context_.files);
   if (!made) return context_.refuse("Cannot create the folder for certificates", made.error().message);
   Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock =
       context_.files.try_lock(std::string(cluster::kCertificateFolder) + "/.lock");
@@ -74,20 +90,90 @@ bool Certs::take_folder() {
   return true;
 }
 
+bool Certs::read_folder() {
+  certificates_.emplace(context_.files, context_.clock, context_.random, cluster::certificate_owner(access_.values()));
+  Status<std::string> read = certificates_->read();
+  if (!read) return context_.refuse("Cannot read a certificate", read.error());
+  Result<cluster::LocalCertificates, FileError> local = cluster::read_local_certificates(context_.files);
+  if (!local) return context_.refuse("Cannot read a certificate", local.error().message);
+  local_ = std::move(*local);
+  return true;
+}
+
 bool Certs::open(bool changing) {
   if (!access_.connect()) return false;
   if (changing && (!access_.check_session_lock() || !take_folder())) return false;
-  const cluster::Values& values = access_.values();
-  certificates_.emplace(
-      context_.files, context_.clock, context_.random,
-      cluster::CertificateOwner{values.name, values.text("domain"), values.text("internal_domain", "cluster.local")});
-  Status<std::string> read = certificates_->read();
-  if (!read) return context_.refuse("Cannot read a certificate", read.error());
+  if (!read_folder()) return false;
   Result<std::optional<std::string>, aws::ApiError> bundle =
       context_.loop.run(cluster::read_parameter(access_.aws(), parameter()));
   if (!bundle) return access_.refuse("Reading the published etcd CA", bundle.error());
   bundle_ = std::move(*bundle);
   return true;
+}
+
+bool Certs::read_stored() {
+  if (!access_.was_created("s3")) return access_.can_read("s3");
+  auto stored = context_.loop.run(cluster::read_stored_certificates(access_.aws(), bucket()));
+  if (!stored) return access_.refuse("Reading the stored certificates", stored.error());
+  stored_ = std::move(*stored);
+  return true;
+}
+
+// Makes sure that a change starts from the certificates that the other operators have.
+bool Certs::catch_up() {
+  if (!read_stored()) return false;
+  if (cluster::is_outdated(local_copy()))
+    return context_.refuse("The certificates of this machine are outdated",
+                           "Nothing was changed. " + cluster::outdated_text(local_copy()));
+  return !stored_ || local_copy() != LocalCopy::kMissing || download();
+}
+
+bool Certs::write_files(const std::string& folder, const cluster::CertificateFiles& files) {
+  Status<FileError> written = context_.files.make_directories(folder, 0755);
+  for (const auto& [name, text] : files) {
+    const bool is_secret = text.find("PRIVATE KEY") != std::string::npos;
+    if (written) written = context_.files.write_atomic(join_path(folder, name), text, is_secret ? 0600 : 0644);
+  }
+  return written || context_.refuse("Cannot write a certificate", written.error().message);
+}
+
+bool Certs::record(const cluster::CertificateFiles& stored) {
+  const Status<FileError> written = cluster::write_certificate_base(context_.files, stored);
+  return written || context_.refuse("Cannot write to certs/", written.error().message);
+}
+
+bool Certs::download() {
+  const auto files = context_.loop.run(cluster::download_certificates(access_.aws(), bucket(), *stored_));
+  if (!files) return access_.refuse("Downloading the certificates", files.error());
+  if (local_copy() != LocalCopy::kMissing && local_copy() != LocalCopy::kSame) {
+    const std::string backup =
+        fmt::format("{}/replaced-{}", cluster::kCertificateFolder, context_.random.uuid().substr(0, 8));
+    if (!write_files(backup, local_.files)) return false;
+    say(fmt::format("Copied the previous files to {}/\n", backup));
+  }
+  if (!write_files(cluster::kCertificateFolder, *files) || !record(*files)) return false;
+  say(fmt::format("Downloaded {} files from s3://{} into certs/\n", files->size(), bucket()));
+  return read_folder();
+}
+
+// Runs before the etcd CA is published: of two operators, only the one who stores first publishes.
+bool Certs::store() {
+  if (!access_.was_created("s3")) {
+    say("The certificates are not stored in the config bucket, which does not exist yet. \"terrace up\" stores "
+        "them.\n");
+    return true;
+  }
+  Result<cluster::LocalCertificates, FileError> local = cluster::read_local_certificates(context_.files);
+  if (!local) return context_.refuse("Cannot read a certificate", local.error().message);
+  local_ = std::move(*local);
+  if (local_copy() == LocalCopy::kSame) return record(local_.files);
+  const auto won = context_.loop.run(cluster::store_certificates(access_.aws(), bucket(), local_.files, stored_));
+  if (!won) return access_.refuse("Storing the certificates", won.error());
+  if (!*won)
+    return context_.refuse("Another operator changed the certificates at the same time",
+                           "The cluster keeps theirs. To download them, run \"terrace certs fetch\".");
+  say(fmt::format("Stored the certificates in s3://{} (encrypted with KMS)\n", bucket()));
+  return record(local_.files) && read_stored();
 }
 
 // Whether what is published may be replaced by what is here.
@@ -96,15 +182,18 @@ bool Certs::may_publish() {
     case Published::kForeign:
       return context_.refuse(
           "The cluster uses a different etcd CA",
-          fmt::format("The nodes of etcd trust the CA published as {}, and it is not the one in certs/ on this "
-                      "machine. Nothing was changed. Copy the folder certs/ from the machine that created it. "
-                      "If that folder is lost, run \"terrace certs delete\" and create new certificates.",
-                      parameter()));
+          fmt::format(
+              "The nodes of etcd trust the CA published as {}, and it is not the one in certs/ on this "
+              "machine. Nothing was changed. Run \"terrace up s3\" on the machine that created it, which stores "
+              "certs/, and then \"terrace certs fetch\" here. If that folder is lost, run \"terrace certs delete\" and "
+              "create new certificates.",
+              parameter()));
     case Published::kNewer:
       return context_.refuse(
           "The cluster uses a newer etcd CA",
           fmt::format("Another operator renewed it: the CA published as {} is newer than certs/etcd-ca.pem on "
-                      "this machine. Nothing was changed. Copy the folder certs/ from that operator.",
+                      "this machine. Nothing was changed. That operator must run \"terrace up s3\", which stores it. "
+                      "Then run \"terrace certs fetch\".",
                       parameter()));
     default:
       return true;
@@ -159,19 +248,17 @@ bool Certs::publish() {
 int Certs::bring_up() {
   if (!may_publish()) return 1;
   bool has_work = certificates_->is_due();
-  if (has_work || published() != Published::kSame) {
-    if (!get_passphrase()) return 1;
-    // What an interrupted run has not published goes first: after two new keys nothing would tell that it is ours.
-    if (published() == Published::kOlder && !publish()) return 1;
-    while (certificates_->is_due()) {
-      Result<std::string, std::string> name = certificates_->issue_next(passphrase_);
-      if (!name) return context_.fail("Cannot create a certificate", name.error());
-      const CertificateReport& made = certificates_->report(*name);
-      say(fmt::format("Created {:<22} valid until {}\n", made.file,
-                      pki::moment_text(made.certificate->validity.not_after)));
-    }
-    if (published() != Published::kSame && !publish()) return 1;
+  if ((has_work || published() != Published::kSame) && !get_passphrase()) return 1;
+  // What an interrupted run has not published goes first: after two new keys nothing would tell that it is ours.
+  if (published() == Published::kOlder && (!store() || !publish())) return 1;
+  while (certificates_->is_due()) {
+    Result<std::string, std::string> name = certificates_->issue_next(passphrase_);
+    if (!name) return context_.fail("Cannot create a certificate", name.error());
+    const CertificateReport& made = certificates_->report(*name);
+    say(fmt::format("Created {:<22} valid until {}\n", made.file,
+                    pki::moment_text(made.certificate->validity.not_after)));
   }
+  if (!store() || (published() != Published::kSame && !publish())) return 1;
   if (json_) {
     print_json();
   } else {
@@ -182,10 +269,20 @@ int Certs::bring_up() {
 }
 
 int Certs::create() {
-  return bring_up();
+  return catch_up() ? bring_up() : 1;
+}
+
+int Certs::fetch() {
+  if (!access_.connect() || !read_stored()) return 1;
+  if (!stored_)
+    return context_.fail("The config bucket has no certificates",
+                         "To store them, run \"terrace up s3\" on the machine that has certs/. If the cluster has none "
+                         "yet, run \"terrace certs create\".");
+  return take_folder() && read_folder() && download() ? 0 : 1;
 }
 
 int Certs::renew(const Arguments& names, cluster::Renewal how) {
+  if (!catch_up()) return 1;
   for (const std::string& name : names) {
     if (!certificates_->knows(name)) {
       std::string known;
@@ -210,7 +307,7 @@ bool Certs::needs_care() const {
         report.state == CertificateState::kExpired)
       return true;
   }
-  return published() != Published::kSame;
+  return published() != Published::kSame || cluster::is_outdated(local_copy());
 }
 
 void Certs::print_json() {
@@ -235,7 +332,9 @@ void Certs::print_json() {
   }
   Json report = {{"cluster", access_.values().name},
                  {"certificates", std::move(list)},
-                 {"etcd_ca", {{"parameter", parameter()}, {"published", to_string(published())}}}};
+                 {"etcd_ca", {{"parameter", parameter()}, {"published", to_string(published())}}},
+                 {"stored", stored_.has_value()},
+                 {"local_copy", to_string(local_copy())}};
   context_.print(report.dump(2) + "\n");
 }
 
@@ -271,9 +370,16 @@ void Certs::print_table() {
       {Published::kForeign, "in certs/ is not the published one"}};
   context_.print("The etcd CA " + kSentences.at(published()) + (published() == Published::kSame ? parameter() : "") +
                  ".\n");
+  if (cluster::is_outdated(local_copy()))
+    context_.print(cluster::outdated_text(local_copy()) + "\n");
+  else if (local_copy() == LocalCopy::kAhead)
+    context_.print("The config bucket does not have these files yet. \"terrace up\" stores them.\n");
+  else if (stored_ && local_.files.size() < stored_->digests.size())
+    context_.print("The config bucket has the missing files. To download them, run \"terrace certs fetch\".\n");
 }
 
 int Certs::show() {
+  if (!read_stored()) return 1;
   if (json_) {
     print_json();
   } else {
@@ -291,13 +397,20 @@ int Certs::remove(bool approved) {
       if (context_.files.exists(file)) files.push_back(file);
     }
   }
-  if (files.empty() && !bundle_) {
+  std::vector<std::string> objects;
+  if (access_.was_created("s3")) {
+    auto listed = context_.loop.run(cluster::list_stored_certificates(access_.aws(), bucket()));
+    if (!listed) return access_.fail("Reading the stored certificates", listed.error());
+    objects = std::move(*listed);
+  }
+  if (files.empty() && objects.empty() && !bundle_) {
     context_.print("This cluster has no certificates.\n");
     return 0;
   }
   if (!approved &&
       !approve(context_, "Do you really want to delete the cluster's certificates?",
-               fmt::format("  This deletes {} files in certs/, including the CA keys, and the SSM parameter {}.\n  "
+               fmt::format("  This deletes {} files in certs/, including the CA keys, their copy in the config "
+                           "bucket,\n  and the SSM parameter {}.\n  "
                            "Running nodes keep their certificates for up to two days, then switch to another CA. etcd "
                            "is unavailable\n  during the switch.\n  Only 'yes' will be accepted to confirm.",
                            files.size(), parameter()))) {
@@ -306,11 +419,15 @@ int Certs::remove(bool approved) {
   }
   Result<bool, aws::ApiError> removed = context_.loop.run(cluster::remove_parameter(access_.aws(), parameter()));
   if (!removed) return access_.fail("Deleting the published etcd CA", removed.error());
+  for (const std::string& key : objects) {
+    removed = context_.loop.run(aws::remove_object(access_.aws(), bucket(), key));
+    if (!removed) return access_.fail("Deleting the stored certificates", removed.error());
+  }
   for (const std::string& file : files) {
     Status<FileError> gone = context_.files.remove(file);
     if (!gone) return context_.fail("Cannot delete a file", gone.error().message);
   }
-  context_.print("Deleted the cluster's certificates: all files and the published etcd CA.\n");
+  context_.print("Deleted the cluster's certificates: all files, the stored copy and the published etcd CA.\n");
   return 0;
 }
 
@@ -318,7 +435,8 @@ int create_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("certs create [options]",
               "Creates the cluster's certificates: the root CA, the CA of the etcd nodes, the certificates for etcd's "
-              "server, peers and clients, and the site's certificate. Publishes the etcd CA for the nodes. Existing "
+              "server, peers and clients, and the site's certificate. Publishes the etcd CA for the nodes, and stores "
+              "certs/ in the config bucket. Existing "
               "certificates are kept; those that are no longer valid for this cluster are replaced.\n\nThe CA keys are "
               "encrypted with a passphrase. Enter it when asked, or set TERRACE_CA_PASSPHRASE.");
   flags.boolean("json", &json, "Print the certificates as JSON at the end.");
@@ -355,7 +473,8 @@ int show_certs_command(Context& context, const Arguments& arguments) {
 int delete_command(Context& context, const Arguments& arguments) {
   bool approved = false;
   Flags flags("certs delete [options]",
-              "Deletes the cluster's certificates and keys, and the published etcd CA. Use this after the cluster was "
+              "Deletes the cluster's certificates and keys, their copy in the config bucket, and the published etcd "
+              "CA. Use this after the cluster was "
               "destroyed.");
   flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
@@ -363,9 +482,18 @@ int delete_command(Context& context, const Arguments& arguments) {
   return certs.open(true) ? certs.remove(approved) : 1;
 }
 
+int fetch_certs_command(Context& context, const Arguments& arguments) {
+  Flags flags("certs fetch",
+              "Downloads the cluster's certificates and their keys from the config bucket into certs/. Local files "
+              "that differ are kept in a folder there.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  return Certs(context, false).fetch();
+}
+
 constexpr Command kCertsSubcommands[] = {
     {"create", "Create missing certificates and publish the etcd CA", create_command, true},
     {"show", "Show all certificates", show_certs_command, true},
+    {"fetch", "Download the certificates from the config bucket", fetch_certs_command, true},
     {"renew", "Renew certificates", renew_command, true},
     {"delete", "Delete all certificates", delete_command, true},
 };

@@ -9,6 +9,7 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_run.h"
+#include "cli/run/local_files.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cluster/protections.h"
@@ -70,8 +71,9 @@ class Down {
   bool approve_all(ClusterRun& shown, std::vector<cluster::Protection>& protections) {
     if (!access_.connect()) return false;
     const cluster::Destructions plans = plans_of(shown);
+    const std::set<std::string> copies = stored_copies(context_, access_, plans);
     std::optional<std::vector<cluster::Protection>> found =
-        run_until_signal(context_, cluster::find_protections(access_.aws(), plans));
+        run_until_signal(context_, cluster::find_protections(access_.aws(), plans, copies));
     if (!found) return false;
     protections = std::move(*found);
     if (!protections.empty() && !force_ && flags_.auto_approve) return reject(shown, protections);
@@ -80,12 +82,14 @@ class Down {
       context_.print("\nThese objects are protected from deletion:\n" + lines_of(protections));
     if (!flags_.json) print_snapshots(snapshots_);
     if (!shown.approved()) return false;
-    return protections.empty() || force_ ||
-           approve(context_, "Do you want to destroy the protected objects and everything in them?",
-                   "  This removes the databases' deletion protection and deletes all objects in the buckets, in all "
-                   "versions.\n  Only 'yes' will be accepted. Any other answer cancels the command, and nothing is "
-                   "changed.") ||
-           reject(shown, protections);
+    const bool is_approved =
+        protections.empty() || force_ ||
+        approve(context_, "Do you want to destroy the protected objects and everything in them?",
+                "  This removes the databases' deletion protection and deletes all objects in the buckets, in all "
+                "versions.\n  Only 'yes' will be accepted. Any other answer cancels the command, and nothing is "
+                "changed.") ||
+        reject(shown, protections);
+    return is_approved && remove_stored_copies(context_, access_, copies);
   }
 
   static cluster::Destructions plans_of(const ClusterRun& run) {

@@ -8,6 +8,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
+#include "cluster/stored_key.h"
 #include "pki/openssh.h"
 
 namespace terrace::cli {
@@ -23,11 +24,6 @@ struct Places {
   std::string pair_id;                // key-..., empty where EC2 has none of this name
   std::string pair_public;            // "ssh-ed25519 AAAA..." as EC2 has it, with or without a comment
 };
-
-// Whether two lines of a public key are the same key, whatever their comments.
-bool is_same_key(const std::string& a, const std::string& b) {
-  return pki::openssh_sha256(a) == pki::openssh_sha256(b);
-}
 
 class Keys {
  public:
@@ -52,19 +48,20 @@ class Keys {
   int remove(bool approved);
   int exists();
   int add();
+  int fetch();
 
  private:
   void say(const std::string& line) const {
     if (!json_) context_.print(line);
   }
-  std::string object_key() const { return "keypairs/" + name_ + ".pem"; }
+  std::string object_key() const { return cluster::stored_key_name(name_); }
   bool has_bucket() { return access_.was_created("s3"); }
   bool find_pair();
   bool find_stored();
   bool write_local(const std::string& text);
   bool write_public(const std::string& half);
   bool pair_is_other(const std::string& half) const {
-    return !places_.pair_id.empty() && !is_same_key(places_.pair_public, half);
+    return !places_.pair_id.empty() && !cluster::is_same_key(places_.pair_public, half);
   }
   bool stored_is_other() const { return places_.stored && places_.local && *places_.stored != *places_.local; }
   bool import_pair(const std::string& public_text);
@@ -80,18 +77,11 @@ class Keys {
 };
 
 bool Keys::find_pair() {
-  Json filter = Json::object();
-  filter["Name"] = "key-name";
-  filter["Values"] = Json::array({name_});
-  Json params = Json::object();
-  params["Filters"] = Json::array({filter});
-  params["IncludePublicKey"] = true;
-  aws::ApiResult answer = context_.loop.run(access_.aws().client().call("ec2", "DescribeKeyPairs", params));
-  if (!answer) return access_.refuse("Reading key pairs", answer.error());
-  for (const Json& pair : answer->value("KeyPairs", Json::array())) {
-    places_.pair_id = pair.value("KeyPairId", "");
-    places_.pair_public = pair.value("PublicKey", "");
-  }
+  const auto pair = context_.loop.run(cluster::read_key_pair(access_.aws(), name_));
+  if (!pair) return access_.refuse("Reading key pairs", pair.error());
+  if (!pair->has_value()) return true;
+  places_.pair_id = (*pair)->id;
+  places_.pair_public = (*pair)->public_key;
   return true;
 }
 
@@ -142,12 +132,11 @@ bool Keys::import_pair(const std::string& public_text) {
 
 bool Keys::store() {
   if (!has_bucket()) {
-    say("The key is not stored in the config bucket, which does not exist yet. Run \"terrace up s3\", then run this "
-        "command again.\n");
+    say("The key is not stored in the config bucket, which does not exist yet. \"terrace up\" stores it.\n");
     return true;
   }
-  Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(aws::write_secret_object(
-      access_.aws(), access_.bucket("config"), object_key(), *places_.local, "application/x-pem-file"));
+  const Status<aws::ApiError> written =
+      context_.loop.run(cluster::store_key(access_.aws(), access_.bucket("config"), name_, *places_.local));
   if (!written) return access_.refuse("Storing the key", written.error());
   places_.stored = places_.local;
   say(fmt::format("Stored in s3://{}/{} (encrypted with KMS)\n", access_.bucket("config"), object_key()));
@@ -176,8 +165,9 @@ int Keys::create() {
       return context_.fail(
           "The private key is not on this machine",
           fmt::format(
-              "EC2 has a key pair {} ({}), but its private key is neither in {} nor in the config bucket. Copy it from "
-              "the machine that created it. If it is lost, run \"terrace keys delete\" and create a new one.",
+              "EC2 has a key pair {} ({}), but its private key is neither in {} nor in the config bucket. To store it, "
+              "run \"terrace up s3\" on the machine that created it. Then run \"terrace keys fetch\" here. If it is "
+              "lost, run \"terrace keys delete\" and create a new one.",
               name_, places_.pair_id, key_path(name_)));
     Result<pki::PrivateKey, std::string> key = pki::make_key(pki::KeyKind::kEd25519);
     if (!key) return context_.fail("Cannot create the key", key.error());
@@ -191,8 +181,8 @@ int Keys::create() {
   if (pair_is_other(*half))
     return context_.fail(
         "EC2 has a different key",
-        fmt::format("The key pair {} ({}) does not match {}. Move that file away and run the same command again to "
-                    "download the stored key. To start over, run \"terrace keys delete\".",
+        fmt::format("The key pair {} ({}) does not match {}. To download the stored key, run \"terrace keys fetch\". "
+                    "To start over, run \"terrace keys delete\".",
                     name_, places_.pair_id, key_path(name_)));
   if (stored_is_other())
     return context_.fail(
@@ -269,6 +259,8 @@ int Keys::exists() {
   context_.print(fmt::format("key pair    {}{}\n", pair, other_pair ? ", a different key" : ""));
   context_.print(fmt::format("stored      {}{}\n", stored, stored_is_other() ? ", a different key" : ""));
   if (half) context_.print("fingerprint " + pki::openssh_sha256(*half) + "\n");
+  if (places_.stored && places_.stored != places_.local)
+    context_.print("To download the stored key, run \"terrace keys fetch\".\n");
   return all ? 0 : 1;
 }
 
@@ -283,6 +275,21 @@ int Keys::add() {
         "No ssh-agent is running",
         "SSH_AUTH_SOCK is not set. Start an agent with: eval $(ssh-agent). Then run the same command again.");
   return add_to_agent() ? 0 : 1;
+}
+
+int Keys::fetch() {
+  if (!places_.stored)
+    return context_.fail("The config bucket has no SSH key",
+                         places_.pair_id.empty()
+                             ? "The cluster has no key. To create one, run \"terrace keys create\"."
+                             : "To store it, run \"terrace up s3\" on the machine that created it.");
+  if (stored_is_other()) {
+    const std::string backup = fmt::format("keys/replaced-{}.pem", hex_encode(sha256(*places_.local)).substr(0, 8));
+    const Status<FileError> kept = context_.files.write_atomic(backup, *places_.local, 0600);
+    if (!kept) return context_.fail("Cannot keep a copy of the local key", kept.error().message);
+    say(fmt::format("{} was a different key. It is now in {}\n", key_path(name_), backup));
+  }
+  return write_local(*places_.stored) ? 0 : 1;
 }
 
 int create_command(Context& context, const Arguments& arguments) {
@@ -325,9 +332,19 @@ int add_command(Context& context, const Arguments& arguments) {
   return keys.open(false) ? keys.add() : 1;
 }
 
+int fetch_key_command(Context& context, const Arguments& arguments) {
+  Flags flags("keys fetch",
+              "Downloads the cluster's SSH key from the config bucket into keys/. A different local key is kept under "
+              "another name.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  Keys keys(context);
+  return keys.open(false) ? keys.fetch() : 1;
+}
+
 constexpr Command kKeysSubcommands[] = {
     {"create", "Create the key and store it", create_command, true},
     {"exists", "Show where the key is stored", exists_command, true},
+    {"fetch", "Download the key from the config bucket", fetch_key_command, true},
     {"add", "Add the key to the running ssh-agent", add_command, true},
     {"delete", "Delete the key", delete_command, true},
 };

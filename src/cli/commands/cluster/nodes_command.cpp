@@ -152,6 +152,9 @@ int ssh_command(Context& context, const Arguments& arguments) {
     return context.fail("The node has no address", node->id + " is " + node->state + ". Wait until it is running.");
   if (identity.empty() && context.files.exists(key_path(access.values().name)))
     identity = key_path(access.values().name);
+  if (identity.empty() && context.files.exists(key_path(access.values().name) + ".pub"))
+    context.terminal.print_error(
+        "The cluster's SSH key is not on this machine. To download it, run \"terrace keys fetch\".\n");
 
   std::vector<std::string> words = {"ssh"};
   if (forwards_agent) words.emplace_back("-A");
