@@ -23,6 +23,9 @@ container_network = "@CONTAINER_NETWORK@"
 # accepts TLS 1.0.
 load_balancer_tls_policy = "@TLS_POLICY@"
 
+# Whether -auto-approve needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's group or the VPC.
+protect_data = "@PROTECT_DATA@"
+
 # ---- Recommended before production use ----------------------------------------------------------------------------
 
 # The only accounts that may be changed. With credentials of another account nothing is done.

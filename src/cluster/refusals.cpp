@@ -24,12 +24,19 @@ std::string refusal_summary(const std::vector<EditedValue>& edits, const std::st
   return edits.empty() ? otherwise : "Cannot change " + joined(parts, " and ");
 }
 
-std::string undo_advice(const std::vector<EditedValue>& edits) {
-  std::vector<std::string> parts;
-  parts.reserve(edits.size());
-  for (const EditedValue& edit : edits) parts.push_back(edit.name + " = " + edit.before);
-  return fmt::format("To keep the cluster as it is, {}.",
-                     edits.empty() ? "undo the edit" : "go back to " + joined(parts, " and "));
+std::string undo_advice(const std::vector<EditedValue>& edits, const std::vector<const Use*>& conflicts) {
+  std::vector<std::string> steps;
+  steps.reserve(edits.size());
+  for (const EditedValue& edit : edits) steps.push_back(fmt::format("go back to {} = {}", edit.name, edit.before));
+  for (const Use* use : conflicts) {
+    if (!steps.empty()) break;
+    const StackObject& object = *use->object;
+    if (object.change->reason == plan::ActionReason::kReplaceByRequest) steps.emplace_back("leave out -replace");
+    if (object.change->reason == plan::ActionReason::kReplaceBecauseTainted)
+      return fmt::format("To keep the cluster as it is, remove the mark:\n  terrace -chdir=stacks/{} untaint '{}'",
+                         object.stack, object.address);
+  }
+  return fmt::format("To keep the cluster as it is, {}.", steps.empty() ? "undo the edit" : joined(steps, " and "));
 }
 
 // "is deleted", or "is replaced because cidr_block changes".
@@ -97,13 +104,13 @@ Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plan
         fmt::format("{}\nThis run leaves out the users. To change them together, run \"terrace up {} {}\".", cause,
                     stack, joined(users, " ")));
   } else {
-    diagnostics.error(summary,
-                      fmt::format("{}\n{}\n{}", cause, undo_advice(edits), way_forward(stacks, objects, users)));
+    diagnostics.error(
+        summary, fmt::format("{}\n{}\n{}", cause, undo_advice(edits, conflicts), way_forward(stacks, objects, users)));
   }
   return diagnostics;
 }
 
-Diagnostics refuse_shrinking(const stacks::StackGraph& stacks, const Plans& plans) {
+Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans& plans) {
   Diagnostics diagnostics;
   for (const auto& [stack, plan] : plans) {
     for (const plan::ResourceChange& change : plan->changes) {
@@ -111,15 +118,16 @@ Diagnostics refuse_shrinking(const stacks::StackGraph& stacks, const Plans& plan
       if (resource.type != "aws_db_instance" || change.action != plan::Action::kUpdate) continue;
       const int64_t before = lang::number_of(change.before, "allocated_storage");
       const int64_t after = lang::number_of(change.after, "allocated_storage", before);
-      if (after >= before) continue;
+      const int64_t next = before + (before + 9) / 10;  // ModifyDBInstance adds at least 10%
+      if (after == before || after >= next) continue;
       std::vector<EditedValue> edits = edits_behind(stacks, plans, stack, {resource});
       std::erase_if(edits, [&](const EditedValue& edit) { return edit.after != std::to_string(after); });
       diagnostics.error(
-          refusal_summary(edits, "Cannot shrink the storage of a database"),
-          fmt::format(
-              "The database {} has {} GiB, and AWS cannot shrink it to {}. Nothing was changed.\n\nSet the size "
-              "to {} or more. For less, create another database and copy the data into it.",
-              lang::text_of(change.before, "identifier"), before, after, before));
+          refusal_summary(edits, "Cannot change the storage of a database"),
+          fmt::format("The database {0} has {1} GiB. AWS can only add storage, and at least 10% at a time. "
+                      "Nothing was changed.\n\nSet the size to {1}, or to {2} or more. For less, create "
+                      "another database and copy the data into it.",
+                      lang::text_of(change.before, "identifier"), before, next));
       return diagnostics;
     }
   }

@@ -20,7 +20,7 @@ inline constexpr const char* kNewClusterAdvice =
 Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plans,
                              const std::vector<StackObject>& objects, std::vector<const Use*> conflicts);
 
-// Returns an error if the plans shrink the storage of a database, which AWS rejects.
-Diagnostics refuse_shrinking(const stacks::StackGraph& stacks, const Plans& plans);
+// Returns an error if the plans give a database a size to which AWS cannot change it.
+Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans& plans);
 
 }  // namespace terrace::cluster

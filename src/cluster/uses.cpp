@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "state/value_json.h"
 
 namespace terrace::cluster {
@@ -41,18 +42,18 @@ void add_strings(const nlohmann::json& value, std::set<std::string>& strings) {
   for (const nlohmann::json& part : value) add_strings(part, strings);
 }
 
-// Returns the strings in `attributes`, one side of `user`, that can refer to other objects.
-std::set<std::string> references_in(const StackObject& user, const nlohmann::json& attributes) {
-  std::set<std::string> strings;
-  if (!attributes.is_object()) return strings;
+// Returns the strings that can refer to other objects, by attribute. `attributes` is one side of `user`.
+std::map<std::string, std::set<std::string>> references_in(const StackObject& user, const nlohmann::json& attributes) {
+  std::map<std::string, std::set<std::string>> references;
+  if (!attributes.is_object()) return references;
   for (const auto& [name, value] : attributes.items()) {
     if (name == "tags" || name == "tags_all" || name == "tag" || name == "id" || name == "name") continue;
     const bool is_unchanged =
         user.after.is_object() && user.before.value(name, nlohmann::json()) == user.after.value(name, nlohmann::json());
     if (is_unchanged && std::ranges::count(kMirroredAttributes, name) > 0) continue;
-    add_strings(value, strings);
+    add_strings(value, references[name]);
   }
-  return strings;
+  return references;
 }
 
 // Returns whether AWS generated `id`, so that no other object has it: "subnet-0a1b2c3d", or an ARN.
@@ -73,9 +74,48 @@ std::vector<std::string> identifiers_of(const StackObject& object) {
   return {};
 }
 
-bool depends_on(const stacks::StackGraph& stacks, const std::string& stack, const std::string& other) {
-  return std::ranges::count(stacks.select({stack}, false, false).value, other) > 0;
-}
+// Finds the removed objects that a string in an attribute refers to.
+class RemovedObjects {
+ public:
+  RemovedObjects(const std::vector<StackObject>& objects, const stacks::StackGraph& stacks) : stacks_(stacks) {
+    for (const StackObject& object : objects) {
+      if (!object.resource.type.starts_with("aws_")) continue;
+      for (const std::string& identifier : identifiers_of(object)) {
+        types_[identifier].insert(object.resource.type);
+        if (object.is_removed() && !identifier.empty()) removed_.emplace(identifier, &object);
+      }
+    }
+  }
+
+  // Leaves out the objects of the user's own stack, whose graph orders them.
+  std::vector<const StackObject*> find(const StackObject& user, const std::string& attribute,
+                                       const std::string& reference) const {
+    std::vector<const StackObject*> found;
+    const auto [first, last] = removed_.equal_range(reference);
+    for (auto each = first; each != last; ++each) {
+      const StackObject& object = *each->second;
+      if (object.stack == user.stack) continue;
+      if (is_unique_id(reference) || is_its_name(object, user, attribute, reference)) found.push_back(&object);
+    }
+    return found;
+  }
+
+ private:
+  // A name counts in the stacks that depend on the object's stack. Where several types share it, as a role, its profile
+  // and its group do, the attribute must have a word of the type: "key_name" refers to an aws_key_pair.
+  bool is_its_name(const StackObject& object, const StackObject& user, const std::string& attribute,
+                   const std::string& name) const {
+    if (std::ranges::count(stacks_.select({user.stack}, false, false).value, object.stack) == 0) return false;
+    if (types_.at(name).size() == 1) return true;
+    return std::ranges::any_of(split(object.resource.type, '_'), [&](const std::string& word) {
+      return word != "iam" && std::ranges::count(split(attribute, '_'), word) > 0;
+    });
+  }
+
+  const stacks::StackGraph& stacks_;
+  std::multimap<std::string, const StackObject*> removed_;  // by identifier
+  std::map<std::string, std::set<std::string>> types_;      // of all objects, by identifier
+};
 
 Use::End end_of_use(const StackObject& user, bool refers_afterwards) {
   if (user.change == nullptr) return Use::End::kNotPlanned;
@@ -134,26 +174,18 @@ std::vector<StackObject> stack_objects(const Plans& plans, const std::map<std::s
 }
 
 std::vector<Use> uses_by_objects(const std::vector<StackObject>& objects, const stacks::StackGraph& stacks) {
-  std::multimap<std::string, const StackObject*> removed;
-  for (const StackObject& object : objects) {
-    if (!object.is_removed() || !object.resource.type.starts_with("aws_")) continue;
-    for (const std::string& identifier : identifiers_of(object)) {
-      if (!identifier.empty()) removed.emplace(identifier, &object);
-    }
-  }
+  const RemovedObjects removed(objects, stacks);
   std::vector<Use> uses;
   for (const StackObject& user : objects) {
-    if (!user.resource.type.starts_with("aws_")) continue;
+    if (!user.resource.type.starts_with("aws_") || !user.before.is_object()) continue;
     if (user.resource.type == "aws_db_instance") add_database_uses(objects, user, uses);
-    const std::set<std::string> afterwards = references_in(user, user.after);
-    for (const std::string& reference : references_in(user, user.before)) {
-      const auto [first, last] = removed.equal_range(reference);
-      for (auto found = first; found != last; ++found) {
-        const StackObject& object = *found->second;
-        if (object.stack == user.stack) continue;  // the stack's own graph orders these
-        if (!is_unique_id(reference) && !depends_on(stacks, user.stack, object.stack)) continue;
-        uses.push_back({&object, &user, fmt::format("{} of the stack {} uses it", user.address, user.stack),
-                        end_of_use(user, afterwards.contains(reference))});
+    auto afterwards = references_in(user, user.after);
+    for (const auto& [attribute, references] : references_in(user, user.before)) {
+      for (const std::string& reference : references) {
+        for (const StackObject* object : removed.find(user, attribute, reference)) {
+          uses.push_back({object, &user, fmt::format("{} of the stack {} uses it", user.address, user.stack),
+                          end_of_use(user, afterwards[attribute].contains(reference))});
+        }
       }
     }
   }

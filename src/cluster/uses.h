@@ -13,14 +13,14 @@
 
 namespace terrace::cluster {
 
-// A managed object that exists, before and after its stack's plan.
+// A managed object, before and after its stack's plan.
 struct StackObject {
   std::string stack;
   state::ResourceAddress resource;
   std::string address;                           // of the instance
   const plan::ResourceChange* change = nullptr;  // null if this run does not plan the object
-  nlohmann::json before;
-  nlohmann::json after;  // null if it is deleted; unknown attributes are null
+  nlohmann::json before;                         // null if it is created
+  nlohmann::json after;                          // null if it is deleted; unknown attributes are null
 
   // Returns whether the plan deletes or replaces it.
   bool is_removed() const;

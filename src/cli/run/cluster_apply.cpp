@@ -10,34 +10,11 @@
 #include "cli/views/apply_text.h"
 #include "cli/views/progress.h"
 #include "cluster/applied_values.h"
+#include "plan/approval.h"
 
 namespace terrace::cli {
 
 namespace {
-
-// Does the new plan do nothing that the approved one did not say?
-std::string unapproved(const plan::Plan& approved, const plan::Plan& now) {
-  std::map<std::string, plan::Action> known;
-  for (const plan::ResourceChange& change : approved.changes)
-    known[approved.address_of(change) + change.deposed] = change.action;
-  for (const plan::ResourceChange& change : now.changes) {
-    if (change.action == plan::Action::kNoOp || change.action == plan::Action::kRead) continue;
-    auto found = known.find(now.address_of(change) + change.deposed);
-    if (found == known.end() || (found->second != change.action && !plan::is_replace(found->second)))
-      return now.address_of(change);
-  }
-  return {};
-}
-
-// For the summary: an error of AWS's has been shown whole above it, and its brief is the action and the code.
-Diagnostics in_brief(Diagnostics diagnostics) {
-  for (Diagnostic& each : diagnostics.items()) {
-    if (each.code != Code::kRequestFailed) continue;
-    each.summary = std::exchange(each.brief, {});
-    each.detail.clear();
-  }
-  return diagnostics;
-}
 
 std::string counts_text(const StackRun& run) {
   return fmt::format("{} added, {} changed, {} destroyed", run.added, run.updated, run.destroyed);
@@ -177,15 +154,15 @@ Task<bool> ClusterRun::plan_again(std::string name, StackRun& run) {
                   first_error(run.diagnostics);
     co_return false;
   }
-  std::string surprise = unapproved(approved, run.operation->run().plan());
+  std::string surprise = plan::unapproved(approved, run.operation->run().plan());
   if (surprise.empty()) co_return true;
-  tell_error(
-      name, "The plan has changed",
-      fmt::format(
-          "The stacks that {} depends on have changed, and now {} would also change, which the approved plan did not "
-          "show. This stack was not changed. To see and approve the new plan, run the same command again.",
-          name, surprise));
-  run.outcome = "not started: its plan changed, run the command again";
+  const char* next = flags_.saved == nullptr ? "run the same command again" : "save a new plan";
+  tell_error(name, "The plan has changed",
+             fmt::format("The stacks that {} depends on have changed, and now {} would also change, which the approved "
+                         "plan did not show. The apply of this stack stopped before that. To see and approve the "
+                         "change, {}.",
+                         name, surprise, next));
+  run.outcome = fmt::format("not started: its plan changed, {}", next);
   co_return false;
 }
 
@@ -243,7 +220,7 @@ Task<bool> ClusterRun::run_steps(std::string name, apply::Options options, Signa
   if (run.view) run.view->applied(result, run.operation->session().state(), flags_.destroy);
   run.outcome = counts_text(run);
   if (!result.skipped.empty()) run.outcome += fmt::format(", {} not started", result.skipped.size());
-  if (result.diagnostics.has_errors()) run.outcome += ". " + first_error(in_brief(result.diagnostics));
+  if (result.diagnostics.has_errors()) run.outcome += ". " + first_error(result.diagnostics);
   co_return !failed;
 }
 

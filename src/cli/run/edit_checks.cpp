@@ -161,7 +161,7 @@ Diagnostics check_fixed_values(Context& context, ClusterAccess& access) {
 Checked<cluster::StackOrders> order_edits(Context& context, ClusterAccess& access, const cluster::Plans& plans,
                                           const std::vector<std::string>& selected) {
   Diagnostics diagnostics = check_networks(plans);
-  diagnostics.append(cluster::refuse_shrinking(access.stacks(), plans));
+  diagnostics.append(cluster::refuse_storage_change(access.stacks(), plans));
   const bool concerns_nodes = any_change(plans, cluster::may_concern_nodes);
   const auto removes = [](const plan::Plan&, const plan::ResourceChange& change) { return cluster::removes(change); };
   if (diagnostics.has_errors() || (!concerns_nodes && !any_change(plans, removes))) return {{}, diagnostics};

@@ -14,9 +14,6 @@ namespace terrace::cli {
 
 // Returns an error if the cluster's name, region or account differs from the states.
 Diagnostics check_fixed_values(Context& context, ClusterAccess& access);
-inline Diagnostics check_fixed_values(ClusterAccess&, const std::map<std::string, lang::Value>&, bool) {
-  return {};
-}
 
 // Finds the objects that `plans` remove while another stack or a running node uses them. Returns the order that makes
 // this safe, or an error. `selected` are the stacks of the run, including those whose plan failed.

@@ -127,20 +127,21 @@ class EtcdGroup(unittest.TestCase):
         terrace("-chdir=stacks/etcd", "taint", ETCD_GROUP)
         for command in "up", "apply":
             self.assertIn(untaint, plain(terrace(command, "-auto-approve", "etcd", expect=1)))
-            asked = answered("yes\nno\n", command, "etcd")
+            asked = answered("yes\n", command, "etcd")
             self.assertEqual(asked.returncode, 1)
-            self.assertIn("Do you want to delete etcd's nodes and their data?", asked.stdout)
-            self.assertIn(untaint, asked.stdout)
+            self.assertIn("Enter the cluster's name, harbor, to confirm.", asked.stdout)
+            self.assertIn(untaint, plain(asked.stdout + asked.stderr))
         in_stack = ("-chdir=stacks/etcd", "apply", "-var-file=../../cluster.tfvars")
         self.assertIn(untaint, plain(terrace(*in_stack, "-auto-approve", expect=1)))
-        self.assertIn("Do you want to delete etcd's nodes and their data?", answered("yes\nno\n", *in_stack).stdout)
+        self.assertIn("Enter the cluster's name, harbor, to confirm.", answered("yes\nno\n", *in_stack).stdout)
         terrace("-chdir=stacks/etcd", "untaint", ETCD_GROUP)
         terrace("plan", "-detailed-exitcode", "etcd")
         self.assertEqual(group_of(moto, "harbor-etcd")["CreatedTime"], created)
 
         replace = ("apply", "-only", f"-replace={ETCD_GROUP}", "etcd")
-        self.assertIn("Warning: etcd's autoscaling group is deleted with its data", terrace(*replace, "-auto-approve"))
-        self.assertIn("1 added, 0 changed, 1 destroyed", answered("yes\nyes\n", *replace).stdout)
+        self.assertIn("needs -allow-data-loss", terrace(*replace, "-auto-approve", expect=1))
+        self.assertIn("etcd's data goes with its nodes", terrace(*replace, "-auto-approve", "-allow-data-loss"))
+        self.assertIn("1 added, 0 changed, 1 destroyed", answered("harbor\n", *replace).stdout)
 
 
 if __name__ == "__main__":
