@@ -54,10 +54,13 @@ std::string first_error(const Diagnostics& diagnostics) {
   if (first == nullptr) return {};
   const bool is_request = first->code == Code::kRequestFailed;
   std::string text = brief_error(is_request && !first->brief.empty() ? first->brief : first->summary);
-  const std::string detail = brief_error(first->brief.empty() ? first->detail : first->brief);
-  // A long summary already fills the line.
-  if (!is_request && !detail.empty() && text.size() < kShortSummary) text += ": " + detail.substr(0, detail.find(". "));
   const std::string cause = general_cause(*first);
+  std::string detail = brief_error(first->brief.empty() ? first->detail : first->brief);
+  detail = !cause.empty() && first->brief.empty() && detail.find(cause) != std::string::npos
+               ? cause
+               : detail.substr(0, detail.find(". "));
+  // A long summary already fills the line.
+  if (!is_request && !detail.empty() && detail != text && text.size() < kShortSummary) text += ": " + detail;
   const auto more = std::ranges::count_if(diagnostics.items(), [&](const Diagnostic& each) {
     return each.severity == Severity::kError && &each != first && unsaved_state(each) == UnsavedState::kNo &&
            (cause.empty() || general_cause(each) != cause);
