@@ -41,6 +41,13 @@ void Planner::plan_outputs() {
     if (!needed || broken) continue;
     Checked<Value> value = desired_.evaluate_output(i);
     bool wrong = value.diagnostics.has_errors();
+    if (options_.keeps_unfinished_outputs && (wrong || !value.value.is_wholly_known())) {
+      if (const auto stored = outputs.find(desired[i].name); stored != outputs.end()) {
+        stored->second.action = Action::kNoOp;
+        stored->second.after = stored->second.before;
+      }
+      continue;
+    }
     say(std::move(value.diagnostics), "", desired[i].range);
     if (wrong) continue;
     if (!desired[i].sensitive && any(value.value.marks_deep() & lang::Marks::kSensitive)) {

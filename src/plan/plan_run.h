@@ -33,6 +33,8 @@ struct PlanOptions {
   std::vector<std::string> targets;   // addresses of resources, instances or modules
   bool warns_of_targets = true;       // false if a command chose the targets, not the user
   std::vector<std::string> replaces;  // addresses of instances
+  // With Mode::kRefreshOnly: an output that needs objects which do not exist yet keeps its value, and is no error.
+  bool keeps_unfinished_outputs = false;
   std::map<std::string, Variable> variables;
 };
 

@@ -158,6 +158,14 @@ class FaultsTest(cluster.AppliedCase):
             self.terrace(*command.split())
         self.assertEqual(self.cluster.states(), {})
 
+    def test_refresh_works_after_a_first_apply_failed(self) -> None:
+        self.moto.reset()
+        for path in self.cluster.directory.glob("stacks/*/terraform.tfstate*"):
+            path.unlink()
+        with self.from_first_change(expired):
+            self.fails("up -auto-approve vpc", "Expired")
+        self.terrace("refresh", "all")
+
     def test_the_bucket_of_the_states_fails_in_an_apply(self) -> None:
         self.terrace("backend", "s3", "-auto-approve")
         with self.from_first_change(expired):

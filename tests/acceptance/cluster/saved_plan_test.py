@@ -200,7 +200,7 @@ class RunningClusterTest(cluster.AppliedCase):
     def test_the_checks_of_an_apply_hold(self) -> None:
         self.terrace("plan", "all", "-var=vpc_cidr=10.20.0.0/16", f"-out={FILE}", expect=1)
         self.assertFalse((self.cluster.directory / FILE).exists())
-        self.save("etcd", "-only", "-replace=module.nodes.aws_autoscaling_group.this")
+        self.save("etcd", "-only", "-replace=module.nodes.aws_autoscaling_group.this", "-var=protect_data=true")
         self.assertIn("This plan deletes data", self.terrace("show", FILE))
         self.refused("-allow-data-loss")
         self.terrace("apply", "-allow-data-loss", FILE)
