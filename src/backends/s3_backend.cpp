@@ -153,10 +153,11 @@ std::vector<std::string> workspaces_of(const std::vector<std::string>& keys, con
 class S3Backend final : public state::Backend {
  public:
   // `place` is that of the default workspace.
-  S3Backend(Loop& loop, Random& random, state::Identity identity, S3Place place, Json settings)
+  S3Backend(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place, Json settings)
       : loop_(loop),
         random_(random),
         identity_(std::move(identity)),
+        lock_id_(std::move(lock_id)),
         place_(std::move(place)),
         settings_(std::move(settings)) {}
 
@@ -165,7 +166,7 @@ class S3Backend final : public state::Backend {
     place.key = key_of(settings_, workspace);
     if (workspace != state::kDefaultWorkspace && prefix_of(settings_).empty())
       place.former_key = kUsualPrefix + place.key;
-    return std::make_unique<S3StateStore>(loop_, random_, identity_, std::move(place));
+    return std::make_unique<S3StateStore>(loop_, random_, identity_, lock_id_, std::move(place));
   }
 
   Task<Checked<std::vector<std::string>>> workspaces() override {
@@ -198,6 +199,7 @@ class S3Backend final : public state::Backend {
   Loop& loop_;
   Random& random_;
   state::Identity identity_;
+  std::string lock_id_;
   S3Place place_;
   Json settings_;
 };
@@ -209,6 +211,7 @@ class S3BackendType final : public state::BackendType {
         loop_(loop),
         random_(random),
         identity_(std::move(identity)),
+        lock_id_(random.uuid()),
         arguments_(aws::block_of(aws::parse_rows(kArguments).value())) {}
 
   const schema::Block& arguments() const override { return arguments_; }
@@ -239,7 +242,7 @@ class S3BackendType final : public state::BackendType {
     result.diagnostics.append(std::move(opened.diagnostics));
     if (result.diagnostics.has_errors()) co_return result;
     place.aws = std::move(opened.value);
-    result.value = std::make_unique<S3Backend>(loop_, random_, identity_, std::move(place), settings);
+    result.value = std::make_unique<S3Backend>(loop_, random_, identity_, lock_id_, std::move(place), settings);
     co_return result;
   }
 
@@ -280,6 +283,7 @@ class S3BackendType final : public state::BackendType {
   Loop& loop_;
   Random& random_;
   state::Identity identity_;
+  std::string lock_id_;
   schema::Block arguments_;
 };
 

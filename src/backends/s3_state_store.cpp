@@ -20,8 +20,13 @@ Diagnostics failed(const char* summary, const aws::ApiError& error, const std::s
 
 }  // namespace
 
-S3StateStore::S3StateStore(Loop& loop, Random& random, state::Identity identity, S3Place place)
-    : loop_(loop), random_(random), identity_(std::move(identity)), place_(std::move(place)), journal_(loop, place_) {
+S3StateStore::S3StateStore(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place)
+    : loop_(loop),
+      random_(random),
+      identity_(std::move(identity)),
+      lock_id_(std::move(lock_id)),
+      place_(std::move(place)),
+      journal_(loop, place_) {
   if (place_.has_lock_file) locks_.push_back(make_object_lock(place_, identity_.is_gone));
   if (!place_.lock_table.empty()) locks_.push_back(make_table_lock(place_));
 }
@@ -190,7 +195,7 @@ Task<Diagnostics> S3StateStore::try_lock(const state::LockInfo& mine, std::optio
       other = **holder;
       diagnostics.add(state::lock_held(
           **holder, lock.name() + " exists",
-          fmt::format("If that run has ended, remove its lock: terrace force-unlock {}. ", (*holder)->id)));
+          fmt::format("If that run has ended, remove its locks:\n\n  terrace force-unlock {}\n\n", (*holder)->id)));
     }
     Diagnostics released = co_await unlock();
     diagnostics.append(std::move(released));
@@ -203,7 +208,7 @@ Task<Diagnostics> S3StateStore::lock(std::string operation, Duration timeout) {
   if (locks_.empty()) co_return Diagnostics{};
   state::LockInfo mine = lock_info(loop_, random_, identity_, std::move(operation), place_.path());
   mine.info = identity_.process;
-  lock_id_ = mine.id;
+  mine.id = lock_id_;
   const Duration end = loop_.clock().monotonic() + timeout;
   for (bool is_first = true;; is_first = false) {
     std::optional<state::LockInfo> other;

@@ -16,7 +16,8 @@ namespace terrace::backends {
 
 class S3StateStore final : public state::StateStore {
  public:
-  S3StateStore(Loop& loop, Random& random, state::Identity identity, S3Place place);
+  // `lock_id` is the same for all states of a run, so that one command can remove its locks.
+  S3StateStore(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place);
 
   std::string name() const override { return place_.url(); }
   state::JournalLog& journal() override { return journal_; }
@@ -45,11 +46,11 @@ class S3StateStore final : public state::StateStore {
   Loop& loop_;
   Random& random_;
   state::Identity identity_;
+  std::string lock_id_;
   S3Place place_;
   S3Journal journal_;
   std::vector<std::unique_ptr<RemoteLock>> locks_;
-  std::size_t held_ = 0;  // so many of them, from the first
-  std::string lock_id_;
+  std::size_t held_ = 0;             // so many of them, from the first
   std::optional<std::string> etag_;  // of the state as it was read or written last; nothing where there is none
   bool was_at_former_key_ = false;
   bool told_of_journal_ = false;

@@ -13,6 +13,7 @@ namespace terrace::cluster {
 
 enum class Condition : uint8_t {
   kNeverCreated,
+  kNoState,  // it has no state here, although the cluster runs
   kTakenDown,
   kUpToDate,
   kChanged,

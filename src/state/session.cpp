@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "state/history.h"
+
 namespace terrace::state {
 
 StateSession::StateSession(StateStore& store, FileSystem& files, Loop& loop, Random& random, std::string emergency_path,
@@ -100,7 +102,14 @@ Diagnostics StateSession::save_elsewhere(const std::string& text) {
             emergency_path_, emergency_path_));
     return diagnostics;
   }
-  if (print_) print_(text);
+  if (!print_) {
+    diagnostics.error("Failed to persist state to backend",
+                      fmt::format("{} could not be written either: {}. The journal of this run stays. Fix the problem "
+                                  "and run the same command again.",
+                                  emergency_path_, written.error().message));
+    return diagnostics;
+  }
+  print_(text);
   diagnostics.error(
       "Failed to persist state to backend",
       fmt::format("{} could not be written either: {}. The state was printed to the output of this run instead. Save "
@@ -116,6 +125,7 @@ Task<Diagnostics> StateSession::save() {
   if (stored_->lineage.empty() || !same_content(now, *stored_)) {
     if (state_.lineage.empty()) state_.lineage = random_.uuid();
     state_.serial = stored_->serial + 1;
+    extend_history(*stored_, state_);
     std::string text = serialize_state(state_);
     // A state that nothing can read is never put over one that can be read.
     diagnostics = parse_state(text, "that was to be saved").diagnostics;

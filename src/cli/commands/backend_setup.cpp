@@ -1,8 +1,12 @@
 #include "cli/commands/backend_setup.h"
 
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include "base/age.h"
+#include "cli/run/cluster_directory.h"
+#include "cli/run/own_process.h"
 
 namespace terrace::cli {
 
@@ -66,6 +70,9 @@ Diagnostics BackendSetup::run(const config::Module& root) {
 Diagnostics BackendSetup::migrate(const state::BackendChoice& before, const state::BackendChoice& desired) {
   StateMigration migration(context_, files_, backends_, before, desired);
   Diagnostics diagnostics = migration.compare();
+  // In a plain root module, the user may overwrite any state, as in Terraform.
+  if (is_cluster_directory(context_, "../.."))
+    diagnostics.append(migration.conflicts(std::filesystem::path(working_directory()).filename().string()));
   if (diagnostics.has_errors()) return diagnostics;
   bool moved = true;
   if (migration.copied() > 0) {
@@ -78,6 +85,7 @@ Diagnostics BackendSetup::migrate(const state::BackendChoice& before, const stat
       diagnostics.warning("The newer state was kept",
                           fmt::format("{} has serial {}. {} has serial {}, which is older, so it was not copied.",
                                       each.to->name(), each.destination_serial, each.from->name(), each.serial));
+    if (!each.conflict.empty() && !failed) diagnostics.warning("The two states differ", each.conflict);
   }
   diagnostics.append(migration.finish(moved && !failed));
   return diagnostics;
@@ -91,6 +99,7 @@ bool BackendSetup::approved(const state::BackendChoice& before, const state::Bac
     if (!each.is_copied()) continue;
     listed += fmt::format("    {}: {}{}\n", each.name, count_text(each.objects, "object"),
                           each.is_replaced() ? ". THIS REPLACES THE STATE IN THE NEW BACKEND" : "");
+    if (!each.conflict.empty()) listed += "\n" + visible(each.conflict) + "\n";
   }
   if (!flags_.input) {
     diagnostics.error(

@@ -45,11 +45,11 @@ constexpr Command kCommands[] = {
     {"elb-name", "Print the DNS names of the load balancers", elb_name_command, false},
     {"etcd", "Show the status of etcd, create or restore snapshots", etcd_command, false},
     {"fmt", "Reformat configuration files", fmt_command, false, Place::kHere},
-    {"force-unlock", "Remove a stuck lock from a state", force_unlock_command, false, Place::kRoot},
+    {"force-unlock", "Remove the locks of a run that has ended", force_unlock_command, false, Place::kBoth},
     {"get", "Download the modules of a configuration", get_command, false, Place::kBoth},
     {"graph", "Draw the dependency graph", graph_command, false, Place::kBoth},
     {"image", "Compare the newest node image with those in use", image_command, false},
-    {"import", "Import existing infrastructure into a state", import_command, false, Place::kRoot},
+    {"import", "Import existing infrastructure into a state", import_command, false, Place::kBoth},
     {"lab", "Run a test cluster with real etcd on this machine", lab_command, false, Place::kHere},
     {"keys", "Create, find, add or delete the cluster's SSH key", keys_command, false},
     {"machines", "List the machines registered in etcd", machines_command, false},
@@ -204,10 +204,19 @@ std::string cluster_around(Context& context) {
 
 // Returns whether the arguments name stacks, as in "terrace plan all". Such a command applies to the whole cluster.
 bool names_stacks(Context& context, const Command& command, const Arguments& arguments, const std::string& cluster) {
-  constexpr std::array<std::string_view, 4> kOnStacks = {"plan", "apply", "destroy", "refresh"};
+  constexpr std::array<std::string_view, 5> kOnStacks = {"plan", "apply", "destroy", "refresh", "import"};
   if (arguments.empty() || std::find(kOnStacks.begin(), kOnStacks.end(), command.name) == kOnStacks.end()) return false;
   const std::string& last = arguments.back();
   return last == "all" || (hcl::is_identifier(last) && has_configuration(context, cluster + "/stacks/" + last));
+}
+
+// Returns whether the arguments end like those of "terrace import ADDRESS ID". The name of a stack has no dot.
+bool has_address_and_id(const Arguments& arguments) {
+  if (arguments.size() < 2) return false;
+  const std::string before = arguments.size() > 2 ? arguments[arguments.size() - 3] : "";
+  const bool is_flag_value = before.ends_with("-var") || before.ends_with("-var-file");
+  const std::string& address = arguments[arguments.size() - 2];
+  return !is_flag_value && !address.starts_with('-') && address.find('.') != std::string::npos;
 }
 
 // Changes from a subfolder to the cluster directory, as git does. Prints the error and returns false if the command
@@ -216,7 +225,8 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
   if (command.place == Place::kHere || is_about_here(context, arguments)) return true;
   if (is_cluster_directory(context)) {
     const bool lists = command.name == "state" && !arguments.empty() && arguments[0] == "list";
-    const bool is_for_root = command.place == Place::kRoot || (command.name == "state" && !lists);
+    const bool is_for_root = command.place == Place::kRoot || (command.name == "state" && !lists) ||
+                             (command.name == "import" && has_address_and_id(arguments));
     if (!is_for_root || command.name == "workspace") return true;
     if (command.name == "state" && (arguments.empty() || arguments[0].starts_with('-'))) return true;
     const std::vector<std::string> stacks = stack_names(context);

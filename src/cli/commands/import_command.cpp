@@ -5,9 +5,11 @@
 
 #include "apply/import.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
+#include "cli/run/stack_import.h"
 #include "state/address.h"
 
 namespace terrace::cli {
@@ -89,15 +91,20 @@ int import_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("import [options] ADDRESS ID",
               "Imports an existing object into the state, at an address of the configuration. For the format of its "
-              "ID, see the documentation of the resource type.");
+              "ID, see the documentation of the resource type. In a cluster directory: import STACK...|all rebuilds "
+              "lost states. It finds and imports the objects of these stacks, and of the stacks they depend on, that "
+              "no state contains. It changes nothing in AWS.");
   run.add_to(flags, false, false);
   run.add_state_files_to(flags);
   std::string folder;
   bool ignored = false;
   flags.text("config", &folder, "DIR", "The directory with the configuration. Defaults to the working directory.");
   flags.boolean("ignore-remote-version", &ignored, "");
+  flags.boolean("only", &run.only, "In a cluster directory: leave out the stacks that the named ones depend on.");
+  flags.boolean("auto-approve", &ignored, "");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (is_cluster_directory(context) && folder.empty() && run.state.empty()) return import_stacks(context, run, rest);
   if (rest.size() != 2)
     return context.fail("The import command expects two arguments.",
                         "Give the address in the configuration and the object's ID. For example: terrace import "

@@ -20,6 +20,7 @@
 #include "json_format/json_values.h"
 #include "json_format/state_json.h"
 #include "state/address.h"
+#include "state/history.h"
 
 namespace terrace::cli {
 
@@ -215,6 +216,10 @@ std::string push_error(const state::State& pushed, const state::State& state) {
         "Cannot overwrite existing state with serial {} with a different state that has the same "
         "serial.",
         state.serial);
+  if (pushed.serial > state.serial && !pushed.history.empty() &&
+      state::ancestry(pushed, state) == state::Ancestry::kDiverged)
+    return fmt::format("The file (serial {}) and the state (serial {}) have both changed since they were the same.",
+                       pushed.serial, state.serial);
   return {};
 }
 

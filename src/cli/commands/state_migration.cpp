@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "state/history.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -27,7 +29,92 @@ Action action_for(const state::State& source, const state::State& destination) {
   return source.serial > destination.serial ? Action::kReplacesOlder : Action::kKeepsNewer;
 }
 
+std::string difference_list(const std::string& heading, const std::vector<std::string>& names) {
+  constexpr std::size_t kShown = 10;
+  if (names.empty()) return {};
+  std::string text = "\n\n" + heading;
+  for (std::size_t i = 0; i < std::min(names.size(), kShown); ++i) text += "\n  " + names[i];
+  return names.size() > kShown ? text + fmt::format("\n  and {} more", names.size() - kShown) : text;
+}
+
+// Returns why the action must not be taken, or an empty string if it loses nothing.
+std::string conflict_reason(Action action, const state::State& source, const state::State& destination) {
+  if (action == Action::kReplacesOther)
+    return source.lineage == destination.lineage ? "have both changed since they were the same"
+                                                 : "were created separately";
+  if (source.lineage != destination.lineage || (action != Action::kReplacesOlder && action != Action::kKeepsNewer))
+    return {};
+  const bool replaces = action == Action::kReplacesOlder;
+  if (!replaces && source.resources.empty()) return {};  // no object is left behind
+  const state::State& newer = replaces ? source : destination;
+  const state::State& older = replaces ? destination : source;
+  const state::Ancestry ancestry = state::ancestry(newer, older);
+  if (ancestry != state::Ancestry::kUnknown)
+    return ancestry == state::Ancestry::kDiverged ? "have both changed since they were the same" : "";
+  // Without a history, the newer state must have every object of the older one. To overwrite it, their attributes too.
+  const state::Differences lost = state::differences(older, newer);
+  if (lost.only_left.empty() && (!replaces || lost.changed.empty())) return {};
+  return "may both have changed: they do not record their common history";
+}
+
+std::string conflict_text(const StateMigration::Workspace& workspace, const state::State& source,
+                          const state::State& destination) {
+  const std::string reason = conflict_reason(workspace.action, source, destination);
+  if (reason.empty()) return {};
+  const std::string from = workspace.from->name();
+  const std::string to = workspace.to->name();
+  const state::Differences found = state::differences(source, destination);
+  return fmt::format("{} (serial {}) and {} (serial {}) {}.", from, source.serial, to, destination.serial, reason) +
+         difference_list(fmt::format("Only in {}:", from), found.only_left) +
+         difference_list(fmt::format("Only in {}:", to), found.only_right) +
+         difference_list("In both, with different values:", found.changed);
+}
+
+Task<Diagnostics> require_no_journal(state::StateStore& store) {
+  Diagnostics diagnostics;
+  Result<std::optional<std::string>, FileError> journal = co_await store.journal().read();
+  if (!journal || journal->has_value())
+    diagnostics.error("An earlier run was interrupted",
+                      fmt::format("{} is missing some of its changes. Nothing was changed. To complete that state, run "
+                                  "\"terrace plan\" with the backend configuration that uses it.",
+                                  store.name()));
+  co_return diagnostics;
+}
+
+Task<Diagnostics> require_unchanged(state::StateStore& store, std::optional<std::string> compared) {
+  Checked<std::optional<std::string>> text = co_await store.read();
+  if (!text.diagnostics.has_errors() && text.value != compared)
+    text.diagnostics.error(
+        "The state has changed",
+        fmt::format("Another run changed {} at the same time. Run the same command again.", store.name()));
+  if (text.diagnostics.has_errors()) co_return std::move(text.diagnostics);
+  co_return co_await require_no_journal(store);
+}
+
 }  // namespace
+
+Diagnostics StateMigration::conflicts(const std::string& stack) const {
+  Diagnostics diagnostics;
+  for (const Workspace& each : workspaces_) {
+    if (each.conflict.empty()) continue;
+    // The state in a bucket is the one to keep, because other operators may rely on it.
+    const bool has_file = from_.type == "local" || to_.type == "local";
+    const std::string file = backends_.state_name(from_.type == "local" ? from_ : to_, each.name);
+    const std::string advice =
+        has_file ? fmt::format(
+                       "To keep the other state, run this in the cluster directory:\n\n  mv stacks/{0}/{1} "
+                       "stacks/{0}/{1}.diverged\n\nThen run the same command again. When the configuration has the "
+                       "changes of both, \"terrace import {0}\" adds the objects that only this file had.",
+                       stack, file)
+                 : fmt::format(
+                       "Delete the state that is out of date, and run the same command again. Then \"terrace import "
+                       "{}\" adds the objects that only it had.",
+                       stack);
+    diagnostics.error(fmt::format("The stack {} has two different states", stack),
+                      fmt::format("{}\n\nNothing was changed. {}", each.conflict, advice));
+  }
+  return diagnostics;
+}
 
 std::size_t StateMigration::copied() const {
   return static_cast<std::size_t>(
@@ -69,15 +156,11 @@ Task<Diagnostics> StateMigration::read_one(Workspace& workspace, bool to_is_new,
   Checked<std::optional<std::string>> destination;
   if (!to_is_new) destination = co_await workspace.to->read();
   diagnostics.append(std::move(destination.diagnostics));
+  if (diagnostics.has_errors()) co_return diagnostics;
+  // The first run of a configuration leaves a journal without a state, if it is killed.
+  Diagnostics interrupted = co_await require_no_journal(*workspace.from);
+  diagnostics.append(std::move(interrupted));
   if (diagnostics.has_errors() || !text.value) co_return diagnostics;
-  Result<std::optional<std::string>, FileError> journal = co_await workspace.from->journal().read();
-  if (!journal || journal->has_value()) {
-    diagnostics.error("An earlier run was interrupted",
-                      fmt::format("{} is missing some of its changes. Nothing was changed. Restore the previous "
-                                  "backend configuration and run \"terrace plan\" first to complete the state.",
-                                  workspace.from->name()));
-    co_return diagnostics;
-  }
   Checked<state::State> source = state::parse_state(*text.value, workspace.from->name());
   diagnostics.append(std::move(source.diagnostics));
   Checked<state::State> other;
@@ -87,6 +170,8 @@ Task<Diagnostics> StateMigration::read_one(Workspace& workspace, bool to_is_new,
   workspace.serial = source.value.serial;
   workspace.destination_serial = other.value.serial;
   if (destination.value) workspace.action = action_for(source.value, other.value);
+  workspace.conflict = conflict_text(workspace, source.value, other.value);
+  workspace.destination_text = std::move(destination.value);
   workspace.objects = objects_in(workspace.action == Action::kKeepsNewer ? other.value : source.value);
   workspace.text = std::move(*text.value);
   found = true;
@@ -107,12 +192,10 @@ Task<Diagnostics> StateMigration::copy_all(bool lock, Duration lock_timeout) {
       diagnostics.append(co_await locking);
     }
     if (diagnostics.has_errors()) co_return diagnostics;
-    Checked<std::optional<std::string>> text = co_await workspace.from->read();
-    diagnostics.append(std::move(text.diagnostics));
-    if (!diagnostics.has_errors() && text.value != workspace.text)
-      diagnostics.error(
-          "The state has changed",
-          fmt::format("Another run changed {} at the same time. Run the same command again.", workspace.from->name()));
+    Task<Diagnostics> source = require_unchanged(*workspace.from, workspace.text);
+    diagnostics.append(co_await source);
+    Task<Diagnostics> destination = require_unchanged(*workspace.to, workspace.destination_text);
+    diagnostics.append(co_await destination);
     if (diagnostics.has_errors()) co_return diagnostics;
     Task<Diagnostics> writing = workspace.to->write(workspace.text);
     diagnostics.append(co_await writing);

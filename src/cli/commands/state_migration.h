@@ -1,9 +1,10 @@
 // Copies the states of one root module to another backend, one for each workspace. `init` and `backend` use it. A state
-// is never replaced by an older one of the same lineage.
+// is replaced or left behind only if the other one contains its changes.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@ class StateMigration {
   enum class Action : uint8_t {
     kCopied,         // the destination has no state
     kReplacesOlder,  // the destination has an older state
-    kReplacesOther,  // the destination has a diverged state: another lineage, or the same serial
+    kReplacesOther,  // the destination has a diverged state
     kKeepsNewer,     // the destination has a newer state
     kSame,           // the destination has the same state
   };
@@ -28,6 +29,8 @@ class StateMigration {
     int64_t objects = 0;  // in the destination after the migration
     int64_t serial = 0, destination_serial = 0;
     std::string text;
+    std::optional<std::string> destination_text;
+    std::string conflict;  // why neither state can replace the other, and how they differ; empty if one can
     std::unique_ptr<state::StateStore> from, to;
 
     bool is_copied() const { return action == Action::kCopied || is_replaced(); }
@@ -45,6 +48,8 @@ class StateMigration {
   // Returns the workspaces that have a state in the old backend.
   const std::vector<Workspace>& workspaces() const { return workspaces_; }
   std::size_t copied() const;
+  // Returns an error for each conflict. `stack` is the name of the stack whose states these are.
+  Diagnostics conflicts(const std::string& stack) const;
 
   // Locks and copies the states. The locks are held until finish().
   Diagnostics copy(bool lock, Duration lock_timeout);

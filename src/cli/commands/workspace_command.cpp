@@ -1,10 +1,9 @@
-// terrace workspace and force-unlock: what is done to the states of a root module as a whole.
+// terrace workspace: what is done to the states of a root module as a whole.
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
-#include "cli/commands/root_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/root_state.h"
 #include "state/session.h"
@@ -221,38 +220,6 @@ int workspace_command(Context& context, const Arguments& arguments) {
   return run_subcommand(context, "workspace",
                         "This command has subcommands for workspaces, which are separate states of one configuration.",
                         kWorkspaceCommands, arguments);
-}
-
-int force_unlock_command(Context& context, const Arguments& arguments) {
-  bool force = false;
-  Flags flags("force-unlock [options] LOCK_ID",
-              "Removes a stuck lock from a state. Only use this if no other process is using the state.");
-  flags.boolean("force", &force, "Don't ask for confirmation.");
-  Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail("Lock ID missing",
-                        "Give the ID shown in the error about the lock. For example: terrace force-unlock LOCK_ID");
-  AwsAccess aws(context);
-  RootState root(context, aws, {});
-  if (!root.open()) return 1;
-  const std::string name = root.store().name();
-  if (!force &&
-      !approve(context, "Do you really want to force-unlock?",
-               fmt::format("  terrace will remove the lock on {}.\n  This will allow local terrace commands to "
-                           "modify this state, even though it\n  may still be in use. Only 'yes' will be "
-                           "accepted to confirm.",
-                           name))) {
-    context.print("force-unlock cancelled.\n");
-    return 1;
-  }
-  Diagnostics diagnostics = context.loop.run(root.store().force_unlock(rest[0]));
-  context.show(diagnostics);
-  if (diagnostics.has_errors()) return 1;
-  context.print(
-      context.style("[green][bold]terrace state has been successfully unlocked![reset]") +
-      "\n\nOther commands can lock the state again. The next run first completes what the interrupted one left.\n");
-  return 0;
 }
 
 }  // namespace terrace::cli

@@ -7,6 +7,7 @@
 
 #include "aws/provider/advice.h"
 #include "cli/run/cluster_directory.h"
+#include "cli/run/moved_states.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
 #include "cli/views/state_view.h"
@@ -53,6 +54,14 @@ bool ClusterAccess::connect() {
   if (!was_read_ && !read()) return false;
   if (!require_values()) return false;
   backend_ = connect_to_aws(context_, aws_, values());
+  return backend_ != nullptr;
+}
+
+bool ClusterAccess::try_to_connect() {
+  if (backend_ || values_.diagnostics.has_errors()) return backend_ != nullptr;
+  std::optional<Checked<std::shared_ptr<aws::Backend>>> opened =
+      run_until_signal(context_, aws_.pool.open(values().provider_config()));
+  if (opened && !opened->diagnostics.has_errors()) backend_ = std::move(opened->value);
   return backend_ != nullptr;
 }
 
@@ -144,7 +153,9 @@ bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)
 }
 
 bool cluster_is_free(Context& context) {
-  return holds_in_cluster(context, [](ClusterAccess& access) { return access.check_session_lock(); });
+  return holds_in_cluster(context, [&context](ClusterAccess& access) {
+    return access.check_session_lock() && require_current_states(context, access);
+  });
 }
 
 bool ClusterAccess::refuse(const std::string& what, const aws::ApiError& error) const {

@@ -40,6 +40,9 @@ class ClusterAccess {
   // Opens AWS: credentials are tried and the account is checked against allowed_account_ids. Reads before, where
   // nothing is read yet.
   bool connect();
+  // The same after read(), without a message, for a check that leaves it to the plans to report why AWS is out of
+  // reach.
+  bool try_to_connect();
 
   // What is wrong where the states are looked for with another AWS profile than the cluster has: why they can't be
   // read.
@@ -89,7 +92,7 @@ class ClusterAccess {
 bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)>& check);
 
 // For commands on one root module that change AWS: where it is the folder of a stack in a cluster, somebody else's lock
-// on the cluster is honoured there, too. False after an error was shown.
+// on the cluster is honoured there, too, and states that have moved are refused. False after an error was shown.
 bool cluster_is_free(Context& context);
 
 }  // namespace terrace::cli

@@ -15,8 +15,8 @@ namespace terrace::cli {
 bool check_state_places(Context& context, ClusterAccess& access, const RunFlags& flags,
                         const std::vector<std::string>& selected);
 
-// Returns false if the plans create objects that AWS already has and no state contains. The error is then in
-// `diagnostics`, or has been printed.
+// Returns false if the plans create objects that AWS already has and no state contains, or change objects
+// from states that have moved elsewhere. The error is then in `diagnostics`, or has been printed.
 bool creates_no_duplicates(Context& context, ClusterAccess& access, const cluster::Plans& plans,
                            Diagnostics& diagnostics);
 

@@ -61,7 +61,7 @@ class BrokenTest(unittest.TestCase):
         state.write_bytes(old)
         before = self.moto.objects()
         self.breaks("vpc", ["exists already", "terraform.tfstate.backup",
-                            f"terrace -chdir=stacks/vpc import -var-file=../../cluster.tfvars 'aws_vpc.this' {vpc}"])
+                            "terrace import vpc", f"aws_vpc.this ({vpc})"])
         self.assertEqual(self.moto.objects(), before)
         state.write_bytes(newest)
 

@@ -3,7 +3,9 @@ a failed command changes nothing."""
 
 import json
 import pathlib
+import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -134,6 +136,139 @@ class SharedStatesTest(unittest.TestCase):
         self.assertEqual(output.count("Error:"), 2, output)  # the cause and the profile, once each
         terrace("backend", "s3", "-auto-approve")
         self.assertRegex(terrace("status"), r"(?m)^vpc +\d+ +up to date$")
+
+
+class TwoCopiesTest(unittest.TestCase):
+    """Ada and Bob have copies of a directory with two small stacks."""
+
+    def setUp(self) -> None:
+        self.moto = world.Moto()
+        self.addCleanup(self.moto.close)
+        self.cluster = cluster.Cluster(self.moto.endpoint, stacks=("iam", "vpc"))
+        self.addCleanup(self.cluster.close)
+        for stack in ("iam", "vpc"):
+            for name in ("main.tf", "outputs.tf"):
+                (self.cluster.directory / "stacks" / stack / name).write_text("")
+            self.file(self.cluster.terrace, "main", stack).write_text(f'locals {{\n  stack = "{stack}"\n}}\n')
+        self.ada = self.cluster.terrace
+        self.s3 = world.session(self.moto.endpoint)("s3")
+        self.put(self.ada, "common")
+        other = self.cluster.copy(self.moto.endpoint)
+        self.addCleanup(other.close)
+        self.bob = other.terrace
+
+    def file(self, terrace: world.Terrace, name: str, stack: str = "vpc") -> pathlib.Path:
+        return pathlib.Path(terrace.directory, "stacks", stack, name if "." in name else name + ".tf")
+
+    def put(self, terrace: world.Terrace, name: str, value: str = "x", expect: int = 0) -> str:
+        """Applies a parameter with this name and value."""
+        self.file(terrace, name).write_text(
+            f'resource "aws_ssm_parameter" "{name}" {{\nname = "/harbor/{name}"\n'
+            f'type = "String"\nvalue = "{value}"\n}}\n'
+        )
+        return terrace("up", "-auto-approve", "vpc", expect=expect)
+
+    def stored(self) -> bytes:
+        return self.s3.get_object(Bucket=BUCKET, Key="vpc/terraform.tfstate")["Body"].read()
+
+    def as_released(self) -> None:
+        """Removes what older releases did not record."""
+        self.s3.delete_object(Bucket=BUCKET, Key="last-move.json")
+        local = self.file(self.bob, "terraform.tfstate")
+        stored, own = (
+            json.dumps({name: value for name, value in json.loads(text).items() if not name.startswith("terrace_")})
+            for text in (self.stored(), local.read_text())
+        )
+        self.s3.put_object(Bucket=BUCKET, Key="vpc/terraform.tfstate", Body=stored)
+        local.write_text(own)
+
+    def assert_refused(self, *command: str) -> str:
+        before = self.stored(), self.file(self.bob, "terraform.tfstate").read_text()
+        output = self.bob(*command, expect=1)
+        self.assertIn("The stack vpc has two different states", output)
+        self.assertEqual((self.stored(), self.file(self.bob, "terraform.tfstate").read_text()), before)
+        return output
+
+    def test_the_higher_serial_wins_on_neither_side_and_the_advice_loses_nothing(self) -> None:
+        self.put(self.ada, "of_ada")
+        self.put(self.ada, "of_ada", "y")
+        self.ada("backend", "s3", "-auto-approve")
+        for name in ("first", "second", "third"):  # Bob's serial is lower, the same, and higher
+            self.assertIn("The states have moved to a bucket", self.put(self.bob, name))
+            output = self.assert_refused("backend", "s3", "-auto-approve")
+            self.assertRegex(output, rf"(?s)Only in terraform.tfstate:.*\.{name} .*Only in s3:.*\.of_ada ")
+        shutil.copy(self.file(self.ada, "backend"), self.file(self.bob, "backend"))  # as git pull does
+        self.assert_refused("init", "-migrate-state", "-force-copy", "vpc")
+        pushed = self.ada("-chdir=stacks/vpc", "state", "push", str(self.file(self.bob, "terraform.tfstate")), expect=1)
+        self.assertIn("have both changed", " ".join(pushed.split()))
+        self.as_released()
+        output = self.assert_refused("backend", "s3", "-auto-approve")
+
+        (move,) = re.findall(r"(?m)^ +(mv .*)$", output)
+        subprocess.run(move.split(), cwd=self.bob.directory, check=True)
+        self.bob("backend", "s3", "-auto-approve")
+        shutil.copy(self.file(self.ada, "of_ada"), self.file(self.bob, "of_ada"))
+        self.assertIn("terrace import vpc", self.bob("up", "-auto-approve", "vpc", expect=1))
+        self.assertIn("Imported 3 objects", self.bob("import", "vpc"))
+        self.bob("plan", "-detailed-exitcode", "vpc")
+
+    def test_changed_attributes_are_changes_too(self) -> None:
+        self.put(self.bob, "common", "of bob")
+        for value in "abc":
+            self.put(self.ada, "common", value)
+        self.ada("backend", "s3", "-auto-approve")
+        self.assertIn("with different values", self.assert_refused("backend", "s3", "-auto-approve"))
+
+    def test_a_copy_from_long_before_the_move_joins(self) -> None:
+        self.file(self.ada, "common").unlink()
+        self.put(self.ada, "other")
+        self.put(self.ada, "other", "y")
+        self.ada("backend", "s3", "-auto-approve")
+        self.assertIn("the state there is newer", self.bob("backend", "s3", "-auto-approve"))
+
+    def test_an_unchanged_copy_joins_a_bucket_of_an_older_release(self) -> None:
+        self.ada("backend", "s3", "-auto-approve")
+        self.put(self.ada, "common", "y")
+        self.as_released()
+        self.assertIn("has newer states", " ".join(self.put(self.bob, "common", "z", expect=1).split()))
+        self.assertIn("the state there is newer", self.bob("backend", "s3", "-auto-approve"))
+
+    def test_a_copy_that_missed_a_move_changes_nothing(self) -> None:
+        def assert_all_refused(summary: str) -> None:
+            self.assertIn(summary, self.put(self.bob, "common", "stale", expect=1))
+            in_stack = ["-chdir=stacks/vpc", "apply", "-var-file=../../cluster.tfvars", "-auto-approve"]
+            for command in (["down", "-auto-approve", "vpc"], ["import", "vpc"], in_stack):
+                self.assertIn(summary, self.bob(*command, expect=1))
+            parameter = world.session(self.moto.endpoint)("ssm").get_parameter(Name="/harbor/common")
+            self.assertEqual(parameter["Parameter"]["Value"], "x")
+
+        self.ada("backend", "s3", "-auto-approve", "-bucket=elsewhere")
+        assert_all_refused("terrace backend s3 -bucket=elsewhere")
+        self.bob("backend", "s3", "-auto-approve", "-bucket=elsewhere")
+        self.ada("backend", "local", "-auto-approve")
+        assert_all_refused("The states have moved out of the bucket")
+        self.assertIn("Warning: The states have moved out of the bucket", self.bob("plan", "vpc"))
+        self.assertNotIn("have moved", self.put(self.ada, "common", "y"))
+        self.ada("backend", "s3", "-auto-approve", "-bucket=elsewhere")
+        self.assertNotIn("have moved", self.put(self.bob, "common", "z"))
+
+    def test_one_command_removes_the_locks_of_one_run_of_an_older_release(self) -> None:
+        self.ada("backend", "s3", "-auto-approve")
+
+        def lock(stack: str, process: int) -> None:
+            holder = {"ID": f"id-of-{stack}", "Who": "bob@laptop", "Info": f"process {process} since 5 of boot b in p"}
+            body = json.dumps({**holder, "Created": f"2026-01-01T00:00:00.{len(stack)}{ord(stack[0])}Z"})
+            self.s3.put_object(Bucket=BUCKET, Key=f"{stack}/terraform.tfstate.tflock", Body=body)
+
+        lock("vpc", 7)
+        lock("iam", 8)
+        self.assertIn("iam: id-of-iam", self.ada("force-unlock", "-force", "another", expect=1))
+        self.assertIn("cancelled", self.ada("force-unlock", "id-of-vpc", expect=1))
+        self.assertIn("Removed 1 lock of bob@laptop: vpc.", self.ada("force-unlock", "-force", "id-of-vpc"))
+        lock("vpc", 8)
+        (command,) = re.findall(r"terrace (force-unlock \S+)", self.ada("plan", "all", expect=1))
+        self.assertIn("Removed 2 locks", self.ada(*command.split(), "-force"))
+        self.ada("plan", "all")
 
 
 if __name__ == "__main__":

@@ -106,7 +106,6 @@ class StacksTest(unittest.TestCase):
             ["taint", "aws_vpc.this"],
             ["state", "show", "aws_vpc.this"],
             ["state", "pull"],
-            ["force-unlock", "1"],
         ):
             with self.subTest(words=words):
                 output = " ".join(self.terrace(*words, expect=1).split())

@@ -515,7 +515,7 @@ Task<bool> recover(Context& c) {
   if (group->is_null()) co_return true;
   c.state["id"] = name;
   c.state["name"] = name;
-  if (may_lack_capacity(c, *group)) defer_capacity_wait(c);
+  if (!c.token.empty() && may_lack_capacity(c, *group)) defer_capacity_wait(c);
   co_return true;
 }
 

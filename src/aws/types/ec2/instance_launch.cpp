@@ -322,6 +322,7 @@ Task<bool> terminate_instance(Context& c) {
 }
 
 Task<bool> recover_instance(Context& c) {
+  if (c.token.empty()) co_return true;
   Json params = Json::object();
   std::string filter = std::string("tag:") + kIntentTag;
   params["Filters"] = filters({{filter.c_str(), c.token}});

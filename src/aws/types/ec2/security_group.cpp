@@ -338,6 +338,7 @@ Task<bool> recover(Context& c) {
   if (found.empty() || !has_planned_tags(c, found[0].value("Tags", Json::array()))) co_return true;
   c.state["id"] = text_at(found[0], "GroupId");
   c.state["name"] = name;
+  if (c.token.empty()) co_return true;  // no create was interrupted: the group's rules are in use
   // The run may have ended before the default egress was taken away.
   bool ok = co_await revoke_default_egress(c);
   co_return ok;

@@ -112,6 +112,7 @@ Task<bool> remove_point(Context& c) {
 }
 
 Task<bool> recover_point(Context& c) {
+  if (c.token.empty()) co_return true;
   Json params = one_member("FileSystemId", c.planned["file_system_id"]);
   ApiResult all = co_await c.backend.batches().share_all("efs", "DescribeAccessPoints", std::move(params), c.region);
   if (!all && is_code(all.error(), {"FileSystemNotFound"})) co_return true;

@@ -93,8 +93,8 @@ Task<bool> remove(Context& c) {
   co_return true;
 }
 
-Task<bool> recover(Context& c) {
-  std::string name = name_or_generated(c, "name", "name_prefix", "terraform-");
+// Sets the id if the certificate of this name is the planned one.
+Task<bool> take_if_planned(Context& c, std::string name) {
   Json params = named(name);
   ApiResult found = co_await c.call("iam", "GetServerCertificate", std::move(params));
   if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
@@ -104,6 +104,27 @@ Task<bool> recover(Context& c) {
   if (same && made_since(c, text_at(certificate["ServerCertificateMetadata"], "UploadDate"))) {
     c.state["name"] = name;
     c.state["id"] = certificate["ServerCertificateMetadata"]["ServerCertificateId"];
+  }
+  co_return true;
+}
+
+Task<bool> recover(Context& c) {
+  const std::string name = name_or_generated(c, "name", "name_prefix", "terraform-");
+  std::vector<std::string> names{name};
+  // Without the token of a create, only the beginning of a generated name is known.
+  if (c.token.empty() && text_at(c.planned, "name").empty()) {
+    Json params = Json::object();
+    ApiResult all = co_await c.call_all("iam", "ListServerCertificates", std::move(params));
+    if (!all) co_return c.fail(all.error(), "looking for");
+    names.clear();
+    for (const Json& each : list_at(*all, "ServerCertificateMetadataList")) {
+      std::string listed = text_at(each, "ServerCertificateName");
+      if (listed.starts_with(name)) names.push_back(std::move(listed));
+    }
+  }
+  for (const std::string& each : names) {
+    const bool ok = co_await take_if_planned(c, each);
+    if (!ok) co_return false;
   }
   co_return true;
 }
@@ -140,7 +161,7 @@ ResourceType iam_server_certificate() {
   type.recover = recover;
   type.import = import;
   type.plan = plan;
-  type.reads = "iam:GetServerCertificate";
+  type.reads = "iam:GetServerCertificate iam:ListServerCertificates";
   type.changes =
       "iam:DeleteServerCertificate iam:TagServerCertificate iam:UntagServerCertificate "
       "iam:UpdateServerCertificate iam:UploadServerCertificate";

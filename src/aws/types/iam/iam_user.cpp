@@ -282,6 +282,7 @@ Task<bool> remove_key(Context& c) {
 
 // A secret is told once, so a key whose answer was lost is of no use: it is deleted, and another one made.
 Task<bool> recover_key(Context& c) {
+  if (c.token.empty()) co_return true;  // no create was interrupted: the keys are in use
   Json params = named("UserName", text_at(c.planned, "user"));
   ApiResult found = co_await c.call_all("iam", "ListAccessKeys", params);
   if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;

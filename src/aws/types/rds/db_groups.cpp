@@ -121,7 +121,7 @@ Task<bool> recover_subnet_group(Context& c) {
   Json before = c.state;
   c.state["id"] = name;
   bool ok = co_await read_rds_tags(c, text_at(*found, "DBSubnetGroupArn"));
-  bool own = ok && c.state["tags_all"] == c.planned["tags_all"];
+  bool own = ok && (c.token.empty() || c.state["tags_all"] == c.planned["tags_all"]);
   c.state = std::move(before);
   if (own) c.state["id"] = name;
   co_return ok;

@@ -517,6 +517,7 @@ Task<bool> recover(Context& c) {
   if (!created.empty() && !made_since(c, created)) co_return true;
   c.state["identifier"] = identifier;
   c.state["id"] = (*found)["DbiResourceId"];
+  if (c.token.empty()) co_return true;  // no create was interrupted: the database may be stopped on purpose
   bool ok = co_await wait_until_available(c, identifier);
   co_return ok;
 }

@@ -349,7 +349,7 @@ Task<bool> recover(Context& c) {
   Json wanted = record_set(c.planned, fqdn);
   bool same = found.value("TTL", Json()) == wanted.value("TTL", Json()) &&
               difference(wanted.value("ResourceRecords", Json()), found.value("ResourceRecords", Json())).empty();
-  if (same) c.state["id"] = id_of(c.planned);
+  if (same || c.token.empty()) c.state["id"] = id_of(c.planned);
   co_return true;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "aws/provider/table.h"
+#include "aws/provider/tags.h"
 #include "aws/types/route53/route53.h"
 #include "base/text.h"
 
@@ -232,11 +233,35 @@ Task<bool> remove_zone(Context& c) {
   co_return c.fail(done.error(), "deleting");
 }
 
+// Several zones can have one name. Without the token of a create, the zone is the one with the planned tags.
+Task<bool> take_zone_by_tags(Context& c, Json zones) {
+  const auto normal = [](const std::string& name) { return ascii_lower(name.ends_with('.') ? name : name + "."); };
+  for (const Json& zone : zones) {
+    if (normal(text_at(zone, "Name")) != normal(text_at(c.planned, "name")) ||
+        flag_at(object_at(zone, "Config"), "PrivateZone") == list_at(c.planned, "vpc").empty())
+      continue;
+    const std::string id = zone_id_of(text_at(zone, "Id"));
+    Json object = tagged(id);
+    ApiResult tags = co_await c.call("route53", "ListTagsForResource", std::move(object));
+    if (!tags) co_return c.fail(tags.error(), "looking for");
+    if (!has_planned_tags(c, list_at(object_at(*tags, "ResourceTagSet"), "Tags"))) continue;
+    if (!c.state["id"].is_null())
+      co_return c.fail("looking for",
+                       "the zone " + id + " has the same name and tags. Delete the one that is not in use");
+    c.state["id"] = id;
+  }
+  co_return true;
+}
+
 Task<bool> recover_zone(Context& c) {
   Json params = Json::object();
   params["DNSName"] = c.planned["name"];
   ApiResult found = co_await c.call("route53", "ListHostedZonesByName", std::move(params));
   if (!found) co_return c.fail(found.error(), "looking for");
+  if (c.token.empty()) {
+    Task<bool> taking = take_zone_by_tags(c, list_at(*found, "HostedZones"));
+    co_return co_await taking;
+  }
   for (const Json& zone : found->value("HostedZones", Json::array())) {
     if (text_at(zone, "CallerReference") == c.token) c.state["id"] = zone_id_of(text_at(zone, "Id"));
   }

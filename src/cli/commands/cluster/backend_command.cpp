@@ -1,5 +1,6 @@
 // terrace backend: shows where the states of a cluster are stored, and moves them.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/state_migration.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/own_process.h"
 #include "cluster/state_bucket.h"
 #include "stacks/state_places.h"
 
@@ -42,7 +44,7 @@ class StatesMover {
 
   int run(bool auto_approve) {
     if (!compare()) return 1;
-    if (!has_work()) {
+    if (!has_work() && !is_disowned()) {
       context_.print(fmt::format("The states are already in {}.\n", destination_));
       return 0;
     }
@@ -88,6 +90,9 @@ class StatesMover {
       if (diagnostics.has_errors()) break;
       diagnostics.append(compare_stack(name));
     }
+    for (const Stack& stack : stacks_) {
+      if (stack.migration) diagnostics.append(stack.migration->conflicts(stack.name));
+    }
     context_.show(diagnostics);
     return !diagnostics.has_errors();
   }
@@ -124,9 +129,6 @@ class StatesMover {
       stack.migration =
           std::make_unique<StateMigration>(context_, *stack.files, backends_, std::move(*from), stack.desired);
       diagnostics = stack.migration->compare(bucket_is_new_);
-      for (const StateMigration::Workspace& each : stack.migration->workspaces()) {
-        if (each.action == StateMigration::Action::kReplacesOther) diagnostics.append(two_states(name, each));
-      }
     }
     stacks_.push_back(std::move(stack));
     return diagnostics;
@@ -143,15 +145,25 @@ class StatesMover {
     return backends_.configured(files, *loaded.value->root);
   }
 
-  static Diagnostics two_states(const std::string& stack, const StateMigration::Workspace& workspace) {
-    Diagnostics diagnostics;
-    diagnostics.error(
-        fmt::format("The stack {} has two different states", stack),
-        fmt::format("{} (serial {}) and {} (serial {}) were written by different runs, and neither "
-                    "contains the other's changes. Nothing was changed.\n\nDecide which one is correct, "
-                    "move the other one away, and run the same command again.",
-                    workspace.from->name(), workspace.serial, workspace.to->name(), workspace.destination_serial));
-    return diagnostics;
+  // Returns whether the destination says that the states have left it, although this directory still uses it.
+  bool is_disowned() const {
+    if (place_.bucket.empty() || bucket_is_new_) return false;
+    const auto last = context_.loop.run(cluster::read_states_move(access_.aws(), place_.bucket));
+    return last && last->has_value() && (*last)->bucket != place_.bucket;
+  }
+
+  // Records the move in the buckets on both sides, for other copies of the directory.
+  bool announce_move() {
+    const cluster::StatesMove move{place_.bucket, user_at_host(), rfc3339(context_.clock.wall())};
+    for (const std::string& bucket : std::set{stacks::written_place(context_.files).bucket, place_.bucket}) {
+      if (bucket.empty()) continue;
+      const Status<aws::ApiError> written = context_.loop.run(cluster::write_states_move(access_.aws(), bucket, move));
+      if (!written) return access_.refuse("Recording the move in s3://" + bucket, written.error());
+    }
+    if (place_.bucket.empty() || place_.bucket == access_.bucket("states")) return true;
+    const Status<aws::ApiError> named =
+        context_.loop.run(cluster::write_state_bucket_name(access_.aws(), access_.values().name, place_.bucket));
+    return named || access_.refuse("Storing the bucket's name in SSM", named.error());
   }
 
   bool has_work() const {
@@ -213,7 +225,7 @@ class StatesMover {
       context_.show(diagnostics);
       if (diagnostics.has_errors()) return false;
     }
-    return write_files();
+    return announce_move() && write_files();
   }
 
   // Writes all files, or restores them after an error.
@@ -256,20 +268,21 @@ int backend_s3(Context& context, const Arguments& arguments) {
   Flags flags("backend s3 [options]",
               "Stores the states of all stacks in an S3 bucket that all operators of the cluster share, with a lock "
               "for each state. Creates the bucket and copies the existing states.");
-  flags.text("bucket", &bucket, "NAME", "The bucket. Defaults to ACCOUNT-CLUSTER-states.");
+  flags.text("bucket", &bucket, "NAME", "The bucket. Defaults to the one in use, or to ACCOUNT-CLUSTER-states.");
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (!access.connect() || !access.is_free()) return 1;
+  if (bucket.empty()) bucket = stacks::written_place(context.files).bucket;
   if (bucket.empty()) bucket = access.bucket("states");
   return StatesMover(context, access, {bucket, access.aws().region(), access.values().profile}).run(auto_approve);
 }
 
 int backend_local(Context& context, const Arguments& arguments) {
   bool auto_approve = false;
-  Flags flags(
-      "backend local [options]",
-      "Stores the states of all stacks in local files, next to their configurations. The bucket is not changed.");
+  Flags flags("backend local [options]",
+              "Stores the states of all stacks in local files, next to their configurations. The bucket keeps its "
+              "copies, and tells other operators that the states have moved.");
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);

@@ -81,6 +81,7 @@ class StatusReader {
     run_.close();
     const Doing doing(context_, "Reading the cluster's health");
     if (!read_health() || !read_certificates() || !read_buckets()) return false;
+    find_lost_states();
     std::vector<std::string> created;
     for (const StackStatus& each : stacks_) {
       if (each.objects > 0) created.push_back(each.name);
@@ -125,6 +126,23 @@ class StatusReader {
     stack.condition = Condition::kError;
     for (const Diagnostic& diagnostic : run_.plan_errors(stack.name).items())
       stack.errors.push_back(diagnostic.summary + ": " + diagnostic.detail);
+  }
+
+  // Nodes that run prove that their stack was created, and so were the stacks that it depends on. In a directory
+  // without any state, nothing is known about the other stacks either.
+  void find_lost_states() {
+    std::vector<std::string> roles;
+    for (const cluster::Group& group : status.facts.groups) {
+      if (access_.stacks().stacks().contains(group.role)) roles.push_back(group.role);
+    }
+    if (roles.empty()) return;
+    const std::vector<std::string> proven = access_.stacks().select(roles, false, false).value;
+    const bool has_none = std::ranges::all_of(
+        stacks_, [](const StackStatus& each) { return each.condition == Condition::kNeverCreated; });
+    for (StackStatus& each : stacks_) {
+      if (each.condition == Condition::kNeverCreated && (has_none || std::ranges::count(proven, each.name) > 0))
+        each.condition = Condition::kNoState;
+    }
   }
 
   bool read_certificates() {
@@ -189,6 +207,8 @@ const char* name_of(Condition condition) {
   switch (condition) {
     case Condition::kNeverCreated:
       return "never created";
+    case Condition::kNoState:
+      return "no state";
     case Condition::kTakenDown:
       return "taken down";
     case Condition::kUpToDate:
