@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 #include <re2/re2.h>
+#include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "base/shell.h"
 #include "base/text.h"
 
@@ -98,6 +100,7 @@ std::optional<std::vector<std::string>> ignored_by_git(aws::ProcessRunner& proce
 IgnoredFiles find_ignored_files(FileSystem& files, aws::ProcessRunner& processes, const std::string& root) {
   IgnoredFiles ignored;
   std::optional<std::vector<std::string>> paths = ignored_by_git(processes, root);
+  ignored.has_record = files.exists(join_path(root, kIgnoredFilesRecord));
   ignored.is_from_git = paths.has_value();
   if (!paths) {
     paths.emplace();
@@ -116,6 +119,25 @@ IgnoredFiles find_ignored_files(FileSystem& files, aws::ProcessRunner& processes
   return ignored;
 }
 
+std::set<std::string> missing_node_files(FileSystem& files, const std::string& root, const std::string& role,
+                                         const std::string& ignition) {
+  std::set<std::string> missing;
+  const Result<std::vector<DirectoryEntry>, FileError> folders = files.list(join_path(root, "nodes"));
+  if (!folders) return missing;
+  const std::vector<std::string> lines = lines_in(files, join_path(root, ".gitignore"));
+  const nlohmann::json applied = checked_json(ignition);
+  for (const nlohmann::json& file : list_at(object_at(applied, "storage"), "files")) {
+    const std::string path = "/files" + text_at(file, "path");
+    const auto has_it = [&](const DirectoryEntry& folder) {
+      return files.exists(root + "/nodes/" + folder.name + path);
+    };
+    if (text_at(object_at(file, "contents"), "source").starts_with("data:") &&
+        matches_gitignore(lines, "nodes/" + role + path, false) && std::ranges::none_of(*folders, has_it))
+      missing.insert("nodes/*" + path);
+  }
+  return missing;
+}
+
 Diagnostics check_ignored_files(const IgnoredFiles& ignored, bool has_shared_states) {
   Diagnostics diagnostics;
   for (const std::string& path : ignored.present) {
@@ -131,10 +153,11 @@ Diagnostics check_ignored_files(const IgnoredFiles& ignored, bool has_shared_sta
   }
   if (!has_shared_states) return diagnostics;
   for (const std::string& path : ignored.missing)
-    diagnostics.error("A file of the cluster is not on this machine",
-                      fmt::format("The cluster was applied with {}, which git ignores. Ask the operator who has it to "
-                                  "commit it. If it was removed on purpose, delete its line from {}.",
-                                  path, kIgnoredFilesRecord));
+    diagnostics.error(
+        "A file of the cluster is not on this machine",
+        fmt::format("The cluster was applied with {}, which git ignores. Ask the operator who has it to "
+                    "commit it. If it was removed on purpose, {} {}.",
+                    path, ignored.has_record ? "delete its line from" : "create the empty file", kIgnoredFilesRecord));
   return diagnostics;
 }
 
@@ -142,7 +165,6 @@ Status<FileError> record_ignored_files(FileSystem& files, const IgnoredFiles& ig
   std::set<std::string> paths = ignored.present;
   if (has_shared_states) paths.insert(ignored.missing.begin(), ignored.missing.end());
   if (std::ranges::equal(paths, lines_in(files, kIgnoredFilesRecord))) return {};
-  if (paths.empty()) return files.remove(kIgnoredFilesRecord);
   std::string text = "# The cluster was applied with these files, which git ignores. Commit this list.\n";
   for (const std::string& path : paths) text += path + "\n";
   const Status<FileError> made = files.make_directories(directory_of(kIgnoredFilesRecord));

@@ -12,7 +12,7 @@ locals {
     "(?i:(eh)?thumbs[.]db|desktop[.]ini)|__MACOSX|__pycache__|Icon[[:cntrl:]]|4913|#[^/]*#",
     "[.][^/]*[.]sw[a-p]",
     "[^/]*(~|___jb_(tmp|old|bak)___|:Zone[.]Identifier)",
-    "[^/]*[.](?i:orig|rej|bak|bkp|backup|old|sw[nop]|kate-swp|save([.][0-9]+)?|tmp[0-9]*|dpkg-old|rpmsave)",
+    "[^/]*[.](?i:orig|rej|bak|bkp|old|sw[nop]|kate-swp|save([.][0-9]+)?|tmp[0-9]*|dpkg-old|rpmsave)",
     "[^/]*( copy( [0-9]+)?| - Copy| [(](copy|[0-9]+|[^/]*conflicted copy[^/]*)[)]|_(BACKUP|BASE|LOCAL|REMOTE)_[0-9]+)([.][^/]*)?",
   ]
   leftover = "(^|/)(${join("|", local.leftovers)})(/|$)"

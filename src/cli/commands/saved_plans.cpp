@@ -11,6 +11,7 @@
 #include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_plan.h"
 #include "cli/run/data_loss.h"
+#include "cli/run/local_files.h"
 #include "cli/run/own_process.h"
 #include "cli/views/plan_view.h"
 #include "json_format/plan_json.h"
@@ -143,7 +144,9 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   Context planned{context.terminal, environment,     context.clock, files,           context.random,
                   context.loop,     context.network, context.log,   context.activity};
   planned.json_file = context.json_file;
-  return apply_stacks(planned, planned_flags(flags, saved), saved.names, Listing::kCompact);
+  const int code = apply_stacks(planned, planned_flags(flags, saved), saved.names, Listing::kCompact);
+  if (code != 0 || saved.flags.destroy) return code;
+  return share_local_files(context, here, flags.json) ? 0 : 1;  // the files of this machine, not of the plan
 }
 
 int show_cluster_plan(Context& context, std::string_view bytes, const std::string& path, bool json) {

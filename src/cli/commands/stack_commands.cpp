@@ -88,7 +88,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   if (applies) code = run.apply(signals);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
-  if (code == 0 && !share_local_files(context, access, flags.json)) code = 1;
+  if (code == 0 && flags.saved == nullptr && !share_local_files(context, access, flags.json)) code = 1;
   return code;
 }
 

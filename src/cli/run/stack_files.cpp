@@ -26,7 +26,7 @@ namespace {
 // Returns the attributes of an object that one of the platform's modules created, or null.
 nlohmann::json module_object(const state::State& state, const std::string& type, const std::string& name) {
   for (auto& [address, attributes] : cluster::objects_of_type(state, type)) {
-    if (address.starts_with("module.") && address.ends_with("." + name + "[0]")) return std::move(attributes);
+    if (address.starts_with("module.") && address.ends_with("." + name)) return std::move(attributes);
   }
   return nullptr;
 }
@@ -73,6 +73,7 @@ class StackFiles::View final : public FileSystem {
       folders_.insert(clean_path(join_path(stack_, module->directory)));
     has_shared_states_ = configuration.root->backend && configuration.root->backend->type != "local";
     values_ = std::move(values);
+    ignition_ = text_at(module_object(state, "aws_s3_object", "node_config"), "content");
     const bool has_nodes = folders_.contains("modules/node-group");
     const bool has_balancer = folders_.contains("modules/load-balancer");
     if (values_.name.empty() || values_.region.empty() || (!has_nodes && !has_balancer)) co_return Diagnostics();
@@ -93,6 +94,8 @@ class StackFiles::View final : public FileSystem {
     cluster::IgnoredFiles own = *shared_.ignored;
     for (std::set<std::string>* paths : {&own.present, &own.missing})
       std::erase_if(*paths, [this](const std::string& path) { return !reads(path); });
+    if (has_shared_states_ && !own.has_record && !ignition_.empty())
+      own.missing = cluster::missing_node_files(shared_.context.files, root_, split(stack_, '/')[1], ignition_);
     Diagnostics diagnostics = cluster::check_ignored_files(own, has_shared_states_);
     diagnostics.append(findings_);
     return diagnostics;
@@ -229,7 +232,7 @@ class StackFiles::View final : public FileSystem {
 
   // EC2's key pair tells a key that was deleted or replaced from one that is only missing or outdated here.
   Task<void> choose_public_key(const state::State& state) {
-    const std::string applied = text_at(module_object(state, "aws_key_pair", "operator"), "public_key");
+    const std::string applied = text_at(module_object(state, "aws_key_pair", "operator[0]"), "public_key");
     const std::string path = key_path(values_.name) + ".pub";
     const Result<std::string, FileError> local = disk_.read(join_path(root_, path));
     if (applied.empty() || !values_.text("ssh_public_key").empty() || (local && trim(*local) == applied)) co_return;
@@ -254,7 +257,7 @@ class StackFiles::View final : public FileSystem {
   }
 
   Task<void> choose_agent(const state::State& state) {
-    const nlohmann::json applied = module_object(state, "aws_s3_object", "agent");
+    const nlohmann::json applied = module_object(state, "aws_s3_object", "agent[0]");
     if (applied.is_null() || disk_.exists(join_path(root_, cluster::kAgentArchive))) co_return;
     auto reading = aws::read_object(*aws_, text_at(applied, "bucket"), text_at(applied, "key"));
     auto object = co_await reading;
@@ -275,6 +278,7 @@ class StackFiles::View final : public FileSystem {
   std::set<std::string> folders_;  // of the stack and its modules
   bool has_shared_states_ = false;
   cluster::Values values_;
+  std::string ignition_;  // the applied configuration of the stack's nodes
   std::shared_ptr<aws::Backend> aws_;
   std::map<std::string, std::string> replaced_;  // by absolute path; empty content hides the file
   Diagnostics findings_;                         // of prepare(); they don't concern a destroy

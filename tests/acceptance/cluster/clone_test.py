@@ -134,6 +134,7 @@ class CloneTest(unittest.TestCase):
         self.assertEqual(len(bob["certificates"]), 6)
         for member in ("stacks", "certificates"):
             self.assertEqual(bob[member], ada[member])
+        self.assertEqual(self.bob("doctor elb-dockerhub"), self.ada("doctor elb-dockerhub"))
         plans = [each('plan -var=tags={"a"="b"} elb-dockerhub') for each in (self.ada, self.bob)]
         self.assertEqual(*(re.search(r"cost about \S+", plan)[0] for plan in plans))
 
@@ -193,6 +194,12 @@ class CloneTest(unittest.TestCase):
         away.rename(self.ada.directory / ".git")
         commit(self.ada.directory)
         self.assertIn(f"was applied with {path}", self.clone()("up -auto-approve -only worker", expect=1))
+        # Released versions wrote no record.
+        older = self.clone()
+        (older.directory / ".terrace/ignored-files").unlink()
+        self.assertIn("was applied with nodes/*/files/etc/ssl/company.pem", older("plan -only worker", expect=1))
+        (older.directory / ".terrace/ignored-files").touch()
+        older("plan -detailed-exitcode -only worker", expect=2)
         with open(self.ada.directory / ".gitignore", "a") as lines:
             lines.write(f"!/{path}\n")
         commit(self.ada.directory)
@@ -256,8 +263,8 @@ class CloneTest(unittest.TestCase):
         self.ada("up -auto-approve -only elb-ci")
         self.forget_stored_files()
         # Whoever stores first, the newer certificate wins.
-        for operator in (self.bob, self.ada):
-            self.assertIn("Stored the certificates", operator("up -auto-approve s3"))
+        for operator, line in ((self.bob, "up -auto-approve s3"), (self.ada, "backend s3 -auto-approve")):
+            self.assertIn("Stored the certificates", operator(line))
             self.bob.plans_no_change("-only elb-ci")
         self.bob("certs fetch")
         self.assertEqual(pem_files(self.bob.certs), pem_files(self.ada.certs))
@@ -273,6 +280,16 @@ class CloneTest(unittest.TestCase):
         self.bob("certs fetch")
         self.assertEqual([path.read_text() for path in self.bob.certs.glob("replaced-*/site.pem")], [bought])
         self.assertEqual(git(self.bob.directory, "status", "--porcelain"), "")
+
+    def test_a_clone_applies_a_saved_plan_with_a_new_certificate(self) -> None:
+        self.ada.buy_certificate("ada.example.com")
+        self.ada("plan -out=review.tfplan -only elb-ci elb-dockerhub")
+        shutil.copy(self.ada.directory / "review.tfplan", self.bob.directory)
+        self.bob("apply review.tfplan")
+        self.assertEqual(self.served(), {(self.ada.certs / "site.pem").read_text().strip()})
+        self.assertFalse(self.bob.certs.exists())
+        # The bucket still has the earlier certificate.
+        self.bob.plans_no_change("-only elb-ci")
 
     def test_two_renew_at_once(self) -> None:
         self.bob("certs fetch")

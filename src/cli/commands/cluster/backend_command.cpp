@@ -11,6 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/state_migration.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/local_files.h"
 #include "cli/run/own_process.h"
 #include "cluster/state_bucket.h"
 #include "stacks/state_places.h"
@@ -275,7 +276,11 @@ int backend_s3(Context& context, const Arguments& arguments) {
   if (!access.connect() || !access.is_free()) return 1;
   if (bucket.empty()) bucket = stacks::written_place(context.files).bucket;
   if (bucket.empty()) bucket = access.bucket("states");
-  return StatesMover(context, access, {bucket, access.aws().region(), access.values().profile}).run(auto_approve);
+  const int code =
+      StatesMover(context, access, {bucket, access.aws().region(), access.values().profile}).run(auto_approve);
+  if (code != 0) return code;
+  ClusterAccess moved(context);
+  return moved.read() && share_local_files(context, moved, false) ? 0 : 1;
 }
 
 int backend_local(Context& context, const Arguments& arguments) {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/activity.h"
 #include "cli/run/cluster_run.h"
+#include "cli/run/local_files.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
 #include "cluster/roll.h"
@@ -87,7 +88,7 @@ class StatusReader {
       if (each.objects > 0) created.push_back(each.name);
     }
     status.costs =
-        cluster::monthly_costs(access_.values(), created, context_.files.exists("certs/site.pem"), status.facts.groups);
+        cluster::monthly_costs(access_.values(), created, has_site_certificate(context_, access_), status.facts.groups);
     status.facts.stacks = std::move(stacks_);
     status.verdict = cluster::judge_health(status.facts);
     return true;
@@ -146,14 +147,9 @@ class StatusReader {
   }
 
   bool read_certificates() {
-    const cluster::Values& values = access_.values();
-    cluster::Certificates certificates(
-        context_.files, context_.clock, context_.random,
-        cluster::CertificateOwner{values.name, values.text("domain"), values.text("internal_domain", "cluster.local")});
-    const Status<std::string> read = certificates.read();
-    if (!read) return context_.refuse("Cannot read a certificate", read.error());
-    status.facts.certificates = certificates.reports();
-    return true;
+    std::optional<std::vector<cluster::CertificateReport>> reports = cluster_certificates(context_, access_);
+    if (reports) status.facts.certificates = std::move(*reports);
+    return reports.has_value();
   }
 
   // Reads the health facts. Fails if the groups or their images cannot be read, because the tables need them.
