@@ -114,13 +114,20 @@ class NodeUses {
     for (const StackObject* object : before.objects) {
       const bool is_rerouted = is_lost && object->resource.type != "aws_route_table" && reroutes(*object);
       if (!object->is_removed() && !is_rerouted) continue;
-      const bool stays_in_use =
-          std::ranges::count(after.objects, object) > 0 && object->change->action == plan::Action::kDelete;
       record(*object,
              node.public_address.empty() ? "has no public address, and reaches the internet through it"
                                          : "reaches the internet through it",
-             is_lost || stays_in_use ? Use::End::kNever : Use::End::kUpdate);
+             is_lost || is_still_needed(*object, after) ? Use::End::kNever : Use::End::kUpdate);
     }
+  }
+
+  // A subnet has one association, and a table one default route: a successor cannot exist next to the old one.
+  static bool is_still_needed(const StackObject& object, const Egress& after) {
+    if (object.resource.type == "aws_route_table_association") return true;
+    return std::ranges::any_of(after.objects, [&](const StackObject* kept) {
+      if (object.resource.type != "aws_route") return kept == &object;
+      return text_at(kept->after, "route_table_id") == text_at(object.before, "route_table_id");
+    });
   }
 
   static bool reroutes(const StackObject& object) {

@@ -32,6 +32,8 @@ std::string undo_advice(const std::vector<EditedValue>& edits, const std::vector
     if (!steps.empty()) break;
     const StackObject& object = *use->object;
     if (object.change->reason == plan::ActionReason::kReplaceByRequest) steps.emplace_back("leave out -replace");
+    if (object.change->reason == plan::ActionReason::kDeleteBecauseNoResourceConfig)
+      steps.emplace_back("put the resource back, or add a moved block if you renamed it");
     if (object.change->reason == plan::ActionReason::kReplaceBecauseTainted)
       return fmt::format("To keep the cluster as it is, remove the mark:\n  terrace -chdir=stacks/{} untaint '{}'",
                          object.stack, object.address);

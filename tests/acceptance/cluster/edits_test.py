@@ -190,7 +190,7 @@ class NodesTest(EditCase):
         path = self.cluster.directory / "stacks/vpc/main.tf"
         path.write_text(re.sub(r"aws_route(\.|\" \")internet", r"aws_route\1renamed", path.read_text()))
         self.assertRegex(self.refused("up", "-auto-approve", "vpc"),
-                         r"aws_route.internet is deleted; node i-\w+ of \w+ reaches the internet through it")
+                         r"aws_route.internet is deleted; node i-\w+ of \w+ reaches the internet through it .* moved block")
 
     def test_a_new_block_is_refused_with_its_earlier_value_also_for_states_without_values(self):
         self.cluster.set("vpc_cidr", '"10.20.0.0/16"')
