@@ -218,3 +218,10 @@ def launch_from_versions() -> None:
             state.instance.iam_instance_profile = profile_of(group, template.get_version(used["Version"]).data)
 
     InstanceState.launch_template = None
+
+
+def describe_templates() -> None:
+    """Makes a template show its current tags. A group with several types shows its template only in that policy."""
+    LaunchTemplate.tags = property(LaunchTemplate.get_tags, lambda *_: None)
+    own = FakeAutoScalingGroup.launch_template.fget
+    FakeAutoScalingGroup.launch_template = property(lambda group: None if group.mixed_instances_policy else own(group))

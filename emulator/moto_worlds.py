@@ -182,6 +182,7 @@ def main():
     moto_certificates.validate_by_records()
     launches.keep_desired_capacity()
     launches.launch_from_versions()
+    launches.describe_templates()
     if options.nodes:
         shared_network.keep_addresses_unique()
         terminations.list_nodes_until_they_end(options.nodes)

@@ -72,9 +72,10 @@ def configuration(template: dict[str, Any]) -> Iterator[str]:
 def dependencies(state: Any) -> set[str]:
     """Returns what an instance of a group has now."""
     instance, used = state.instance, state.launch_template
-    template = state.template_data = getattr(state, "template_data", None) or (
-        backend("ec2").launch_templates[used["LaunchTemplateId"]].get_version(used["Version"]).data
-    )
+    if not hasattr(state, "template_data"):  # the instance outlives its launch template
+        versions = backend("ec2").launch_templates[used["LaunchTemplateId"]]
+        state.template_data = versions.get_version(used["Version"]).data
+    template = state.template_data
     found = open_ports(template) | set(configuration(template))
     if reaches_internet(instance.subnet_id, bool(instance.public_ip)):
         found.add("its route to the internet")
@@ -106,7 +107,8 @@ class RunningNodes:
     def after(self, request: Request) -> None:
         if not self.watching or READING.match(request.operation):
             return
-        change = f"{request} {request.path}" if request.service == "s3" else str(request)
+        members = sorted({name.partition(".")[0] for name in request.parameters} - {"Action", "Version"})
+        change = f"{request} {request.path if request.service == 's3' else ' '.join(members)}"
         self.changes.append(change)
         lost: dict[str, set[str]] = collections.defaultdict(set)
         for state, had in list(self.had.items()):

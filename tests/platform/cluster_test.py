@@ -5,6 +5,7 @@ import base64
 import hashlib
 import json
 import unittest
+import unittest.mock
 
 import cluster
 import world
@@ -82,7 +83,8 @@ class ClusterTest(unittest.TestCase):
             self.assertEqual(len(instances), size[1])
             for instance in instances:
                 self.assertEqual({k: v for k, v in tags(instance).items() if not k.startswith("aws:")},
-                                 {"Name": f"harbor-{role}", "Role": role, "Cluster": "harbor", "Stack": role})
+                                 {"Name": f"harbor-{role}", "Role": role, "Cluster": "harbor", "Stack": role,
+                                  "SshKey": unittest.mock.ANY})
                 self.assertEqual(instance["ImageId"], "ami-0f1a7ca4000000001")
                 self.assertEqual(instance["InstanceType"], "t3.micro")
 

@@ -74,6 +74,17 @@ resource "aws_launch_template" "this" {
     tags          = local.node_tags
   }
 
+  # Another key keeps the key pair's name. This tag makes it a new version, so that "terrace roll" replaces the nodes
+  # that still accept the old key.
+  dynamic "tag_specifications" {
+    for_each = local.ssh_public_key == null ? [] : [regex("^\\s*\\S*\\s*\\S*", local.ssh_public_key)]
+
+    content {
+      resource_type = "instance"
+      tags          = { SshKey = substr(sha256(tag_specifications.value), 0, 16) }
+    }
+  }
+
   lifecycle {
     precondition {
       condition     = length(local.overlapping) == 0 || local.networks_are_applied

@@ -24,6 +24,7 @@ locals {
   # those, and then 192.168.0.0/16.
   in_dockers_bridges = can(regex("^172[.]1[78][.]", var.vpc_cidr))
   in_dockers_pools   = can(regex("^(172[.](1[7-9]|2[0-9]|3[01])|192[.]168)[.]", var.vpc_cidr))
+  bridge_message     = "vpc_cidr ${var.vpc_cidr} overlaps a bridge that Docker creates on each node, so nodes cannot reach other subnets. For a new cluster, use another block, such as 10.10.0.0/16."
 
   route_tables = merge(
     { public = aws_route_table.public.id, private = aws_route_table.private.id },
@@ -49,14 +50,19 @@ data "aws_vpcs" "in_dockers_bridges" {
   lifecycle {
     postcondition {
       condition     = length(self.ids) > 0
-      error_message = "vpc_cidr ${var.vpc_cidr} overlaps a bridge that Docker creates on each node, so nodes could not reach other subnets. Use another block, such as 10.10.0.0/16."
+      error_message = local.bridge_message
     }
   }
 }
 
 check "vpc_cidr" {
   assert {
-    condition     = !local.in_dockers_pools
+    condition     = !local.in_dockers_bridges
+    error_message = local.bridge_message
+  }
+
+  assert {
+    condition     = !local.in_dockers_pools || local.in_dockers_bridges
     error_message = "vpc_cidr ${var.vpc_cidr} is among the blocks that Docker uses for the networks of a node. A node with such a network cannot reach other subnets. For a new cluster, use another block, such as 10.10.0.0/16."
   }
 }

@@ -61,7 +61,7 @@ variable "worker_disk_gib" {
 }
 
 variable "worker_spot" {
-  description = "Spot instances for the workers: the instance types, how many workers are always on-demand, and the on-demand percentage of the others. null: none. Changes a running cluster: with a roll."
+  description = "Spot instances for the workers: the instance types, how many workers are always on-demand, and the on-demand percentage of the others. null: none. Running workers stay as they are until terrace roll -all. Changes a running cluster: with a roll."
   type = object({
     instance_types    = list(string)
     on_demand_base    = optional(number, 0)

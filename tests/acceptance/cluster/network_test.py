@@ -137,7 +137,7 @@ class ExistingValues(unittest.TestCase):
             (made.directory / path).write_text(text)
 
         said = made.terrace("plan", "-json", "-detailed-exitcode", "all")
-        self.assertIn("blocks that Docker uses", said)
+        self.assertIn("overlaps a bridge", said)
         self.assertIn("Networks must not overlap", said)
         made.set("flannel_network", "null")
         made.set("allow_ssh_cidr", HALVES.replace("]", ', "203.0.113.7/32"]'))

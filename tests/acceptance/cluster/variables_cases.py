@@ -23,6 +23,7 @@ class Edit:
     value: str  # as in cluster.tfvars
     refused: str = ""  # the edit must be refused, with this earlier value in the message
     back_refused: str = ""  # the same for the way back
+    after: str = ""  # a value that the variable gets first
     loses: str = ""  # a pattern of what the edit is meant to take from running nodes
 
 
@@ -53,7 +54,7 @@ CASES = {
     "etcd_disk_gib": DISKS,
     "etcd_instance_type": TYPES,
     "etcd_size": values("5", "1"),
-    "flannel_network": values('"10.1.0.0/16"'),
+    "flannel_network": [Edit('"10.1.0.0/16"'), Edit('"10.2.0.0/16"', after='"10.1.0.0/16"', refused="10.1.0.0/16")],
     "image_days": values("0"),
     "image_id": values('"ami-0f1a7ca4000000003"'),
     "internal_domain": values('"haven.internal"'),
@@ -81,7 +82,10 @@ CASES = {
     "vpc_cidr": [Edit('"10.20.0.0/16"', refused="10.10.0.0/16"), Edit('"10.10.0.0/17"', refused="10.10.0.0/16")],
     "worker_disk_gib": DISKS,
     "worker_instance_type": TYPES,
-    "worker_size": values("{ min = 2, desired = 3, max = 4 }", "{ max = 5, automatic = true }"),
+    "worker_size": [
+        *values("{ min = 2, desired = 3, max = 4 }", "{ max = 5, automatic = true }"),
+        Edit("{ min = 0, desired = 0, max = 0 }", loses="harbor-worker lost its instance"),
+    ],
     "worker_spot": values('{ instance_types = ["t3.medium", "t3a.medium"], on_demand_base = 1 }'),
     "zone_count": [Edit("4"), Edit("2", refused="3")],
 }

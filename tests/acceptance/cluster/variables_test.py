@@ -31,7 +31,7 @@ STACKS = world.ROOT / "platform" / "stacks"
 SENTENCE = re.compile(r'description = ".* Changes a running cluster: ([^.]+)\."\n')
 IN_PLACE, WITH_ROLL, NO_EFFECT, REFUSED = "in place", "with a roll", "not at all", "not at all, a change is refused"
 # What only nodes that are launched later get.
-FOR_NEW_NODES = re.compile(r"CreateLaunchTemplateVersion|/ignition\.json|ModifySubnetAttribute")
+FOR_NEW_NODES = re.compile(r"CreateLaunchTemplateVersion|/ignition\.json|MapPublicIpOnLaunch|MixedInstancesPolicy")
 
 
 def declarations() -> dict[str, dict[str, str]]:
@@ -92,11 +92,11 @@ class Running:
             directory.terrace.environment["AWS_SHARED_CREDENTIALS_FILE"] = str(credentials)
             yield other
 
-    def resources(self) -> dict[str, object]:
+    def destroy_settings(self) -> dict[str, object]:
+        """Returns the settings that exist only in the states, because they matter only when an object is destroyed."""
         states = {path.parent.name: path for path in self.cluster.directory.glob("stacks/*/terraform.tfstate")}
         return {
             f"{stack} {one.get('module')} {one['type']} {one['name']}": [
-                # Settings that only terrace reads, when it destroys the object.
                 (each["attributes"].get("force_destroy"), each["attributes"].get("skip_final_snapshot"))
                 for each in one["instances"]
             ]
@@ -113,8 +113,8 @@ class Running:
         return seen["changes"]
 
     def up(self, may_lose: str = "") -> tuple[str, str]:
-        """Applies cluster.tfvars. Returns what that did, and the errors of a refusal."""
-        before = self.resources()
+        """Applies cluster.tfvars. Returns what that did, and the output; of a refusal only its errors."""
+        before = self.destroy_settings()
         process = self.cluster.terrace.start("up", "-auto-approve", *self.stacks)
         try:
             output, _ = process.communicate(timeout=120)
@@ -124,14 +124,14 @@ class Running:
         changes = self.changes(may_lose)
         if process.returncode != 0:
             assert process.returncode == 1 and not changes, f"it failed after {len(changes)} changes:\n{output[-2500:]}"
+            assert "ended unexpectedly" not in output, output[-500:]
             return REFUSED, " ".join(output[output.index("Error:") :].split())
-        if not changes and self.resources() == before and "No changes." in output.strip().splitlines()[-1]:
-            return NO_EFFECT, ""
+        if not changes and self.destroy_settings() == before:
+            assert "No changes." in output, output[-2500:]
+            return NO_EFFECT, output
         self.cluster.terrace("plan", "-detailed-exitcode", *self.stacks)
         creates_subnet = any("CreateSubnet" in change for change in changes)
-        if any(map(FOR_NEW_NODES.search, changes)) and not creates_subnet:
-            return WITH_ROLL, ""
-        return IN_PLACE if changes or self.resources() != before else NO_EFFECT, ""
+        return WITH_ROLL if any(map(FOR_NEW_NODES.search, changes)) and not creates_subnet else IN_PLACE, output
 
     def kill_up(self, after: int, may_lose: str) -> None:
         """Starts an apply, and kills it when AWS has executed that many changes and not yet answered the last."""
@@ -152,11 +152,11 @@ class Running:
         self.changes(may_lose)
 
 
-def assert_refusal(name: str, earlier: str, did: str, errors: str) -> None:
+def assert_refusal(name: str, earlier: str, did: str, output: str) -> None:
     """Checks that an edit was refused if it has to be, which `earlier` says, and only then."""
-    assert (did == REFUSED) == bool(earlier), errors or "it was not refused"
-    named = name in errors and re.search(rf"(?<![\w.-]){re.escape(earlier)}(?![\w-])", errors)
-    assert not earlier or named, f"the refusal must name {name} and its earlier value {earlier}: {errors}"
+    assert (did == REFUSED) == bool(earlier), output if did == REFUSED else "it was not refused"
+    named = name in output and re.search(rf"(?<![\w.-]){re.escape(earlier)}(?![\w-])", output)
+    assert not earlier or named, f"the refusal must name {name} and its earlier value {earlier}: {output}"
 
 
 def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -> str:
@@ -164,15 +164,20 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
     with running.copy() as edited:
         edited.stacks = stacks
         path = edited.cluster.directory / "cluster.tfvars"
+        if edit.after:
+            edited.cluster.set(name, edit.after)
+            assert edited.up()[0] != REFUSED
         before = path.read_text()
         edited.cluster.set(name, edit.value)
         assert path.read_text().count(f"{name} = {edit.value}\n") > before.count(f"{name} = {edit.value}\n"), "no edit"
-        did, errors = edited.up(edit.loses)
-        assert_refusal(name, edit.refused, did, errors)
+        did, output = edited.up(edit.loses)
+        assert_refusal(name, edit.refused, did, output)
+        if did == WITH_ROLL and not any("terrace roll -all" in body for body in DECLARED[name].values()):
+            assert "terrace roll " in output, "the plan does not say that running nodes need a roll"
         path.write_text(before)
         try:
-            back, errors = edited.up()
-            assert_refusal(name, edit.back_refused, back, errors)
+            back, output = edited.up()
+            assert_refusal(name, edit.back_refused, back, output)
             assert did != REFUSED or back == NO_EFFECT, "the refused run changed something"
         except AssertionError as error:
             raise AssertionError(f"on the way back, {error}") from None
@@ -196,12 +201,12 @@ def pair(running: Running, seed: int, edits: dict[str, Edit]) -> str:
             edited.kill_up(choose.choice((1, 1, 2, 3, 5, 8, 13, 21)), may_lose)
             if not going_back and choose.random() < 0.3:
                 continue
-            did, errors = edited.up(may_lose)
+            did, output = edited.up(may_lose)
             results.append(did)
             expected = any(edit.back_refused if going_back else edit.refused for edit in edits.values())
             # Two valid values can exclude each other.
-            is_invalid = not going_back and "Invalid value" in errors
-            assert did != REFUSED or ((expected or is_invalid) and any(name in errors for name in edits)), errors
+            is_invalid = not going_back and "Invalid value" in output
+            assert did != REFUSED or ((expected or is_invalid) and any(name in output for name in edits)), output
         return "; ".join(results)
 
 
@@ -243,7 +248,8 @@ def main() -> None:
                 jobs.append((title, lambda n=name, e=edit, s=stacks: there_and_back(running, n, e, s)))
         for seed in range(options.seed, options.seed + options.pairs):
             choose = random.Random(seed)
-            edits = {name: choose.choice(CASES[name]) for name in choose.sample(names, 2)}
+            direct = {name: [edit for edit in CASES[name] if not edit.after] for name in choose.sample(names, 2)}
+            edits = {name: choose.choice(each) for name, each in direct.items()}
             title = f"seed {seed}: " + ", ".join(f"`{name} = {edit.value}`" for name, edit in edits.items())
             jobs.append((title, lambda s=seed, e=edits: pair(running, s, e)))
         failed = run(jobs)
