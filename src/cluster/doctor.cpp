@@ -41,19 +41,20 @@ bool is_denied(const aws::ApiError& error) {
 class Examination {
  public:
   Examination(aws::Backend& backend, const Values& values, std::set<std::string> stacks, std::set<std::string> created,
-              std::set<std::string> optional)
+              std::set<std::string> optional, std::vector<std::string> zones)
       : backend_(backend),
         values_(values),
         stacks_(std::move(stacks)),
         created_(std::move(created)),
         optional_(std::move(optional)),
-        groups_(desired_groups(values, stacks_)) {}
+        groups_(desired_groups(values, stacks_)),
+        zones_(std::move(zones)) {}
 
   Task<std::vector<Finding>> run() {
     co_await clock();
     co_await zones();
     co_await image();
-    co_await types();
+    types();
     co_await describe_types();
     co_await account_plan();
     co_await permissions();
@@ -112,6 +113,36 @@ class Examination {
           "machine's time.");
   }
 
+  // Chooses as the stack vpc does: the zones in use, then the first ones that offer an instance type of each group.
+  Task<void> choose_zones(std::vector<std::string> available) {
+    const std::set<std::string> roles = {"etcd", "admiral", "worker"};
+    const std::vector<DesiredGroup> groups = desired_groups(values_, roles);
+    std::set<std::string> names;
+    for (const DesiredGroup& group : groups) names.insert(group.types.begin(), group.types.end());
+    Json params = Json::object();
+    params["LocationType"] = "availability-zone";
+    params["Filters"] = filter_by("instance-type", {names.begin(), names.end()});
+    const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypeOfferings", std::move(params));
+    if (response) {
+      offered_.emplace();
+      for (const Json& offer : list_at(*response, "InstanceTypeOfferings"))
+        (*offered_)[text_at(offer, "InstanceType")].insert(text_at(offer, "Location"));
+    } else {
+      found(Finding::Level::kWarning, "types", response.error().describe(), kPolicy);
+    }
+    std::vector<std::string> suitable = available;
+    for (const DesiredGroup& group : groups) {
+      std::erase_if(suitable, [&](const std::string& zone) {
+        return !offered_ ||
+               std::ranges::none_of(group.types, [&](const auto& type) { return (*offered_)[type].contains(zone); });
+      });
+    }
+    for (const std::string& zone : suitable.empty() ? available : suitable) {
+      if (std::ranges::count(zones_, zone) == 0) zones_.push_back(zone);
+    }
+    zones_.resize(std::min(zones_.size(), static_cast<std::size_t>(values_.number("zone_count", 3))));
+  }
+
   Task<void> zones() {
     Json params = Json::object();
     params["Filters"] = filter_by("zone-type", {"availability-zone"});
@@ -121,12 +152,12 @@ class Examination {
       co_return found(Finding::Level::kError, "region", response.error().describe(),
                       is_off ? "Enable the region for your account in the AWS console, or choose another." : kPolicy);
     }
+    std::vector<std::string> available;
     for (const Json& zone : response->value("AvailabilityZones", Json::array())) {
-      if (zone.value("State", "") == "available") zones_.push_back(zone.value("ZoneName", ""));
+      if (zone.value("State", "") == "available") available.push_back(zone.value("ZoneName", ""));
     }
-    std::sort(zones_.begin(), zones_.end());
-    const auto desired = static_cast<std::size_t>(values_.number("zone_count", 3));
-    if (zones_.size() > desired) zones_.resize(desired);
+    std::sort(available.begin(), available.end());
+    co_await choose_zones(std::move(available));
     found(Finding::Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
   }
 
@@ -159,23 +190,15 @@ class Examination {
     found(Finding::Level::kOk, "image", fmt::format("{}, {}", (*newest)->name, image_));
   }
 
-  Task<void> types() {
-    if (groups_.empty() || zones_.empty()) co_return;
+  void types() {
+    if (groups_.empty() || zones_.empty() || !offered_) return;
     std::vector<std::string> names;
     for (const auto& [name, roles] : desired_types()) names.push_back(name);
-    Json params = Json::object();
-    params["LocationType"] = "availability-zone";
-    params["Filters"] = filter_by("instance-type", names);
-    const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypeOfferings", std::move(params));
-    if (!response) co_return found(Finding::Level::kWarning, "types", response.error().describe(), kPolicy);
-    std::map<std::string, std::set<std::string>> offered;
-    for (const Json& offer : response->value("InstanceTypeOfferings", Json::array()))
-      offered[offer.value("InstanceType", "")].insert(offer.value("Location", ""));
     bool all_offered = true;
     for (const std::string& name : names) {
       std::vector<std::string> missing;
       for (const std::string& zone : zones_) {
-        if (!offered[name].contains(zone)) missing.push_back(zone);
+        if (!(*offered_)[name].contains(zone)) missing.push_back(zone);
       }
       if (missing.empty()) continue;
       all_offered = false;
@@ -457,6 +480,7 @@ class Examination {
   std::map<std::string, Json> types_;     // EC2's descriptions of instance types
   std::set<std::string> rejected_types_;  // already reported as impossible to launch
   std::vector<std::string> zones_;
+  std::optional<std::map<std::string, std::set<std::string>>> offered_;  // the zones of each instance type
   std::string image_;
   std::vector<Finding> findings_;
 };
@@ -464,8 +488,10 @@ class Examination {
 }  // namespace
 
 Task<std::vector<Finding>> examine_account(aws::Backend& backend, const Values& values, std::set<std::string> stacks,
-                                           std::set<std::string> created, std::set<std::string> optional) {
-  Examination examination(backend, values, std::move(stacks), std::move(created), std::move(optional));
+                                           std::set<std::string> created, std::set<std::string> optional,
+                                           std::vector<std::string> zones) {
+  Examination examination(backend, values, std::move(stacks), std::move(created), std::move(optional),
+                          std::move(zones));
   co_return co_await examination.run();
 }
 

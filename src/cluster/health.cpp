@@ -100,7 +100,8 @@ class Judge {
 
   Verdict run() {
     for (const Unreadable& each : facts_.unreadable) judge_unreadable(each);
-    if (facts_.has(Part::kGroups)) {
+    // After an edit of the name or the region, the groups were looked for in the wrong place.
+    if (facts_.has(Part::kGroups) && (facts_.refused_edits.empty() || !facts_.groups.empty())) {
       etcd_works_ = facts_.has(Part::kEtcd) && judge_etcd();
       for (const Group& group : facts_.groups) judge_group(group);
       if (etcd_works_ && facts_.has(Part::kMachines) && facts_.has(Part::kSwarm)) judge_swarm();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/activities.h"
+#include "cluster/additions.h"
 #include "cluster/certificates.h"
 #include "cluster/groups.h"
 #include "cluster/images.h"
@@ -37,6 +38,17 @@ struct Unreadable {
   bool is_denied = false;  // a retry will not help
 };
 
+// A state with objects, whose stack has no configuration in the cluster directory.
+struct FolderlessState {
+  std::string name;
+  std::string place;  // a path or an s3:// URL
+  std::size_t objects = 0;
+  std::vector<std::string> needs;  // the stacks that it depended on
+  std::string destroy_command;
+  std::string keep_command;  // moves the state out of terrace's sight
+  state::State state;
+};
+
 struct HealthFacts {
   int64_t now_s = 0;  // by AWS's clock
   std::vector<Unreadable> unreadable;
@@ -59,10 +71,24 @@ struct HealthFacts {
   // These come from the cluster directory. read_health_facts() leaves them empty.
   std::vector<CertificateReport> certificates;
   std::vector<StackStatus> stacks;
+  struct Message {
+    std::string summary;
+    std::string detail;
+  };
+  std::vector<Message> refused_edits;  // why `plan` refuses the files
+  std::vector<FolderlessState> folderless_states;
+  std::vector<Message> unread_states;  // where the search for those failed
+  Additions additions;
+  std::string additions_skipped;  // why nothing was searched for; empty if it was
 
   bool has(Unreadable::Part part) const;  // whether the part was read without an error
   const Group* group(std::string_view role) const;
 };
+
+// Returns whether the stack has changes that wait for a refused edit to be undone.
+inline bool is_refused(const HealthFacts& facts, const StackStatus& stack) {
+  return !facts.refused_edits.empty() && stack.condition == Condition::kChanged;
+}
 
 enum class HealthDepth : uint8_t {
   kFormation,  // groups and reports: enough to tell whether the cluster has formed, cheap enough to poll

@@ -74,14 +74,69 @@ std::optional<Problem> problem_of(const StackStatus& stack) {
                      fmt::format("{} has held the lock since {}. The stack was not checked for drift.", stack.lock->who,
                                  stack.lock->created),
                      "status");
-    case Condition::kUnreadable:
-      return problem(Problem::Level::kUnknown, "unreadable", "cannot be checked", "Its state cannot be read.", "plan");
-    case Condition::kError:
-      return problem(Problem::Level::kUnknown, "unreadable", "cannot be checked",
-                     stack.errors.empty() ? "Its plan failed." : stack.errors[0], "plan");
     default:
       return std::nullopt;
   }
+}
+
+// Stacks that cannot be checked mostly share one cause, so each condition is one problem.
+void judge_unchecked_stacks(const HealthFacts& facts, std::vector<Problem>& problems) {
+  for (const Condition condition : {Condition::kNoState, Condition::kUnreadable, Condition::kError}) {
+    std::vector<std::string> names;
+    std::string cause;  // of the first stack, which depends on none of the others
+    for (const StackStatus& stack : facts.stacks) {
+      if (stack.condition != condition) continue;
+      names.push_back(stack.name);
+      if (cause.empty() && !stack.errors.empty()) cause = stack.errors[0];
+    }
+    if (names.empty()) continue;
+    if (condition == Condition::kNoState) {
+      problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "state_missing",
+                          "This directory has no state of " + joined(names),
+                          "The cluster's nodes run. If another operator has the states, get them. Otherwise import the "
+                          "objects.",
+                          "terrace import all"});
+      continue;
+    }
+    const bool is_one = names.size() == 1;
+    if (condition == Condition::kUnreadable)
+      cause = is_one ? "Its state cannot be read." : "Their states cannot be read.";
+    problems.push_back({Problem::Level::kUnknown, HealthArea::kUpkeep, "unreadable",
+                        fmt::format("The {} {} cannot be checked", is_one ? "stack" : "stacks", joined(names)),
+                        cause.empty() ? "The plan failed." : cause, "terrace plan " + joined(names, " ")});
+  }
+}
+
+void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
+  const auto add = [&](Problem::Level level, const char* code, std::string summary, std::string cause,
+                       std::string command) {
+    problems.push_back({level, HealthArea::kUpkeep, code, std::move(summary), std::move(cause), std::move(command)});
+  };
+  for (const HealthFacts::Message& each : facts.refused_edits)
+    add(Problem::Level::kWarning, "edit_refused", "terrace refuses to apply the configuration: " + each.summary,
+        each.detail, "terrace plan all");
+  for (const FolderlessState& each : facts.folderless_states)
+    add(Problem::Level::kWarning, "state_without_folder",
+        fmt::format("The stack {} has a state, but no folder", each.name),
+        fmt::format("{} has {}. To manage them again, restore the files of stacks/{}. To keep them without terrace:\n"
+                    "  {}\nTo destroy them:",
+                    each.place, count_text(static_cast<int64_t>(each.objects), "object"), each.name, each.keep_command),
+        each.destroy_command);
+  for (const HealthFacts::Message& each : facts.unread_states)
+    add(Problem::Level::kUnknown, "unreadable", each.summary, each.detail, "terrace doctor");
+  for (const Addition& each : facts.additions.found)
+    add(Problem::Level::kWarning, "added_by_hand", fmt::format("Added by hand to {}: {}", each.object, each.text),
+        fmt::format("No stack manages it, so \"terrace up {}\" leaves it. Import it into a stack, or remove it.",
+                    each.stack),
+        each.command);
+  for (const Additions::Unchecked& each : facts.additions.unchecked)
+    add(Problem::Level::kUnknown, "unreadable", each.what + " cannot be checked for additions", each.why,
+        each.is_denied ? "terrace permissions -read-only" : "terrace status");
+  if (!facts.additions_skipped.empty())
+    add(Problem::Level::kNotice, "additions_unchecked",
+        "Security groups, route tables and roles were not checked for additions",
+        facts.additions_skipped + ", so terrace cannot tell which rules, routes and policies are its own.",
+        "terrace status");
 }
 
 }  // namespace
@@ -108,8 +163,11 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
     if (facts.has(Part::kImages) && !group.image_id.empty()) judge_image(facts, group, problems);
   }
   for (const StackStatus& stack : facts.stacks) {
+    if (is_refused(facts, stack) && stack.drifted.empty()) continue;
     if (std::optional<Problem> problem = problem_of(stack)) problems.push_back(std::move(*problem));
   }
+  judge_unchecked_stacks(facts, problems);
+  judge_directory(facts, problems);
   return problems;
 }
 

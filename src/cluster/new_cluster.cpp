@@ -9,9 +9,9 @@
 #include <re2/re2.h>
 
 #include "aws/endpoint.h"
+#include "aws/provider/advice.h"
 #include "cluster/platform_record.h"
 #include "cluster/values.h"
-#include "hcl/native_body.h"
 
 namespace terrace::cluster {
 
@@ -98,13 +98,7 @@ std::optional<std::string> region_problem(std::string_view region) {
   const aws::Partitions partitions;
   static const RE2 kForm("[a-z]{2,4}(-[a-z]+)?-(north|south|east|west|central|(north|south)(east|west))-[0-9]{1,2}");
   if (partitions.known_region(region) || RE2::FullMatch(region, kForm)) return std::nullopt;
-  std::vector<std::string> known;
-  for (const aws::Partition& partition : partitions.all()) {
-    for (const auto& [name, description] : partition.regions) known.push_back(name);
-  }
-  const std::string meant = hcl::did_you_mean(region, known);
-  return fmt::format("AWS has no region \"{}\".{}", region,
-                     meant.empty() ? " An example of a region is us-west-2." : meant);
+  return fmt::format("AWS has no region \"{}\".{}", region, aws::region_suggestion(region));
 }
 
 Result<std::string, std::string> ssh_block(std::string_view text) {
@@ -117,14 +111,16 @@ Result<std::string, std::string> ssh_block(std::string_view text) {
   const auto [stop, error] = std::from_chars(length.data(), end, bits);
   if (inet_pton(AF_INET, address.c_str(), &parsed) != 1 || error != std::errc() || stop != end || bits < 0 || bits > 32)
     return Failure{fmt::format("\"{}\" is not an IPv4 CIDR block, such as 203.0.113.7/32", text)};
-  if (bits == 0)
-    return Failure{fmt::format("\"{}\" allows the whole internet. Use the addresses that you connect from", text)};
+  if (bits <= 2)
+    return Failure{fmt::format("\"{}\" allows {} internet. Use the addresses that you connect from", text,
+                               bits == 0 ? "the whole" : "a large part of the")};
   const uint32_t first = ntohl(parsed.s_addr) & ~static_cast<uint32_t>((uint64_t{1} << (32 - bits)) - 1);
   const in_addr block{htonl(first)};
   std::array<char, INET_ADDRSTRLEN> written{};
   inet_ntop(AF_INET, &block, written.data(), written.size());
   if (block.s_addr != parsed.s_addr)
-    return Failure{fmt::format("\"{}\" is not the first address of the block. Use {}/{}", text, written.data(), bits)};
+    return Failure{fmt::format("\"{}\" is not the first address of the block. Use {}{}/32 for this address alone", text,
+                               bits < 8 ? "" : fmt::format("{}/{} for the block, or ", written.data(), bits), address)};
   return fmt::format("{}/{}", written.data(), bits);
 }
 

@@ -7,10 +7,14 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "aws/endpoint.h"
+#include "aws/provider/advice.h"
+#include "cluster/type_advice.h"
 #include "cluster/values.h"
 #include "config/evaluation.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
+#include "lang/convert.h"
 #include "lang/evaluator.h"
 
 namespace terrace::cluster {
@@ -27,9 +31,9 @@ class NoResources final : public config::ResourceValues {
 
 class Checker {
  public:
-  Checker(FileSystem& files, const std::map<std::string, std::string>& environment,
+  Checker(FileSystem& files, const stacks::StackGraph& stacks, const std::map<std::string, std::string>& environment,
           const std::vector<config::VariableOption>& options, std::vector<SourceFilePtr>& sources)
-      : files_(files), environment_(environment), options_(options), sources_(sources) {}
+      : files_(files), stacks_(stacks), environment_(environment), options_(options), sources_(sources) {}
 
   // Parses cluster.tfvars. Records the error and returns false if it is unreadable or malformed.
   bool read_lines() {
@@ -60,29 +64,118 @@ class Checker {
 
   void check(const stacks::Stack& stack) {
     const config::Module& root = *stack.configuration->root;
-    Checked<std::map<std::string, lang::Value>> given =
-        config::collect_variables(files_, root, variable_sources(stack, environment_, options_), sources_);
-    for (Diagnostic& diagnostic : given.diagnostics.items()) {
-      if (diagnostic.severity == Severity::kError) add(with_hint(root, std::move(diagnostic)));
-    }
-    if (given.diagnostics.has_errors()) return;
-    for (const auto& [name, variable] : root.variables) check_members(variable);
-    NoResources resources;
-    lang::FunctionContext functions;
-    functions.files = &files_;
-    config::Evaluation evaluation(*stack.configuration, std::move(given.value), functions, resources, "default");
+    Checked<Given> given = collect(stack, root);
+    if (given.diagnostics.has_errors()) return explain_unreadable(stack);
     for (const auto& [name, variable] : root.variables) {
-      Diagnostics failed;
-      const lang::Value value = evaluation.variable(evaluation.root(), name, failed);
-      if (name == "time_zone" && value.has_content() && value.type() == lang::Type::string())
-        check_time_zone(variable, value.as_string());
-      for (Diagnostic& diagnostic : failed.items()) add(at_its_value(variable, std::move(diagnostic)));
+      check_members(variable);
+      Checked<lang::Value> checked = evaluate(stack, given.value, name);
+      const lang::Value& value = checked.value;
+      const lang::Value& set = given.value.contains(name) ? given.value.at(name) : value;
+      const bool is_text = set.has_content() && set.type() == lang::Type::string();
+      if (name == "time_zone" && is_text && !checked.diagnostics.has_errors())
+        check_time_zone(variable, set.as_string());
+      if (name == "region" && is_text && !aws::Partitions().known_region(set.as_string())) {
+        add_invalid(variable, unknown_region(set.as_string()));
+        continue;
+      }
+      for (Diagnostic& diagnostic : checked.diagnostics.items()) {
+        // A rule that cannot be evaluated with null would point into the stack's files.
+        if (diagnostic.severity == Severity::kError && diagnostic.code != Code::kVariableValidation && set.is_null())
+          add_invalid(variable, fmt::format("{} must not be null. {}", name, advice(stack, name, {})));
+        else
+          add(at_its_value(variable, std::move(diagnostic)));
+      }
     }
   }
 
   Diagnostics take() { return std::move(found_); }
 
  private:
+  using Given = std::map<std::string, lang::Value>;
+
+  Checked<Given> collect(const stacks::Stack& stack, const config::Module& module) {
+    return config::collect_variables(files_, module, variable_sources(stack, environment_, options_), sources_);
+  }
+
+  // Returns the value of a variable, and the errors of its validation rules.
+  Checked<lang::Value> evaluate(const stacks::Stack& stack, const Given& given, const std::string& name) {
+    NoResources resources;
+    lang::FunctionContext functions;
+    functions.files = &files_;
+    config::Evaluation evaluation(*stack.configuration, given, functions, resources, "default");
+    Checked<lang::Value> result;
+    result.value = evaluation.variable(evaluation.root(), name, result.diagnostics);
+    return result;
+  }
+
+  // Several stacks may declare a variable. The example must satisfy the one with the most rules.
+  std::string advice(const stacks::Stack& stack, const std::string& name, const lang::Value& wrong) {
+    const auto declared = [&](const stacks::Stack& in) -> const config::Variable& {
+      return in.configuration->root->variables.at(name);
+    };
+    const stacks::Stack* strictest = &stack;
+    for (const auto& [stack_name, other] : stacks_.stacks()) {
+      if (other.configuration->root->variables.contains(name) &&
+          declared(other).validations.size() > declared(*strictest).validations.size())
+        strictest = &other;
+    }
+    Given values = collect(*strictest, *strictest->configuration->root).value;
+    return type_advice(declared(*strictest), wrong, [&](const lang::Value& example) {
+      values[name] = example;
+      return !evaluate(*strictest, values, name).diagnostics.has_errors();
+    });
+  }
+
+  // Reports the values that are missing or do not fit their types. Reading each variable alone shows whose error it is.
+  void explain_unreadable(const stacks::Stack& stack) {
+    Checked<Given> of_files = collect(stack, config::Module());
+    for (Diagnostic& diagnostic : of_files.diagnostics.items()) add(std::move(diagnostic));
+    if (of_files.diagnostics.has_errors()) return;
+    for (const auto& [name, variable] : stack.configuration->root->variables) {
+      config::Module alone;
+      alone.variables[name] = variable;
+      const Checked<Given> given = collect(stack, alone);
+      const auto error = std::ranges::find(given.diagnostics.items(), Severity::kError, &Diagnostic::severity);
+      if (error != given.diagnostics.items().end() && explained_.insert(name).second)
+        add(with_advice(stack, variable, *error));
+    }
+  }
+
+  Diagnostic with_advice(const stacks::Stack& stack, const config::Variable& variable, Diagnostic error) {
+    lang::Value wrong;
+    if (error.code == Code::kVariableNotSet) {
+      error.detail = fmt::format("{} does not set {}, which has no default.", kValuesFile, variable.name);
+    } else if (error.subject.valid() && error.subject.file->path == kValuesFile && lines_.contains(variable.name)) {
+      const hcl::Expression& written = *lines_.at(variable.name).expression;
+      Diagnostics ignored;
+      wrong = lang::constant(written, ignored).value_or(lang::Value());
+      const bool is_bare_word = wrong.is_null() && hcl::as_traversal(written) != nullptr;
+      if (is_bare_word) wrong = lang::Value::string(lang::traversal_text(*hcl::as_traversal(written)));
+      const Result<lang::Value, lang::ConvertError> converted = lang::convert(wrong, variable.constraint.type);
+      if (is_bare_word || !converted)
+        error.detail = fmt::format("The value of {} has the wrong type: {}.", variable.name,
+                                   converted ? "it is a word without quotes" : converted.error().message);
+      error.summary = "Invalid value for variable";
+    }
+    error.detail += " " + advice(stack, variable.name, wrong);
+    return error;
+  }
+
+  static std::string unknown_region(const std::string& region) {
+    return fmt::format(
+        "terrace does not know the region \"{}\".{} A region that AWS has just opened needs a newer "
+        "version of terrace.",
+        region, aws::region_suggestion(region));
+  }
+
+  void add_invalid(const config::Variable& variable, std::string message) {
+    Diagnostic invalid;
+    invalid.code = Code::kVariableValidation;
+    invalid.summary = "Invalid value for variable";
+    invalid.brief = std::move(message);
+    add(at_its_value(variable, std::move(invalid)));
+  }
+
   static std::string line_of(const SourceFile& file, uint32_t byte) {
     const std::size_t at = std::min<std::size_t>(byte, file.text.size());
     const std::size_t before = at == 0 ? std::string::npos : file.text.rfind('\n', at - 1);
@@ -95,13 +188,9 @@ class Checker {
     const std::string path = "/usr/share/zoneinfo/" + zone;
     const Result<std::vector<DirectoryEntry>, FileError> area = files_.list(directory_of(path));
     if (zone.find('/') == std::string::npos || !area || area->empty() || files_.exists(path)) return;
-    Diagnostic unknown;
-    unknown.code = Code::kVariableValidation;
-    unknown.summary = "Invalid value for variable";
-    unknown.brief =
-        fmt::format("time_zone \"{}\" is not in this machine's time zone database. For the names, run: ls {}", zone,
-                    directory_of(path));
-    add(at_its_value(variable, std::move(unknown)));
+    add_invalid(variable,
+                fmt::format("time_zone \"{}\" is not in this machine's time zone database. For the names, run: ls {}",
+                            zone, directory_of(path)));
   }
 
   // Adds a diagnostic once, even if several stacks declare the same variable.
@@ -134,27 +223,6 @@ class Checker {
     return diagnostic;
   }
 
-  // Adds a hint to the error for a value of the wrong type, or for a word without quotes.
-  Diagnostic with_hint(const config::Module& root, Diagnostic diagnostic) const {
-    for (const auto& [name, attribute] : lines_) {
-      const SourceRange& place = attribute.expression->range;
-      if (diagnostic.subject.file == nullptr || diagnostic.subject.file->path != kValuesFile ||
-          diagnostic.subject.start < place.start || diagnostic.subject.start >= place.end)
-        continue;
-      const auto variable = root.variables.find(name);
-      if (variable == root.variables.end()) break;
-      const lang::Type& type = variable->second.constraint.type;
-      std::string hint = "Write text in quotes.";
-      if (type.kind() == lang::TypeKind::kBool) hint = "Write true or false, without quotes.";
-      if (type.kind() == lang::TypeKind::kNumber) hint = "Write a number, such as 3.";
-      if (type.kind() == lang::TypeKind::kList) hint = "Write a list of strings, such as [\"one\", \"two\"].";
-      diagnostic.summary = "Invalid value for variable";
-      diagnostic.detail = fmt::format("The value of {} has the wrong type. {}", name, hint);
-      break;
-    }
-    return diagnostic;
-  }
-
   // Rejects attributes that the variable's type lacks. The type conversion would drop them silently.
   void check_members(const config::Variable& variable) {
     const auto line = lines_.find(variable.name);
@@ -177,21 +245,57 @@ class Checker {
   }
 
   FileSystem& files_;
+  const stacks::StackGraph& stacks_;
   const std::map<std::string, std::string>& environment_;
   const std::vector<config::VariableOption>& options_;
   std::vector<SourceFilePtr>& sources_;
   Checked<hcl::File> file_;
   std::map<std::string, hcl::Attribute> lines_;
   std::set<std::string> reported_;
+  std::set<std::string> explained_;  // variables whose type error has been reported
   Diagnostics found_;
 };
 
+// Returns whether a precondition or postcondition of `module` takes its message from the same place as `assertion`.
+bool is_also_a_condition(const config::Module& module, const config::CheckRule& assertion) {
+  const auto source_of = [](const config::CheckRule& rule) {
+    const hcl::Traversal* reference = hcl::as_traversal(*rule.error_message);
+    return reference == nullptr ? std::string() : lang::traversal_text(*reference);
+  };
+  const std::string source = source_of(assertion);
+  return !source.empty() && std::ranges::any_of(module.resources, [&](const auto& each) {
+    return std::ranges::count(each.second.lifecycle->preconditions, source, source_of) > 0 ||
+           std::ranges::count(each.second.lifecycle->postconditions, source, source_of) > 0;
+  });
+}
+
 }  // namespace
+
+Diagnostics as_if_not_applied(const config::Configuration& configuration, Diagnostics diagnostics) {
+  std::set<std::pair<const SourceFile*, uint32_t>> required;  // where these assertions' conditions begin
+  for (const auto& [directory, module] : configuration.modules) {
+    for (const auto& [name, check] : module->checks) {
+      for (const config::CheckRule& rule : check.asserts) {
+        if (is_also_a_condition(*module, rule))
+          required.emplace(rule.condition->range.file, rule.condition->range.start);
+      }
+    }
+  }
+  Diagnostics judged;
+  for (Diagnostic& each : diagnostics.items()) {
+    if (required.contains({each.rule.file, each.rule.start})) {
+      each.severity = Severity::kError;
+      each.summary = "A plan refuses this value, unless the cluster already runs with it";
+    }
+    judged.add(std::move(each));
+  }
+  return judged;
+}
 
 Diagnostics check_values(FileSystem& files, const stacks::StackGraph& stacks, const std::vector<std::string>& names,
                          const std::map<std::string, std::string>& environment,
                          const std::vector<config::VariableOption>& options, std::vector<SourceFilePtr>& sources) {
-  Checker checker(files, environment, options, sources);
+  Checker checker(files, stacks, environment, options, sources);
   if (checker.read_lines()) {
     for (const std::string& name : names) checker.check(stacks.at(name));
   }

@@ -1,5 +1,5 @@
 // Validates the operator's values against the stacks' variables before anything is planned. Each error is reported
-// once, at its line in cluster.tfvars. `plan`, `apply`, `up`, `down` and `doctor` use it.
+// once, at its line in cluster.tfvars. `plan`, `apply`, `up`, `down`, `doctor` and `validate` use it.
 #pragma once
 
 #include <map>
@@ -18,5 +18,9 @@ namespace terrace::cluster {
 Diagnostics check_values(FileSystem& files, const stacks::StackGraph& stacks, const std::vector<std::string>& names,
                          const std::map<std::string, std::string>& environment,
                          const std::vector<config::VariableOption>& options, std::vector<SourceFilePtr>& sources);
+
+// Some rules spare a cluster that already runs with a value. Such a rule is a condition that asks AWS, and a `check`
+// block with the same message that only warns. For a check without AWS, turns these warnings into errors.
+Diagnostics as_if_not_applied(const config::Configuration& configuration, Diagnostics diagnostics);
 
 }  // namespace terrace::cluster

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "aws/endpoint.h"
+#include "cluster/value_checks.h"
 #include "config/variables.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
@@ -109,6 +111,23 @@ Diagnostics unused_values(FileSystem& files, const stacks::StackGraph& stacks,
 
 }  // namespace
 
+std::string overridden_warning(FileSystem& files, const std::map<std::string, std::string>& environment) {
+  const auto first = environment.lower_bound("TF_VAR_");
+  if (first == environment.end() || !first->first.starts_with("TF_VAR_")) return {};
+  Result<std::string, FileError> text = files.read(kValuesFile);
+  if (!text) return {};
+  const Checked<hcl::File> parsed =
+      hcl::parse_file(std::make_shared<SourceFile>(SourceFile{kValuesFile, *std::move(text)}));
+  if (parsed.diagnostics.has_errors()) return {};
+  std::string warning;
+  for (const hcl::Attribute& attribute : parsed.value.body->just_attributes().value) {
+    if (environment.contains("TF_VAR_" + attribute.name))
+      warning += fmt::format("Warning: TF_VAR_{0} is ignored, because {1} sets {0}. Unset it, or change {1}.\n",
+                             attribute.name, kValuesFile);
+  }
+  return warning;
+}
+
 Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
                             const std::map<std::string, std::string>& environment,
                             const std::vector<config::VariableOption>& options) {
@@ -130,6 +149,11 @@ Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
   values.region = values.text("region");
   values.profile = values.text("profile");
   values.allowed_account_ids = values.texts("allowed_account_ids");
+  if (result.diagnostics.has_errors() || !aws::Partitions().known_region(values.region)) {
+    // Every command explains a wrong value as `plan` does.
+    Diagnostics explained = check_values(files, stacks, stacks.order(), environment, options, values.sources);
+    if (explained.has_errors()) result.diagnostics = std::move(explained);
+  }
   if (!result.diagnostics.has_errors() && (values.name.empty() || values.region.empty())) {
     result.diagnostics.error("The cluster has no name or region",
                              "Set cluster_name and region in cluster.tfvars. At least one stack must declare them.");

@@ -49,4 +49,7 @@ Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
                             const std::map<std::string, std::string>& environment,
                             const std::vector<config::VariableOption>& options = {});
 
+// Returns a line for standard error about each TF_VAR_ name of `environment` that cluster.tfvars overrides.
+std::string overridden_warning(FileSystem& files, const std::map<std::string, std::string>& environment);
+
 }  // namespace terrace::cluster

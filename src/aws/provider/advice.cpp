@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "aws/endpoint.h"
 #include "aws/provider/permissions.h"
 #include "base/text.h"
+#include "hcl/native_body.h"
 
 namespace terrace::aws {
 
@@ -232,6 +234,16 @@ std::string launch_advice(std::string_view status_message) {
 std::string with_advice(const ApiError& error) {
   const std::string words = advice(error);
   return words.empty() ? error.describe() : error.describe() + "\n\n" + words;
+}
+
+std::string region_suggestion(std::string_view region) {
+  const Partitions partitions;
+  std::vector<std::string> known;
+  for (const Partition& partition : partitions.all()) {
+    for (const auto& [name, description] : partition.regions) known.push_back(name);
+  }
+  const std::string meant = hcl::did_you_mean(ascii_lower(region), known);
+  return meant.empty() ? " An example of a region is us-west-2." : meant;
 }
 
 }  // namespace terrace::aws

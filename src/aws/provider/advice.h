@@ -16,4 +16,7 @@ std::string with_advice(const ApiError& error);
 // The advice for the StatusMessage of an Auto Scaling group's failed launch, which has no code; empty if there is none.
 std::string launch_advice(std::string_view status_message);
 
+// Returns " Did you mean ...?" with the known region that is most like `region`, or else an example of a region.
+std::string region_suggestion(std::string_view region);
+
 }  // namespace terrace::aws

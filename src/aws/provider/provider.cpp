@@ -617,8 +617,9 @@ Task<void> ProviderPool::connect(Json config, std::shared_ptr<Entry> entry) {
              !(*session)->client().partitions().known_region((*session)->region())) {
     diagnostics.error(
         "Invalid AWS Region",
-        fmt::format("The region {} is unknown. If it is new, set skip_region_validation = true in the provider block.",
-                    (*session)->region()));
+        fmt::format(
+            "The region {} is unknown.{} If it is new, set skip_region_validation = true in the provider block.",
+            (*session)->region(), region_suggestion((*session)->region())));
   } else {
     auto connection = std::make_shared<Connection>(std::move(session).value(), young_);
     bool skip = flag_of(config, "skip_credentials_validation").value_or(false) &&

@@ -40,6 +40,7 @@ bool ClusterAccess::read(const std::vector<config::VariableOption>& options) {
   if (found.diagnostics.has_errors()) return false;
   stacks_ = std::move(found.value);
   values_ = cluster::read_values(context_.files, stacks_, context_.environment.all(), options);
+  if (takes_values_file) warn_of_overridden_values(context_);
   was_read_ = true;
   return true;
 }
@@ -146,6 +147,7 @@ bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)
   bool holds = true;
   if (is_cluster_directory(context)) {
     ClusterAccess access(context);
+    access.takes_values_file = false;
     holds = check(access);
   }
   std::filesystem::current_path(here);

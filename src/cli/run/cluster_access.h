@@ -76,6 +76,9 @@ class ClusterAccess {
   std::optional<state::LockInfo> lock_of(const std::string& stack);
   bool was_created(const std::string& stack) { return !state(stack).resources.empty(); }
 
+  // False for a command in a stack's folder. There, TF_VAR_ names count unless -var-file names cluster.tfvars.
+  bool takes_values_file = true;
+
  private:
   Context& context_;
   AwsAccess aws_;

@@ -24,4 +24,9 @@ int not_a_cluster(Context& context) {
                       "to one, or create one with \"terrace new NAME\".");
 }
 
+void warn_of_overridden_values(Context& context) {
+  const std::string warning = cluster::overridden_warning(context.files, context.environment.all());
+  if (!warning.empty() && context.shown_once.insert(warning).second) context.terminal.print_error(warning);
+}
+
 }  // namespace terrace::cli

@@ -14,4 +14,7 @@ bool is_cluster_directory(Context& context, const std::string& directory = ".");
 // Prints that the working directory is not a cluster directory. Returns exit code 1.
 int not_a_cluster(Context& context);
 
+// Names the TF_VAR_ variables that cluster.tfvars overrides, once, on standard error.
+void warn_of_overridden_values(Context& context);
+
 }  // namespace terrace::cli

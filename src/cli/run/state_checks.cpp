@@ -7,6 +7,7 @@
 #include "aws/provider/provider.h"
 #include "aws/provider/values.h"
 #include "base/age.h"
+#include "cli/run/folderless_states.h"
 #include "cli/run/moved_states.h"
 #include "cli/run/signals.h"
 #include "cluster/strays.h"
@@ -70,7 +71,8 @@ std::string stray_list(const std::vector<cluster::Stray>& strays) {
 }  // namespace
 
 bool check_state_places(Context& context, ClusterAccess& access, const RunFlags& flags,
-                        const std::vector<std::string>&) {
+                        const std::vector<std::string>& selected) {
+  if (!name_folderless_states(context, access, flags, selected)) return false;
   if (flags.destroy) return require_current_states(context, access);
   if (const std::optional<MovedStates> moved = find_moved_states(context, access, MoveSearch::kDefaultBucket))
     warn_of(context, *moved);

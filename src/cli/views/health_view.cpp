@@ -1,6 +1,7 @@
 #include "cli/views/health_view.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -8,6 +9,7 @@
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/text.h"
+#include "cli/error_causes.h"
 #include "cli/terminal.h"
 
 namespace terrace::cli {
@@ -19,10 +21,8 @@ using cluster::Problem;
 
 constexpr std::size_t kProblemIndent = 12;
 
-// Wraps `text` at 120 columns, and indents every line but the first.
-std::string hanging(const std::string& text) {
-  std::string plain = visible(text);
-  std::replace(plain.begin(), plain.end(), '\n', ' ');
+// Wraps `plain` at 120 columns, and indents every line but the first.
+std::string wrapped_paragraph(const std::string& plain) {
   std::string lines;
   std::size_t column = kProblemIndent;
   for (const std::string& word : split(plain, ' ')) {
@@ -38,6 +38,15 @@ std::string hanging(const std::string& text) {
     column += word.size();
   }
   return lines;
+}
+
+// Wraps each line of `text`, except for indented ones: these are commands to paste.
+std::string hanging(const std::string& text) {
+  std::vector<std::string> lines;
+  for (const std::string& line : split(visible(text), '\n')) {
+    if (!line.empty()) lines.push_back(line.starts_with("  ") ? line : wrapped_paragraph(line));
+  }
+  return joined(lines, "\n" + std::string(kProblemIndent, ' '));
 }
 
 }  // namespace
@@ -59,12 +68,18 @@ std::string verdict_text(const cluster::Verdict& verdict, bool color) {
                                                               : "[bold][yellow]",
                             verdict_headline(verdict) + ".");
   text += (verdict.observed.empty() ? "" : " " + verdict.observed) + "\n";
+  std::set<std::string> causes;
   for (const Problem& each : verdict.problems) {
+    // Many parts can be unreadable for one reason. The first has its advice, and none has AWS's whole response.
+    const std::string general = each.code == "unreadable" ? general_cause(each.cause) : "";
+    std::string cause = general.empty() ? each.cause : brief_error(each.cause);
+    if (!general.empty() && causes.insert(general).second)
+      cause += each.cause.substr(std::min(each.cause.find('\n'), each.cause.size()));
     const char* tags = each.level == Problem::Level::kCritical ? "[red]"
                        : each.level == Problem::Level::kNotice ? "[dark_gray]"
                                                                : "[yellow]";
     text += fmt::format("\n  {0}{1}\n{2}{3}\n{2}Run: {4}\n", styled(tags, fmt::format("{:<10}", to_string(each.level))),
-                        hanging(each.summary + "."), std::string(kProblemIndent, ' '), hanging(each.cause),
+                        hanging(each.summary + "."), std::string(kProblemIndent, ' '), hanging(cause),
                         visible(each.command));
   }
   return text;

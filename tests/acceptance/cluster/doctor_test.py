@@ -67,6 +67,7 @@ class Doctor(unittest.TestCase):
                     "quota",
                     "quota",
                     "names",
+                    "stacks",
                 )
             ],
         )

@@ -115,11 +115,13 @@ TEST(SshBlock, IsAnIpv4BlockThatBeginsWithItsFirstAddress) {
   EXPECT_EQ(ssh_block("203.0.113.7/32").value(), "203.0.113.7/32");
   EXPECT_EQ(ssh_block("203.0.113.7").value(), "203.0.113.7/32");
   EXPECT_EQ(ssh_block("203.0.112.0/20").value(), "203.0.112.0/20");
-  EXPECT_EQ(ssh_block("128.0.0.0/1").value(), "128.0.0.0/1");
   for (const char* bad :
        {"", "anywhere", "0.0.0.0/0", "203.0.113.7/33", "203.0.113.7/", "203.0.113/24", "2001:db8::1/128"})
     EXPECT_FALSE(ssh_block(bad).ok()) << bad;
   EXPECT_THAT(ssh_block("203.0.113.7/24").error(), HasSubstr("Use 203.0.113.0/24"));
+  for (const char* wide : {"10.0.0.0/1", "128.0.0.0/1", "10.0.0.0/2"})
+    EXPECT_THAT(ssh_block(wide).error(), HasSubstr("a large part of the internet")) << wide;
+  EXPECT_THAT(ssh_block("10.0.0.0/3").error(), HasSubstr("Use 10.0.0.0/32 for this address alone"));
 }
 
 TEST(PlatformRecord, IsReadAsItWasPacked) {

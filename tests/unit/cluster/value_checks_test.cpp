@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
+#include "cluster/type_advice.h"
 #include "cluster/values.h"
 #include "diag/location.h"
 #include "support/memory_file_system.h"
@@ -85,6 +86,21 @@ TEST_F(ValueChecksTest, AWrongTypeGetsAHint) {
     ASSERT_EQ(found.size(), 1U) << text;
     EXPECT_THAT(found[0].detail, HasSubstr(hint)) << text;
     EXPECT_EQ(start_position(found[0].subject).line, 1U) << text;
+  }
+}
+
+TEST(TypeAdvice, HasAnExampleOfEveryType) {
+  for (const auto& [type, advice] :
+       {std::pair("set(number)", "Write a list of numbers. For example:\n\n  x = [1]"),
+        std::pair("map(list(string))", "Write a map of lists. For example:\n\n  x = { \"name\" = [\"text\"] }"),
+        std::pair("tuple([bool, string])", "Write a list of exactly 2 values. For example:\n\n  x = [true, \"text\"]"),
+        std::pair("object({ a = optional(number, 7), b = bool })",
+                  "attributes a, b. For example:\n\n  x = { a = 7, b = true }")}) {
+    test::MemoryFileSystem files;
+    files.put("x/main.tf", std::string("variable \"x\" {\n  type = ") + type + "\n}\n");
+    const auto loaded = config::load_configuration(files, "x");
+    EXPECT_THAT(type_advice(loaded.value->root->variables.at("x"), {}, [](const lang::Value&) { return true; }),
+                testing::EndsWith(advice));
   }
 }
 

@@ -30,7 +30,7 @@ struct ValuesTest : testing::Test {
   }
 
   Checked<Values> read(const std::string& text, std::vector<std::string> options = {}) {
-    files.put(kValuesFile, "cluster_name = \"a\"\nregion = \"b\"\n" + text);
+    files.put(kValuesFile, "cluster_name = \"a\"\nregion = \"us-west-2\"\n" + text);
     std::vector<config::VariableOption> given;
     for (std::string& option : options) given.push_back({config::VariableOption::Kind::kValue, std::move(option)});
     return read_values(files, stacks, {}, given);

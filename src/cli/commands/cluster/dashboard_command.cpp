@@ -135,6 +135,7 @@ int dashboard_command(Context& context, const Arguments& arguments) {
   if (port < 0 || port > 65535)
     return context.fail("Invalid value for -port", "-port must be a number between 1 and 65535.");
   if (!is_cluster_directory(context)) return not_a_cluster(context);
+  warn_of_overridden_values(context);
   return Dashboard(context, rest).run(port);
 }
 

@@ -1,12 +1,18 @@
-// terrace doctor: checks for problems that would stop the first apply.
+// terrace doctor: checks for problems that would stop an apply.
 #include <algorithm>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/activity.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/moved_states.h"
 #include "cluster/doctor.h"
+#include "cluster/state_values.h"
 #include "cluster/value_checks.h"
 #include "diag/location.h"
 
@@ -20,13 +26,55 @@ const char* word_of(Level level) {
   return level == Level::kOk ? "ok" : level == Level::kWarning ? "warning" : "error";
 }
 
-// Adds a finding for each diagnostic, with its file and line.
-void add_diagnostics(const Diagnostics& diagnostics, const char* name, std::vector<cluster::Finding>& findings) {
+// Adds a finding for each new diagnostic, with its file and line. `directory` is where the files' paths start.
+void add_diagnostics(const Diagnostics& diagnostics, const char* name, std::vector<cluster::Finding>& findings,
+                     const std::string& directory = {}) {
   for (const Diagnostic& each : diagnostics.items()) {
-    const std::string location = each.subject.valid() ? fmt::format("{}: ", file_and_line(each.subject)) : "";
-    findings.push_back({each.severity == Severity::kError ? Level::kError : Level::kWarning, name,
-                        location + each.summary, each.detail});
+    std::string text = each.summary;
+    if (each.subject.valid())
+      text = fmt::format("{}: {}", clean_path(join_path(directory, file_and_line(each.subject))), text);
+    const std::string fix = each.detail.empty() ? "For the details, run \"terrace plan all\"." : each.detail;
+    const auto is_same = [&](const cluster::Finding& old) { return old.text == text && old.fix == fix; };
+    if (std::ranges::none_of(findings, is_same))
+      findings.push_back({each.severity == Severity::kError ? Level::kError : Level::kWarning, name, text, fix});
   }
+}
+
+// Runs `terrace plan` without locks and without its output, and adds its errors and warnings.
+void try_plan(Context& context, const Arguments& names, std::vector<cluster::Finding>& findings) {
+  const Doing doing(context, "Planning the stacks");
+  TextTerminal terminal;
+  Context quiet{terminal,       context.environment, context.clock,   context.files,
+                context.random, context.loop,        context.network, context.log};
+  bool has_reason = false;
+  quiet.on_diagnostics = [&](const Diagnostics& diagnostics, const std::string& directory) {
+    has_reason = has_reason || diagnostics.has_errors();
+    add_diagnostics(diagnostics, "stacks", findings, directory);
+  };
+  RunFlags flags;
+  flags.lock = false;
+  flags.input = false;
+  const std::string command = fmt::format("\"terrace plan {}\"", names.empty() ? "all" : joined(names, " "));
+  if (plan_stacks(quiet, flags, names) == 0)
+    findings.push_back({Level::kOk, "stacks", command + " succeeds", ""});
+  else if (!has_reason)
+    findings.push_back({Level::kError, "stacks", "the plan did not finish", "For the cause, run " + command + "."});
+}
+
+// A plan without locks does not notice those of others.
+void add_locks(ClusterAccess& access, const std::vector<std::string>& names, std::vector<cluster::Finding>& findings) {
+  std::map<std::string, std::vector<std::string>> locked;  // by holder
+  std::map<std::string, std::string> ids;                  // of one lock of each holder
+  for (const std::string& name : names) {
+    const std::optional<state::LockInfo> lock = access.can_read(name) ? access.lock_of(name) : std::nullopt;
+    if (!lock) continue;
+    locked[lock->who].push_back(name);
+    ids.emplace(lock->who, lock->id);
+  }
+  for (const auto& [who, stacks] : locked)
+    findings.push_back({Level::kError, "locks", fmt::format("{} has locked the state of {}", who, joined(stacks)),
+                        fmt::format("Wait for that run. If it has died, run \"terrace force-unlock {}\".",
+                                    shell_argument(ids.at(who)))});
 }
 
 // Returns the stacks that the smallest cluster does not need, except those that already exist.
@@ -39,21 +87,21 @@ std::set<std::string> optional_stacks(const stacks::StackGraph& stacks, const st
   return optional;
 }
 
-std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, const std::vector<std::string>& names,
-                                      bool are_named) {
-  std::vector<cluster::Finding> findings;
+// `names` are the stacks `named` with their dependencies.
+void examine(Context& context, ClusterAccess& access, const Arguments& named, const std::vector<std::string>& names,
+             std::vector<cluster::Finding>& findings) {
   std::vector<SourceFilePtr> sources;
   Diagnostics diagnostics =
       cluster::check_values(context.files, access.stacks(), names, context.environment.all(), {}, sources);
   diagnostics.append(access.values().unused);
   add_diagnostics(diagnostics, "values", findings);
-  if (diagnostics.has_errors()) return findings;
-  if (findings.empty()) findings.push_back({Level::kOk, "values", "cluster.tfvars is valid", ""});
+  if (diagnostics.has_errors()) return;
+  if (diagnostics.empty()) findings.push_back({Level::kOk, "values", "cluster.tfvars is valid", ""});
 
   Checked<std::shared_ptr<aws::Backend>> opened =
       context.loop.run(access.aws_access().pool.open(access.values().provider_config()));
   add_diagnostics(opened.diagnostics, "credentials", findings);
-  if (opened.diagnostics.has_errors() || !opened.value) return findings;
+  if (opened.diagnostics.has_errors() || !opened.value) return;
   const std::string& account = opened.value->account_id;
   const bool is_guarded = !access.values().allowed_account_ids.empty();
   findings.push_back({is_guarded ? Level::kOk : Level::kWarning, "account", account,
@@ -66,19 +114,28 @@ std::vector<cluster::Finding> examine(Context& context, ClusterAccess& access, c
     if (access.was_created(name)) created.insert(name);
   }
   std::set<std::string> optional;
-  if (!are_named) optional = optional_stacks(access.stacks(), created);
+  if (named.empty()) optional = optional_stacks(access.stacks(), created);
+  const nlohmann::json kept = cluster::output_of(access.state("vpc"), "zones");
+  std::vector<std::string> zones;
+  for (const nlohmann::json& zone : kept.is_array() ? kept : nlohmann::json::array()) {
+    if (zone.is_string()) zones.push_back(zone.get<std::string>());
+  }
   for (cluster::Finding& finding : context.loop.run(
            cluster::examine_account(*opened.value, access.values(), std::set<std::string>(names.begin(), names.end()),
-                                    std::move(created), std::move(optional))))
+                                    std::move(created), std::move(optional), std::move(zones))))
     findings.push_back(std::move(finding));
-  return findings;
+  if (const std::optional<MovedStates> moved = find_moved_states(context, access, MoveSearch::kDefaultBucket))
+    findings.push_back({Level::kWarning, "states", moved->summary, moved->cause + " " + moved->advice});
+  try_plan(context, named, findings);
+  add_locks(access, names, findings);
 }
 
 void print(Context& context, const std::vector<cluster::Finding>& findings) {
   for (const cluster::Finding& each : findings) {
     const char* style = each.level == Level::kOk ? "[green]" : each.level == Level::kWarning ? "[yellow]" : "[red]";
-    context.print(context.style(style) + fmt::format("{:<8}", word_of(each.level)) + context.style("[reset]") +
-                  fmt::format("{:<12} {}{}{}\n", each.name, each.text, each.fix.empty() ? "" : ". ", each.fix));
+    context.print(
+        context.style(style) + fmt::format("{:<8}", word_of(each.level)) + context.style("[reset]") +
+        visible(fmt::format("{:<12} {}{}{}\n", each.name, each.text, each.fix.empty() ? "" : ". ", each.fix)));
   }
 }
 
@@ -89,7 +146,8 @@ int doctor_command(Context& context, const Arguments& arguments) {
   Flags flags("doctor [options] [STACK...|all]",
               "Checks for problems that would stop \"terrace up\": wrong values, missing permissions, quotas that are "
               "too small, what the Free plan refuses, instance types that the zones do not offer, names that are "
-              "taken. Changes nothing. Exit code 1 means that \"up\" would fail. Without a name it checks all stacks, "
+              "taken, and everything that \"terrace plan\" refuses. Changes nothing. Exit code 1 means that \"up\" "
+              "would fail. Without a name it checks all stacks, "
               "and only warns of a quota or plan that is enough for \"up worker\".");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
@@ -99,15 +157,19 @@ int doctor_command(Context& context, const Arguments& arguments) {
   Checked<std::vector<std::string>> names = access.stacks().select(rest, false, false);
   context.show(names.diagnostics);
   if (names.diagnostics.has_errors()) return 1;
-  const std::vector<cluster::Finding> findings = examine(context, access, names.value, !rest.empty());
-  const bool is_stopped = std::any_of(findings.begin(), findings.end(),
-                                      [](const cluster::Finding& each) { return each.level == Level::kError; });
+  std::vector<cluster::Finding> findings;
+  context.on_diagnostics = [&](const Diagnostics& diagnostics, const std::string& directory) {
+    add_diagnostics(diagnostics, "stacks", findings, directory);
+  };
+  examine(context, access, rest, names.value, findings);
+  context.on_diagnostics = nullptr;
+  const bool is_stopped = std::ranges::count(findings, Level::kError, &cluster::Finding::level) > 0;
   if (json) {
     nlohmann::ordered_json report = {{"ok", !is_stopped}, {"findings", nlohmann::ordered_json::array()}};
     for (const cluster::Finding& each : findings)
       report["findings"].push_back(
           {{"level", word_of(each.level)}, {"name", each.name}, {"text", each.text}, {"fix", each.fix}});
-    context.print(report.dump(2) + "\n");
+    context.print(report.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
   } else {
     print(context, findings);
   }

@@ -9,6 +9,7 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/cluster_run.h"
+#include "cli/run/folderless_states.h"
 #include "cli/run/local_files.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
@@ -198,7 +199,8 @@ class Down {
 }  // namespace
 
 int take_down_stacks(Context& context, RunFlags flags, const Arguments& names, Listing listing, bool force) {
-  return Down(context, std::move(flags), force).run(names, listing);
+  return with_folderless_stacks(context, names,
+                                [&](Context& own) { return Down(own, flags, force).run(names, listing); });
 }
 
 int down_command(Context& context, const Arguments& arguments) {

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "aws/endpoint.h"
+#include "aws/provider/advice.h"
 #include "cli/commands/commands.h"
 #include "cli/run/own_process.h"
 #include "cluster/new_cluster.h"
@@ -95,11 +96,17 @@ int new_command(Context& context, const Arguments& arguments) {
   if (region.empty()) region = default_region(context.environment);
   if (std::optional<std::string> problem = cluster::region_problem(region))
     return context.fail("Invalid region", *problem);
+  uint64_t addresses = 0;
   for (std::string& cidr : cidrs) {
     Result<std::string, std::string> block = cluster::ssh_block(cidr);
     if (!block) return context.fail("Invalid value for -allow-ssh-cidr", block.error() + ".");
     cidr = *block;
+    addresses += uint64_t{1} << (32 - std::stoi(cidr.substr(cidr.find('/') + 1)));
   }
+  if (addresses >= uint64_t{1} << 30)
+    return context.fail("Invalid value for -allow-ssh-cidr",
+                        "Together, these blocks allow a large part of the internet. Use the addresses that you "
+                        "connect from.");
   if (cidrs.empty()) {
     std::optional<std::string> address = context.loop.run(cluster::find_public_address(context.network));
     if (address) cidrs.push_back(*address + "/32");
@@ -131,8 +138,9 @@ int new_command(Context& context, const Arguments& arguments) {
         "\"./terrace-dev build\" and copy it to nodes/ before you run \"terrace up\".\n\n");
   }
   if (!aws::Partitions().known_region(region))
-    context.print(fmt::format(
-        "The region {} is unknown to this version of terrace. Check region in cluster.tfvars.\n\n", region));
+    context.print(
+        fmt::format("The region {} is unknown to this version of terrace.{} Check region in cluster.tfvars.\n\n",
+                    region, aws::region_suggestion(region)));
   warn_of_neighbours(context, directory, cluster);
   context.print(costs_of(written.value));
   context.print(

@@ -1,4 +1,5 @@
 // terrace status: shows the health of the cluster and the status of each stack and node group. Changes nothing.
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -6,9 +7,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "cli/commands/cluster/status_checks.h"
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
+#include "cli/error_causes.h"
 #include "cli/run/nodes.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/health_view.h"
@@ -61,15 +64,50 @@ void print_text(const Context& context, const ClusterStatus& status) {
   if (status.session_lock) context.print("session lock: " + visible(cluster::describe(*status.session_lock)) + "\n");
   std::vector<std::vector<std::string>> rows = {{"STACK", "OBJECTS", "STATUS", "LOCK"}};
   for (const StackStatus& stack : status.facts.stacks)
-    rows.push_back(
-        {stack.name, stack.objects == 0 ? "-" : std::to_string(stack.objects), sentence(stack), lock_text(stack)});
+    rows.push_back({stack.name, stack.objects == 0 ? "-" : std::to_string(stack.objects),
+                    stack_sentence(status.facts, stack), lock_text(stack)});
+  for (const cluster::FolderlessState& each : status.facts.folderless_states)
+    rows.push_back({each.name, std::to_string(each.objects), "no folder", ""});
   context.print("\n" + table_text(rows, color));
+  std::set<std::string> causes;  // that were printed in full
   for (const StackStatus& stack : status.facts.stacks) {
     for (const std::string& drift : stack.drifted) context.print(fmt::format("\n{}: drifted: {}", stack.name, drift));
-    for (const std::string& error : stack.errors) context.print(fmt::format("\n{}: {}", stack.name, error));
+    const auto has_failed = [&](const StackStatus& other) {
+      return other.condition == Condition::kError && std::ranges::count(stack.needs, other.name) > 0;
+    };
+    if (stack.condition == Condition::kError && std::ranges::any_of(status.facts.stacks, has_failed)) continue;
+    std::set<std::string> own;  // the causes that this stack has named
+    for (const std::string& error : stack.errors) {
+      const std::string cause = general_cause(error);
+      if (!cause.empty() && !own.insert(cause).second) continue;
+      const bool is_new = cause.empty() || causes.insert(cause).second;
+      context.print(fmt::format("\n{}: {}", stack.name, is_new ? error : brief_error(error)));
+    }
     if (!stack.drifted.empty() || !stack.errors.empty()) context.print("\n");
   }
   print_groups(context, status);
+}
+
+void add_directory_json(const cluster::HealthFacts& facts, Json& json) {
+  json["refused_edits"] = Json::array();
+  for (const cluster::HealthFacts::Message& each : facts.refused_edits)
+    json["refused_edits"].push_back({{"summary", each.summary}, {"detail", each.detail}});
+  json["states_without_folder"] = Json::array();
+  for (const cluster::FolderlessState& each : facts.folderless_states)
+    json["states_without_folder"].push_back({{"name", each.name},
+                                             {"state", each.place},
+                                             {"objects", each.objects},
+                                             {"destroy_command", each.destroy_command},
+                                             {"keep_command", each.keep_command}});
+  json["additions_checked"] = facts.additions.unchecked.empty() && facts.additions_skipped.empty();
+  json["additions"] = Json::array();
+  for (const cluster::Addition& each : facts.additions.found)
+    json["additions"].push_back({{"stack", each.stack},
+                                 {"address", each.address},
+                                 {"id", each.id},
+                                 {"kind", each.kind},
+                                 {"addition", each.text},
+                                 {"command", each.command}});
 }
 
 void print_json(const Context& context, const ClusterStatus& status) {
@@ -93,6 +131,7 @@ void print_json(const Context& context, const ClusterStatus& status) {
     }
     json["stacks"].push_back(std::move(stack));
   }
+  add_directory_json(status.facts, json);
   json["groups"] = Json::array();
   for (const cluster::Group& group : status.facts.groups) {
     Json one = {{"name", group.name},         {"role", group.role},
@@ -118,7 +157,7 @@ void print_json(const Context& context, const ClusterStatus& status) {
                                     {"not_after", pki::moment_text(report.certificate->validity.not_after)},
                                     {"days_left", report.days_left}});
   }
-  context.print(json.dump(2) + "\n");
+  context.print(json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
 }
 
 }  // namespace
@@ -131,7 +170,8 @@ int status_command(Context& context, const Arguments& arguments) {
       "status [options] [STACK...|all]",
       "Shows whether the cluster is healthy, and lists its problems, worst first. Then shows for each stack whether it "
       "exists, matches the configuration, has drifted or is locked, and for each node group the state of its "
-      "instances. Makes no changes and takes no locks.");
+      "instances. Also names what was added by hand to security groups, route tables and roles. Makes no changes and "
+      "takes no locks.");
   flags.boolean("check", &check,
                 "For monitors: print only the verdict, and exit with 0 if the cluster is healthy, 2 if it has a "
                 "problem, or 1 if terrace cannot tell.");

@@ -7,6 +7,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cli/commands/cluster/status_checks.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "node/etcd/snapshots.h"
@@ -42,6 +43,7 @@ const char* kind_of(const StackStatus& stack) {
     case Condition::kLocked:
       return "update";
     case Condition::kNeverCreated:
+    case Condition::kNoState:
     case Condition::kTakenDown:
       return "none";
     default:
@@ -70,21 +72,30 @@ std::string stacks_part(const ClusterStatus& status) {
   std::vector<std::string> absent;
   for (std::size_t i = 0; i < status.facts.stacks.size(); ++i) {
     const StackStatus& stack = status.facts.stacks[i];
-    if (stack.condition == Condition::kNeverCreated || stack.condition == Condition::kTakenDown) {
+    if (stack.condition == Condition::kNeverCreated || stack.condition == Condition::kNoState ||
+        stack.condition == Condition::kTakenDown) {
       absent.push_back(fmt::format("{} ({})", stack.name, name_of(stack.condition)));
       continue;
     }
-    const std::string anchor = stack.condition == Condition::kUpToDate ? "stacks" : fmt::format("stack-{}", i + 1);
+    const bool has_additions =
+        std::ranges::count(status.facts.additions.found, stack.name, &cluster::Addition::stack) > 0;
+    const bool is_plain = stack.condition == Condition::kUpToDate && !has_additions;
+    const bool only_additions = stack.condition == Condition::kUpToDate && has_additions;
+    const char* kind = only_additions ? "update" : kind_of(stack);
+    const char* note = only_additions                    ? "additions by hand"
+                       : is_refused(status.facts, stack) ? "edit refused"
+                                                         : condition_text(stack.condition);
+    const std::string anchor = is_plain ? "stacks" : fmt::format("stack-{}", i + 1);
     // The longest note sets the width of all boxes, so the counts are left to the table.
-    graph.push_back({stack.name, stack.needs, condition_text(stack.condition), kind_of(stack), anchor});
-    if (stack.condition == Condition::kUpToDate) continue;
+    graph.push_back({stack.name, stack.needs, note, kind, anchor});
+    if (is_plain) continue;
     std::string more;
     if (stack.lock) more += html_text(fmt::format("Locked by {} since {}\n", stack.lock->who, stack.lock->created));
     for (const std::string& drift : stack.drifted) more += html_text("Changed outside of terrace: " + drift) + "\n";
     for (const std::string& error : stack.errors) more += html_text(error) + "\n";
     parts +=
         fmt::format("<tr id=\"{}\"><td>{}</td><td>{}</td><td class=\"{}\"><span class=\"kind\">{}</span>{}</td></tr>\n",
-                    anchor, html_text(stack.name), stack.objects, kind_of(stack), html_text(sentence(stack)),
+                    anchor, html_text(stack.name), stack.objects, kind, html_text(stack_sentence(status.facts, stack)),
                     more.empty() ? "" : "<pre>" + more + "</pre>");
   }
   std::string body = "<div id=\"stacks\">" + (graph.empty() ? "" : stack_graph(graph)) + "</div>\n";

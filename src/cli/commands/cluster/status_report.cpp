@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cli/activity.h"
+#include "cli/commands/cluster/status_checks.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/local_files.h"
 #include "cli/views/plan_listing.h"
@@ -90,6 +91,7 @@ class StatusReader {
     status.costs =
         cluster::monthly_costs(access_.values(), created, has_site_certificate(context_, access_), status.facts.groups);
     status.facts.stacks = std::move(stacks_);
+    if (!add_directory_facts(context_, access_, run_.refusal(), status.facts)) return false;
     status.verdict = cluster::judge_health(status.facts);
     return true;
   }
@@ -124,7 +126,8 @@ class StatusReader {
     if (stack.condition != Condition::kUpToDate) return;
     const plan::Plan* plan = run_.plan_of(stack.name);
     if (plan != nullptr) return judge(stack, *plan);
-    stack.condition = Condition::kError;
+    const bool is_refused = run_.refusal().has_errors() && !run_.plan_errors(stack.name).has_errors();
+    stack.condition = is_refused ? Condition::kChanged : Condition::kError;
     for (const Diagnostic& diagnostic : run_.plan_errors(stack.name).items())
       stack.errors.push_back(diagnostic.summary + ": " + diagnostic.detail);
   }
