@@ -62,10 +62,12 @@ std::vector<EditedValue> edited_values(const stacks::Stack& stack, const plan::P
 
 std::map<std::string, std::string> values_to_record(const plan::Plan& plan, const config::Module& root) {
   std::map<std::string, std::string> values;
-  for (const auto& [name, variable] : plan.variables) {
-    const auto declared = root.variables.find(name);
-    if (declared == root.variables.end() || declared->second.ephemeral || variable.sensitive) continue;
-    if (variable.value.is_wholly_known()) values[name] = lang::encode_json(variable.value);
+  for (const auto& [name, declared] : root.variables) {
+    if (declared.ephemeral || declared.sensitive) continue;
+    const auto given = plan.variables.find(name);
+    const lang::Value value =
+        given == plan.variables.end() ? declared.default_value.value_or(lang::Value()) : given->second.value;
+    if (value.is_wholly_known()) values[name] = lang::encode_json(value);
   }
   return values;
 }

@@ -10,7 +10,8 @@
 
 namespace terrace::cluster {
 
-// Returns the plan's values as JSON text, for State::applied_values. Leaves out sensitive and ephemeral variables.
+// Returns the plan's values and defaults as JSON text, for State::applied_values. Leaves out sensitive and ephemeral
+// variables.
 std::map<std::string, std::string> values_to_record(const plan::Plan& plan, const config::Module& root);
 
 struct EditedValue {

@@ -72,8 +72,7 @@ std::string way_forward(const stacks::StackGraph& stacks, const std::vector<Stac
            !data_holder(object.stack, object.resource.type).empty();
   });
   if (loses_data) return kNewClusterAdvice;
-  return fmt::format("To apply it, first remove the users with \"terrace down {}\", then run \"terrace up all\".",
-                     joined(users, " "));
+  return fmt::format("To apply it, remove the users first:\n  terrace down {}\n  terrace up all", joined(users, " "));
 }
 
 }  // namespace
@@ -103,7 +102,7 @@ Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plan
   if (needs_more_stacks) {
     diagnostics.error(
         summary + " in this stack alone",
-        fmt::format("{}\nThis run leaves out the users. To change them together, run \"terrace up {} {}\".", cause,
+        fmt::format("{}\nThis run leaves out the users. To change them together, run:\n  terrace up {} {}", cause,
                     stack, joined(users, " ")));
   } else {
     diagnostics.error(

@@ -155,7 +155,7 @@ class OrderTest(EditCase):
         self.make(RULE)
         self.write("stacks/owner/main.tf", group_stack("second"))
         for command in ("up", "-auto-approve", "owner"), ("-chdir=stacks/owner", "apply", "-auto-approve"):
-            self.assertIn('"terrace up owner user"', self.refused(*command))
+            self.assertIn("run: terrace up owner user", self.refused(*command))
         self.terrace("up", "-auto-approve", "owner", "user")
 
 
@@ -205,6 +205,14 @@ class NodesTest(EditCase):
         self.assertIn(expected, self.refused("plan", "all"))
         lines = [json.loads(line) for line in self.terrace("plan", "-json", "all", expect=1).splitlines()]
         self.assertIn(expected, [line["@message"] for line in lines])
+
+    def test_a_refusal_names_the_edited_variable_and_not_the_others(self):
+        self.cluster.set("etcd_size", "3")
+        self.moto.spread_launches()
+        self.terrace("up", "-auto-approve", "etcd")
+        self.cluster.set("zone_count", "1")
+        self.cluster.set("tags", '{ Owner = "ada" }')
+        self.assertIn("Error: Cannot change zone_count from 3 to 1 The plan", self.refused("plan", "all"))
 
     def test_name_region_and_account_are_compared_with_the_states(self):
         commands = [("plan", "all"), ("up", "-auto-approve", "-only", "etcd"), ("refresh", "all"),
