@@ -37,7 +37,7 @@ variable "allowed_account_ids" {
 }
 
 variable "internal_domain" {
-  description = "Domain of the names inside the VPC, such as harbor.internal. Changes a running cluster: with a roll."
+  description = "Domain of the names inside the VPC, such as harbor.internal. After a change, run terrace certs renew. Changes a running cluster: with a roll."
   type        = string
   default     = "cluster.local"
 

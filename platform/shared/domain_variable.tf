@@ -1,5 +1,5 @@
 variable "domain" {
-  description = "Public domain, such as example.com. null: none, and names exist only in the VPC. Changes a running cluster: with a roll."
+  description = "Public domain, such as example.com. null: none, and names exist only in the VPC. After a change, run terrace certs renew, and give the registrar the new name servers. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
