@@ -124,8 +124,10 @@ class StackImporter final : public providers::SiblingOutputs {
  public:
   StackImporter(Context& context, ClusterAccess& access, RunFlags flags)
       : context_(context), access_(access), flags_(std::move(flags)), providers_(context, this, &access.aws_access()) {
-    flags_.variables.insert(flags_.variables.begin(), {config::VariableOption::Kind::kFile,
-                                                       join_path(working_directory(), cluster::kValuesFile)});
+    flags_.variables.insert(flags_.variables.begin(), {config::VariableOption::Kind::kFile, cluster::kValuesFile});
+    for (config::VariableOption& option : flags_.variables) {
+      if (option.kind == config::VariableOption::Kind::kFile) option.text = join_path(working_directory(), option.text);
+    }
   }
 
   int run(const std::vector<std::string>& selected) {

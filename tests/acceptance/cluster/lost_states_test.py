@@ -74,8 +74,10 @@ class LostStates(unittest.TestCase):
                 self.assert_only_read()
         self.terrace("plan", "-detailed-exitcode", "all")
 
-    def test_all_stacks_at_once(self) -> None:
+    def test_all_stacks_at_once_in_a_clone(self) -> None:
         before = {stack: self.lose(stack) for stack in cluster.TWELVE}
+        for path in list(self.cluster.directory.glob("*/*.pem")):  # git ignores them
+            path.unlink()
         status = self.terrace("status", expect=None)
         self.assertNotIn("never created", status)
         self.assertRegex(status, r"(?m)^worker +- +no state$")

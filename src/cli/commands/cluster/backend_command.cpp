@@ -12,6 +12,7 @@
 #include "cli/commands/state_migration.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/local_files.h"
+#include "cli/run/moved_states.h"
 #include "cli/run/own_process.h"
 #include "cluster/state_bucket.h"
 #include "stacks/state_places.h"
@@ -292,6 +293,8 @@ int backend_local(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (!access.connect() || !access.is_free()) return 1;
+  if (const std::optional<MovedStates> moved = find_moved_states(context, access, MoveSearch::kAnyBucket))
+    warn_of(context, *moved);
   return StatesMover(context, access, {}).run(auto_approve);
 }
 
