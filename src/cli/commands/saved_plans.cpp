@@ -144,9 +144,12 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   Context planned{context.terminal, environment,     context.clock, files,           context.random,
                   context.loop,     context.network, context.log,   context.activity};
   planned.json_file = context.json_file;
-  const int code = apply_stacks(planned, planned_flags(flags, saved), saved.names, Listing::kCompact);
-  if (code != 0 || saved.flags.destroy) return code;
-  return share_local_files(context, here, flags.json) ? 0 : 1;  // the files of this machine, not of the plan
+  const RunFlags run = planned_flags(flags, saved);
+  if (const int code = apply_stacks(planned, run, saved.names, Listing::kCompact); code != 0 || run.destroy)
+    return code;
+  // The files to share are those of this machine, not the plan's.
+  ClusterAccess access(planned);
+  return access.read(run.variables) && share_local_files(context, access, run.json) ? 0 : 1;
 }
 
 int show_cluster_plan(Context& context, std::string_view bytes, const std::string& path, bool json) {

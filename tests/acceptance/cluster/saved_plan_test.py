@@ -93,6 +93,18 @@ class NewClusterTest(unittest.TestCase):
         self.terrace("apply", FILE)
         self.assertIn(plan["timestamp"], self.terrace("show", "second"))
 
+    def test_a_copy_without_certificates_applies_the_planned_ones_and_stores_none(self) -> None:
+        first = cluster.Cluster(self.moto.endpoint, stacks=(*cluster.FIVE, "route53", "elb-dockerhub"))
+        self.addCleanup(first.close)
+        other = first.copy(self.moto.endpoint)
+        self.addCleanup(other.close)
+        first.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
+        first.terrace("certs", "create")
+        first.terrace("plan", "s3", "elb-dockerhub", f"-out={other.directory / FILE}")
+        self.assertNotIn(b"ENCRYPTED PRIVATE KEY", (other.directory / FILE).read_bytes())
+        self.assertNotIn("Stored the certificates", other.terrace("apply", FILE))
+        self.assertIn("aws_elb", other.states())
+
     def test_ephemeral_values_are_not_saved(self) -> None:
         append(self.directory / "stacks/vpc/more.tf", 'variable "token" {\n  type = string\n  ephemeral = true\n}\n')
         (self.directory / "secret.tfvars").write_text('token = "in-a-file"\n')
