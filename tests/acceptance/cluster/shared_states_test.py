@@ -147,8 +147,9 @@ class TwoCopiesTest(unittest.TestCase):
         self.cluster = cluster.Cluster(self.moto.endpoint, stacks=("iam", "vpc"))
         self.addCleanup(self.cluster.close)
         for stack in ("iam", "vpc"):
-            for name in ("main.tf", "outputs.tf"):
-                (self.cluster.directory / "stacks" / stack / name).write_text("")
+            for path in (self.cluster.directory / "stacks" / stack).glob("*.tf"):
+                if path.stem != "providers" and re.search(r"(?m)^(?!variable|terraform)\w+ .*{$", path.read_text()):
+                    path.unlink()
             self.file(self.cluster.terrace, "main", stack).write_text(f'locals {{\n  stack = "{stack}"\n}}\n')
         self.ada = self.cluster.terrace
         self.s3 = world.session(self.moto.endpoint)("s3")
