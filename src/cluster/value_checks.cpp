@@ -29,6 +29,17 @@ class NoResources final : public config::ResourceValues {
   }
 };
 
+// Returns whether the diagnostic points at the variable's declaration or into one of its rules.
+bool is_about(const config::Variable& variable, const Diagnostic& diagnostic) {
+  const auto holds = [&](const SourceRange& range) {
+    const SourceRange& at = diagnostic.subject;
+    return at.file == range.file && range.start <= at.start && at.start < range.end;
+  };
+  return holds(variable.range) || std::ranges::any_of(variable.validations, [&](const config::CheckRule& rule) {
+           return holds(rule.condition->range) || holds(rule.error_message->range);
+         });
+}
+
 class Checker {
  public:
   Checker(FileSystem& files, const stacks::StackGraph& stacks, const std::map<std::string, std::string>& environment,
@@ -66,7 +77,9 @@ class Checker {
     const config::Module& root = *stack.configuration->root;
     Checked<Given> given = collect(stack, root);
     if (given.diagnostics.has_errors()) return explain_unreadable(stack);
-    for (const auto& [name, variable] : root.variables) {
+    for (const auto& declared : root.variables) {
+      const std::string& name = declared.first;
+      const config::Variable& variable = declared.second;
       check_members(variable);
       Checked<lang::Value> checked = evaluate(stack, given.value, name);
       const lang::Value& value = checked.value;
@@ -79,6 +92,11 @@ class Checker {
         continue;
       }
       for (Diagnostic& diagnostic : checked.diagnostics.items()) {
+        // A rule that refers to another variable also gets that one's errors.
+        const auto is_its_error = [&](const auto& other) {
+          return &other.second != &variable && is_about(other.second, diagnostic);
+        };
+        if (std::ranges::any_of(root.variables, is_its_error)) continue;
         // A rule that cannot be evaluated with null would point into the stack's files.
         if (diagnostic.severity == Severity::kError && diagnostic.code != Code::kVariableValidation && set.is_null())
           add_invalid(variable, fmt::format("{} must not be null. {}", name, advice(stack, name, {})));

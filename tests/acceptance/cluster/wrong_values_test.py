@@ -82,6 +82,7 @@ class Values(unittest.TestCase):
             ({}, "etcd_sise = 3", 'Did you mean "etcd_size"?'),
             ({"worker_size": "{ dessired = 3 }"}, "", 'Did you mean "desired"?'),
             ({"worker_size": "null"}, "", "worker_size must not be null"),
+            ({"os": "null"}, "", "os must not be null"),
             ({"worker_instance_type": "t3.small"}, "", 'worker_instance_type = "t3.small"'),
             ({"region": '"eu-central-9"'}, "", 'Did you mean "eu-central-1"?'),
         ):
@@ -95,6 +96,7 @@ class Values(unittest.TestCase):
         for values, stack, expected in (
             ({"container_network": '"10.10.0.0/16"'}, "etcd", "must not overlap"),
             ({"allow_ssh_cidr": '["0.0.0.0/1", "128.0.0.0/1"]'}, "etcd", "quarter of the internet"),
+            ({"vpc_cidr": '"172.17.0.0/16"'}, "vpc", "overlaps a bridge"),
             ({"zone_count": "1"}, "rds", "two availability zones"),
         ):
             with self.subTest(values=values):

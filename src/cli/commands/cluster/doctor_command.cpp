@@ -133,9 +133,10 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
 void print(Context& context, const std::vector<cluster::Finding>& findings) {
   for (const cluster::Finding& each : findings) {
     const char* style = each.level == Level::kOk ? "[green]" : each.level == Level::kWarning ? "[yellow]" : "[red]";
-    context.print(
-        context.style(style) + fmt::format("{:<8}", word_of(each.level)) + context.style("[reset]") +
-        visible(fmt::format("{:<12} {}{}{}\n", each.name, each.text, each.fix.empty() ? "" : ". ", each.fix)));
+    std::vector<std::string> lines = split(each.text + (each.fix.empty() ? "" : ". ") + each.fix, '\n');
+    std::erase(lines, "");
+    context.print(context.style(style) + fmt::format("{:<8}", word_of(each.level)) + context.style("[reset]") +
+                  fmt::format("{:<12} {}\n", each.name, visible(joined(lines, "\n" + std::string(21, ' ')))));
   }
 }
 
