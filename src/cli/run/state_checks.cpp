@@ -119,8 +119,8 @@ bool creates_no_duplicates(Context& context, ClusterAccess& access, const cluste
   diagnostics.error(
       "What this plan would create exists already",
       fmt::format(
-          "AWS has {} of this cluster that no state contains: a state was lost, or is an old copy. Nothing was "
-          "changed.\n\nIf you have the newest state, put it back. terraform.tfstate.backup next to a state file "
+          "AWS has at least {} of this cluster that no state contains: a state was lost, or is an old copy. Nothing "
+          "was changed.\n\nIf you have the newest state, put it back. terraform.tfstate.backup next to a state file "
           "is the state before the last run, and a bucket keeps every version. Otherwise, run:\n\n"
           "  terrace import {}\n\nIt changes nothing in AWS. It imports these objects, and those that depend on "
           "them:\n{}\n\nIf they belong to another cluster with the same name, choose another cluster_name.",
