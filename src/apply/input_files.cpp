@@ -18,7 +18,7 @@ InputFiles::InputFiles(FileSystem& disk, std::string directory, Use use, Inputs 
 }
 
 std::string InputFiles::key_of(const std::string& path) const {
-  std::string key = clean_path(path);
+  std::string key = clean_path(join_path(prefix_, path));
   if (key + "/" == prefix_) return ".";
   return key.starts_with(prefix_) ? key.substr(prefix_.size()) : key;
 }

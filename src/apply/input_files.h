@@ -10,7 +10,7 @@
 
 namespace terrace::apply {
 
-// Paths inside the working directory are relative to it, so that a copy of the directory can use them.
+// Paths inside the working directory are relative to it, so that a copy of it can use them. Others are absolute.
 struct Inputs {
   enum class Kind : uint8_t { kAbsent, kFile, kDirectory };
   std::map<std::string, Kind> kinds;  // of every path that was looked at

@@ -44,12 +44,13 @@ bool is_ephemeral(const ClusterPlan& saved, const std::string& variable) {
 }
 
 // Returns the first option that asks for something else than the plan has, or an empty string.
-std::string conflicting_option(const RunFlags& given, const ClusterPlan& saved) {
+std::string conflicting_option(const RunFlags& given, const ClusterPlan& saved, const apply::InputFiles& files) {
   const RunFlags& planned = saved.flags;
   for (const config::VariableOption& option : given.variables) {
-    const bool is_repeated = std::ranges::count(planned.variables, option.text, &config::VariableOption::text) > 0;
-    if (!is_repeated && !is_ephemeral(saved, variable_of(option)))
-      return option.kind == config::VariableOption::Kind::kFile ? "-var-file" : "-var";
+    const bool is_file = option.kind == config::VariableOption::Kind::kFile;
+    const std::string text = is_file ? files.key_of(option.text) : option.text;
+    const bool is_repeated = std::ranges::count(planned.variables, text, &config::VariableOption::text) > 0;
+    if (!is_repeated && !is_ephemeral(saved, variable_of(option))) return is_file ? "-var-file" : "-var";
   }
   if (!given.targets.empty() && given.targets != planned.targets) return "-target";
   if (!given.excludes.empty() && given.excludes != planned.excludes) return "-exclude";
@@ -128,7 +129,8 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   Checked<ClusterPlan> read = read_cluster_plan(context, path);
   ClusterPlan& saved = read.value;
   if (show_refusal(context, flags, read.diagnostics)) return 1;
-  if (const std::string option = conflicting_option(flags, saved); !option.empty()) {
+  apply::InputFiles files(context.files, working_directory(), apply::InputFiles::Use::kReplay, std::move(saved.inputs));
+  if (const std::string option = conflicting_option(flags, saved, files); !option.empty()) {
     Diagnostics diagnostics;
     diagnostics.error(fmt::format("{} can't change a saved plan", option),
                       fmt::format("The plan was made with other options. Nothing was changed. Leave out {0}, or make a "
@@ -139,7 +141,6 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   }
   ClusterAccess here(context);
   if (!here.read() || show_refusal(context, flags, check_directory(context, here.stacks(), saved))) return 1;
-  apply::InputFiles files(context.files, working_directory(), apply::InputFiles::Use::kReplay, std::move(saved.inputs));
   const Environment environment = planned_environment(context.environment, saved);
   Context planned{context.terminal, environment,     context.clock, files,           context.random,
                   context.loop,     context.network, context.log,   context.activity};

@@ -330,10 +330,11 @@ void ClusterRun::show_addresses() const {
 void ClusterRun::show_how_to_continue() const {
   const std::string unsaved = errors_.unsaved_text();
   const bool was_interrupted = context_.signals != nullptr && context_.signals->interrupt.requested;
+  const char* start = !unsaved.empty()  ? "Then run"
+                      : was_interrupted ? "All changes made so far are saved in the states. Run"
+                                        : "All changes made so far are saved in the states. Fix the problem and run";
   context_.print(fmt::format(
-      "\n{}{}{} {} to continue.\n", errors_.permissions_text(),
-      unsaved.empty() ? "All changes made so far are saved in the states. " : unsaved,
-      was_interrupted && unsaved.empty() ? "Run" : "Fix the problem and run",
+      "\n{}{}{} {} to continue.\n", errors_.permissions_text(), unsaved, start,
       flags_.saved == nullptr ? "the same command again" : "\"terrace plan\" with -out again, and apply the new plan"));
 }
 

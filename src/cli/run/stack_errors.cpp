@@ -57,8 +57,8 @@ std::string StackErrors::unsaved_text() const {
     if (has_copy) commands += fmt::format("  terrace -chdir=stacks/{} state push errored.tfstate\n", stack);
   }
   const std::string text = states_named(unsaved_) + " could not be saved. ";
-  if (commands.empty()) return text + "The next run recovers the changes from the journal.\n";
-  return text + "When the problem is fixed, first store the local copies:\n" + commands;
+  if (commands.empty()) return text + "The next run recovers the changes from the journal. Fix the problem.\n";
+  return text + "Fix the problem, and store the local copies:\n" + commands;
 }
 
 std::string StackErrors::take_locks_text() {

@@ -40,7 +40,7 @@ class NewClusterTest(unittest.TestCase):
         cluster.node_file(self.directory, "worker", "etc/motd", "reviewed")
         values = pathlib.Path(self.cluster.folder.name, "ci.tfvars")
         values.write_text('tags = { Team = "blue" }\n')
-        planned = self.terrace("plan", "all", f"-var-file={values}", f"-out={FILE}", "-detailed-exitcode", expect=2)
+        planned = self.terrace("plan", "all", "-var-file=../ci.tfvars", f"-out={FILE}", "-detailed-exitcode", expect=2)
         self.assertEqual(stat.S_IMODE((self.directory / FILE).stat().st_mode), 0o600)
         shown = world.Terrace(self.cluster.folder.name, self.terrace.environment)("show", f"harbor/{FILE}")
         self.assertIn(shown[shown.index("────") :], planned)
