@@ -164,6 +164,9 @@ constexpr const char* kNotYet =
 Task<bool> create(Context& c) {
   Json params = trail_params(c);
   Json tags = tag_list(c.planned["tags_all"]);
+  for (Json& tag : tags) {
+    if (text_at(tag, "Value").empty()) tag.erase("Value");  // CloudTrail refuses an empty one
+  }
   if (!tags.empty()) params["TagsList"] = std::move(tags);
   ApiResult made = co_await call_while(c, "cloudtrail", "CreateTrail", std::move(params), kNotYet, kPropagation);
   if (!made) co_return c.fail(made.error(), "creating");

@@ -229,6 +229,10 @@ Task<bool> update_tags(Context& context, const TagCalls& calls, Json object) {
   if (!changes.set.empty()) {
     Json params = object;
     params[calls.tags] = calls.mapped ? changes.set : named_tags(changes.set, calls.key, calls.value);
+    for (Json& tag : params[calls.tags]) {
+      // CloudTrail takes a tag without a value, and refuses an empty one.
+      if (std::string_view(calls.service) == "cloudtrail" && text_at(tag, "Value").empty()) tag.erase("Value");
+    }
     ApiResult done = co_await context.call(calls.service, calls.tag, std::move(params));
     if (!done) co_return context.fail(done.error(), "updating tags of");
   }
