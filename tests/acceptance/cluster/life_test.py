@@ -72,7 +72,7 @@ class Life(unittest.TestCase):
             self.terrace("up", "-auto-approve", "all")
         self.in_step()
 
-        # Another key: the nodes that come get it.
+        # Another key: the nodes that come get it, from the second version of their template.
         fingerprint = self.client("ec2").describe_key_pairs()["KeyPairs"][0]["KeyFingerprint"]
         self.terrace("keys", "delete", "-auto-approve")
         self.terrace("keys", "create")
@@ -96,9 +96,9 @@ class Life(unittest.TestCase):
         self.in_step()
         version = self.group("worker")["LaunchTemplate"]["Version"]
         templates = self.client("ec2").describe_launch_template_versions(LaunchTemplateName="harbor-worker", Versions=[version])
-        self.assertEqual((version, templates["LaunchTemplateVersions"][0]["LaunchTemplateData"]["ImageId"]), ("2", "ami-0f1a7ca4000000003"))
+        self.assertEqual((version, templates["LaunchTemplateVersions"][0]["LaunchTemplateData"]["ImageId"]), ("3", "ami-0f1a7ca4000000003"))
         self.terrace("roll", "-auto-approve", "worker")
-        self.assertEqual([each["LaunchTemplate"]["Version"] for each in self.group("worker")["Instances"]], ["2"] * 3)
+        self.assertEqual([each["LaunchTemplate"]["Version"] for each in self.group("worker")["Instances"]], ["3"] * 3)
 
         self.terrace("keys", "delete", "-auto-approve")
         self.terrace("down", "-auto-approve", "all")
