@@ -87,6 +87,10 @@ void add_module(const config::Module& module, const Tables& tables, bool read_on
   }
 }
 
+void erase_kms(std::set<aws::Permission>& permissions) {
+  std::erase_if(permissions, [](const aws::Permission& each) { return each.service == "kms"; });
+}
+
 OrderedJson document(OrderedJson statements) {
   return OrderedJson{{"Version", "2012-10-17"}, {"Statement", std::move(statements)}};
 }
@@ -150,13 +154,17 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
     add_commands(kCommandChanges, permissions);
   } else {
     // The cluster's objects in S3 are encrypted with S3's own keys.
-    std::erase_if(permissions, [](const aws::Permission& each) { return each.service == "kms"; });
+    erase_kms(permissions);
   }
   std::set<std::string> seen;
   for (const std::string& name : names) {
     for (const auto& [directory, module] : stacks.at(name).configuration->modules) {
-      if (seen.insert(directory).second)
-        add_module(*module, tables, powers == Powers::kPlan, permissions, result.diagnostics);
+      if (!seen.insert(directory).second) continue;
+      std::set<aws::Permission> needed;
+      add_module(*module, tables, powers == Powers::kPlan, needed, result.diagnostics);
+      // This module reads only the nodes' configuration. With KMS, a reader could decrypt the stored keys.
+      if (powers == Powers::kPlan && directory.ends_with("modules/node-group")) erase_kms(needed);
+      permissions.merge(needed);
     }
   }
   result.value = document(statements_of(permissions, policy_names));

@@ -8,7 +8,7 @@ set(waiting_tests terraced lab containers first_cluster apps partition configura
 set(split_tests terraced lab containers partition apps)
 # These compute for the longest time, and start before the other computing tests.
 set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
-  edits faults saved_plan variables)
+  edits faults saved_plan variables team lost_states clone)
 # These two start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock)
 

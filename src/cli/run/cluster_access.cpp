@@ -7,6 +7,7 @@
 
 #include "aws/provider/advice.h"
 #include "cli/run/cluster_directory.h"
+#include "cli/run/edit_checks.h"
 #include "cli/run/moved_states.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
@@ -119,6 +120,13 @@ bool ClusterAccess::check_session_lock() {
   if (!can_read("s3")) return false;
   if (!was_created("s3")) return true;  // there is no bucket yet that it could lie in
   return connect() && is_free();
+}
+
+bool ClusterAccess::matches_states() {
+  if (!was_read_ && !read()) return false;
+  const Diagnostics diagnostics = check_fixed_values(context_, *this);
+  context_.show(diagnostics);
+  return !diagnostics.has_errors();
 }
 
 bool ClusterAccess::is_free() {

@@ -52,6 +52,10 @@ class ClusterAccess {
   bool check_session_lock();
   // The same where AWS is open, whether the stack with the lock's bucket exists or not.
   bool is_free();
+  // Returns false after printing an error if the name, the region or the account differs from the states.
+  bool matches_states();
+  // For a changing command that makes no plan: matches_states() and check_session_lock().
+  bool may_change() { return matches_states() && check_session_lock(); }
 
   const stacks::StackGraph& stacks() const { return stacks_; }
   const cluster::Values& values() const { return values_.value; }

@@ -29,6 +29,7 @@ nlohmann::ordered_json node_json(const cluster::Node& node) {
 }
 
 int no_nodes(Context& context, ClusterAccess& access, const std::string& role) {
+  if (!access.matches_states()) return 1;
   if (!role.empty() && access.stacks().stacks().contains(role) && !access.was_created(role))
     return access.never_created(role);
   return context.fail(

@@ -216,7 +216,8 @@ class NodesTest(EditCase):
 
     def test_name_region_and_account_are_compared_with_the_states(self):
         commands = [("plan", "all"), ("up", "-auto-approve", "-only", "etcd"), ("refresh", "all"),
-                    ("down", "-auto-approve", "all")]
+                    ("down", "-auto-approve", "all"), ("roll", "-auto-approve", "worker"), ("keys", "create"),
+                    ("backend", "s3", "-auto-approve")]
         for name, before, after in ("cluster_name", "harbor", "dock"), ("region", world.REGION, "eu-west-1"):
             self.cluster.set(name, f'"{after}"')
             for command in commands:

@@ -18,7 +18,7 @@ constexpr int kMaxAttempts = 5;  // to write the desired state while others chan
 }  // namespace
 
 bool AppsAccess::open(bool changes) {
-  if (!cluster_.connect() || (changes && !cluster_.check_session_lock())) return false;
+  if (!cluster_.connect() || (changes && !cluster_.may_change())) return false;
   if (cluster_.values().text("container_network").empty())
     return context_.refuse("Containers are off",
                            "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");

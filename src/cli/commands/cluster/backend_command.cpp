@@ -274,7 +274,7 @@ int backend_s3(Context& context, const Arguments& arguments) {
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect() || !access.is_free()) return 1;
+  if (!access.connect() || !access.matches_states() || !access.is_free()) return 1;
   if (bucket.empty()) bucket = stacks::written_place(context.files).bucket;
   if (bucket.empty()) bucket = access.bucket("states");
   const int code =
@@ -292,7 +292,7 @@ int backend_local(Context& context, const Arguments& arguments) {
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect() || !access.is_free()) return 1;
+  if (!access.connect() || !access.matches_states() || !access.is_free()) return 1;
   if (const std::optional<MovedStates> moved = find_moved_states(context, access, MoveSearch::kAnyBucket))
     warn_of(context, *moved);
   return StatesMover(context, access, {}).run(auto_approve);

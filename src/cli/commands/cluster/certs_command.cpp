@@ -102,7 +102,7 @@ bool Certs::read_folder() {
 
 bool Certs::open(bool changing) {
   if (!access_.connect()) return false;
-  if (changing && (!access_.check_session_lock() || !take_folder())) return false;
+  if (changing && (!access_.may_change() || !take_folder())) return false;
   if (!read_folder()) return false;
   Result<std::optional<std::string>, aws::ApiError> bundle =
       context_.loop.run(cluster::read_parameter(access_.aws(), parameter()));

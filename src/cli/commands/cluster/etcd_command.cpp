@@ -268,7 +268,7 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
   if (rest.size() > 1)
     return context.fail("Too many command line arguments", "Usage: terrace etcd restore [options] [SNAPSHOT].");
   EtcdAccess access(context);
-  if (!access.open() || !access.cluster.check_session_lock()) return 1;
+  if (!access.open() || !access.cluster.may_change()) return 1;
   Result<std::vector<std::string>, std::string> keys = context.loop.run(access.store->list_keys(node::kSnapshotPrefix));
   if (!keys.ok()) return access.context.fail_action("Listing snapshots", keys.error());
   if (keys->empty())

@@ -33,7 +33,7 @@ class Keys {
   // Looks at all places. Where `changing`, somebody else's lock on the cluster is honoured. False after an error was
   // shown.
   bool open(bool changing) {
-    if (!access_.connect() || (changing && !access_.check_session_lock())) return false;
+    if (!access_.connect() || (changing && !access_.may_change())) return false;
     name_ = access_.values().name;
     Result<std::string, FileError> text = context_.files.read(key_path(name_));
     if (text) places_.local = std::move(*text);

@@ -67,7 +67,7 @@ class Roll {
     view_.max_surge = options_.max_surge.value_or(options_.max_unavailable ? 0 : 1);
     view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
     if (!access_.connect()) return 1;
-    if (!options_.dry_run && (!access_.check_session_lock() || !take_lock())) return 1;
+    if (!options_.dry_run && (!access_.may_change() || !take_lock())) return 1;
     if (!refresh() || !succeeded(observer_.read_record(record_))) return 1;
     read_size();
     // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
