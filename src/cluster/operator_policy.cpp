@@ -162,7 +162,7 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
       if (!seen.insert(directory).second) continue;
       std::set<aws::Permission> needed;
       add_module(*module, tables, powers == Powers::kPlan, needed, result.diagnostics);
-      // This module reads only the nodes' configuration. With KMS, a reader could decrypt the stored keys.
+      // This module reads only the nodes' configuration, which needs no KMS.
       if (powers == Powers::kPlan && directory.ends_with("modules/node-group")) erase_kms(needed);
       permissions.merge(needed);
     }

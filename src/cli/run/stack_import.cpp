@@ -279,7 +279,8 @@ int import_stacks(Context& context, const RunFlags& flags, const Arguments& name
   const Checked<std::vector<std::string>> selected = access.stacks().select(names, flags.only, false);
   context.show(selected.diagnostics);
   if (selected.diagnostics.has_errors()) return 1;
-  if (!access.connect() || !access.is_free() || !require_current_states(context, access)) return 1;
+  if (!access.connect() || !access.matches_states() || !access.is_free() || !require_current_states(context, access))
+    return 1;
   return StackImporter(context, access, flags).run(selected.value);
 }
 
