@@ -190,7 +190,7 @@ class RefusedValuesTest(Folder):
     def test_networks_that_leave_no_room(self):
         for cidr in ("10.10.0.0/19", "10.0.0.0/8", "10.10.0.0", "fd00::/16x"):
             self.assert_refused("vpc", "vpc_cidr must be an IPv4 block from /16 to /18", vpc_cidr=cidr)
-        for cidr in ("169.254.0.0/16", "230.1.0.0/16", "0.1.0.0/16"):
+        for cidr in ("127.0.0.0/16", "169.254.0.0/16", "230.1.0.0/16", "0.1.0.0/16"):
             self.assert_refused("vpc", "AWS refuses these blocks", vpc_cidr=cidr)
         self.assert_refused("vpc", "zone_count must be 1, 2, 3 or 4", zone_count=5)
 

@@ -13,10 +13,9 @@ variable "vpc_cidr" {
     error_message = "vpc_cidr must begin with its first address: ${try("${cidrhost(var.vpc_cidr, 0)}/${split("/", var.vpc_cidr)[1]}", "such as 10.10.0.0/16")}."
   }
 
-  # AWS refuses 127.0.0.0/8 too. It passes here, because nodes of an emulated AWS can listen on such addresses.
   validation {
-    condition     = !can(regex("^(0|169[.]254|22[4-9]|23[0-9])[.]", var.vpc_cidr))
-    error_message = "vpc_cidr must not be in 0.0.0.0/8, 169.254.0.0/16 or 224.0.0.0/4: AWS refuses these blocks."
+    condition     = !can(regex("^(0|127|169[.]254|22[4-9]|23[0-9])[.]", var.vpc_cidr))
+    error_message = "vpc_cidr must not be in 0.0.0.0/8, 127.0.0.0/8, 169.254.0.0/16 or 224.0.0.0/4: AWS refuses these blocks."
   }
 }
 

@@ -215,8 +215,10 @@ constexpr Narrowing kScopes[] = {
      "CreateDBSubnetGroup DeleteDBInstance DeleteDBParameterGroup DeleteDBSubnetGroup ModifyDBInstance "
      "ModifyDBParameterGroup ModifyDBSubnetGroup PromoteReadReplica RemoveTagsFromResource ResetDBParameterGroup "
      "RestoreDBInstanceFromDBSnapshot RestoreDBInstanceFromS3 RestoreDBInstanceToPointInTime"},
-    // The second is the CA of a cluster that `terrace selftest` creates.
-    {"ssm", "Parameters", "arn:{p}:ssm:{r}:{a}:parameter/{c}/* arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/etcd/ca",
+    // The others belong to a cluster that `terrace selftest` creates.
+    {"ssm", "Parameters",
+     "arn:{p}:ssm:{r}:{a}:parameter/{c}/* arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/etcd/ca "
+     "arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/state-bucket",
      "AddTagsToResource DeleteParameter GetParameter GetParameters ListTagsForResource PutParameter "
      "RemoveTagsFromResource"},
 };

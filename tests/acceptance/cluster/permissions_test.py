@@ -65,6 +65,8 @@ class WithThePolicyAloneTest(unittest.TestCase):
         values = f'vpc_cidr = "127.{251 + os.getpid() % 4}.0.0/16"\nadmiral_load_balancers = ["ci"]\n'
         cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + ACCOUNT + values, cluster.TWELVE)
         cls.addClassCleanup(cls.cluster.close)
+        rules = cls.cluster.directory / "stacks/vpc/variables.tf"
+        rules.write_text(rules.read_text().replace("(0|127|", "(0|"))
         cls.moto.calls()
         cls.policy = json.loads(cls.cluster.terrace("permissions", "all").partition("\nThis policy")[0])
         cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all"))
