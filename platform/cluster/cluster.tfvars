@@ -1,4 +1,5 @@
-# The cluster's values. Every stack reads the ones it declares; stacks/STACK/README.md lists them all.
+# The cluster's values. Every stack reads the ones it declares; stacks/STACK/README.md lists them all, and says
+# what a change does to a running cluster: in place, with a roll, or not at all.
 # Lists and objects are written as in the examples; what is commented out shows the default.
 
 # ---- Required ----------------------------------------------------------------------------------------------------
@@ -13,10 +14,10 @@ region = "@REGION@"
 # empty; to open it, write for example ["203.0.113.7/32"] (https://checkip.amazonaws.com shows your address) and apply.
 allow_ssh_cidr = "@ALLOW_SSH_CIDR@"
 
-# Domain of the names inside the VPC. It cannot be changed without new names for the databases and load balancers.
+# Domain of the names inside the VPC. A change renames the databases and load balancers, and needs "terrace certs renew".
 internal_domain = "@CLUSTER_NAME@.internal"
 
-# Addresses for the networks of containers, outside of vpc_cidr. null turns "terrace apps" off.
+# Addresses for the networks of containers, outside of vpc_cidr. null turns "terrace apps" off. The block cannot be changed later.
 container_network = "@CONTAINER_NETWORK@"
 
 # Which TLS versions and ciphers load balancers accept: one of AWS's security policies. null uses AWS's default, which still
@@ -86,6 +87,7 @@ protect_data = "@PROTECT_DATA@"
 # ---- The network --------------------------------------------------------------------------------------------------
 
 # From /16 to /18. Subnets are cut out of it: with the default, etcd lives in 10.10.1.0/24 and workers in 10.10.5.0/24.
+# It cannot be changed once nodes run.
 # vpc_cidr   = "10.10.0.0/16"
 # zone_count = 3
 
