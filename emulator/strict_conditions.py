@@ -368,7 +368,9 @@ def network_in_use(call):
     """Finds a gateway or a security group of the VPC. moto itself looks for subnets and route tables."""
     ec2, network = aws(call, "ec2"), call.asked["VpcId"]
     has_gateway = any(one.vpc and one.vpc.id == network for one in ec2.internet_gateways.values())
-    has_group = any(one.name != "default" for one in ec2.groups.get(network, {}).values())
+    # moto adds default_elb_* for a load balancer without groups. AWS does that only in a default VPC.
+    names = [one.name for one in ec2.groups.get(network, {}).values()]
+    has_group = any(name != "default" and not name.startswith("default_elb") for name in names)
     return network if has_gateway or has_group else None
 
 

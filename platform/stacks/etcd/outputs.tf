@@ -27,13 +27,3 @@ output "initial_cluster_url" {
   description = "Where the membership of the etcd cluster is published."
   value       = local.initial_cluster_url
 }
-
-output "container_network" {
-  description = "Addresses for the networks of containers; null without a swarm."
-  value       = var.container_network
-}
-
-output "flannel_network" {
-  description = "Addresses of flannel's network; null without flannel."
-  value       = var.flannel_network
-}

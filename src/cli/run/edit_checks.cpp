@@ -38,12 +38,14 @@ void refuse_fixed(Diagnostics& diagnostics, const std::string& name, const std::
 }
 
 // One state that agrees is enough: stacks may have objects in further regions, and an older version may have left a
-// rename half done. Usually only the first state is read.
+// rename half done. Usually only the state of s3 is read, which the deployment user may read, too.
 Diagnostics check_identity(Context& context, ClusterAccess& access, const cluster::Values& values) {
   Diagnostics diagnostics;
   cluster::Identity identity;
   std::string account;
-  for (const std::string& stack : access.stacks().order()) {
+  std::vector<std::string> stacks = access.stacks().order();
+  std::ranges::stable_partition(stacks, [](const std::string& stack) { return stack == "s3"; });
+  for (const std::string& stack : stacks) {
     const std::optional<state::State> state = read_quietly(context, access, stack);
     if (!state) return diagnostics;
     identity.add(*state);

@@ -36,7 +36,7 @@ TEST(Tables, EveryTypeIsWholeAndNamedOnce) {
     EXPECT_EQ(has_region, type.regional);
   }
   EXPECT_EQ(names.size(), 100U);
-  EXPECT_EQ(data_sources().size(), 55U);
+  EXPECT_EQ(data_sources().size(), 56U);
 }
 
 TEST(Tables, EveryServiceHasAModel) {
