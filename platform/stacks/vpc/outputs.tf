@@ -37,3 +37,8 @@ output "nat_address" {
   description = "Public address of the NAT gateway; null if nodes have their own addresses."
   value       = one(aws_eip.nat[*].public_ip)
 }
+
+output "zone_count" {
+  description = "Zones that were asked for. The region may have fewer."
+  value       = var.zone_count
+}

@@ -215,7 +215,7 @@ class CommandTest(unittest.TestCase):
         services = {action.split(":")[0] for action in actions_of(json.loads(self.permissions("-only", "vpc")))}
         self.assertIn("ec2", services)
         self.assertFalse({"rds", "elasticfilesystem", "route53domains", "cloudtrail"} & services)
-        efs = set(actions_of(json.loads(self.permissions("efs"))))
+        efs = set(actions_of(json.loads(self.permissions("efs").partition("\nThis policy")[0])))
         self.assertIn("ec2:CreateVpc", efs)
         self.assertIn("elasticfilesystem:CreateMountTarget", efs)
         self.assertNotIn("ec2:CreateVpc", actions_of(json.loads(self.permissions("-only", "efs"))))

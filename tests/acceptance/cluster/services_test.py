@@ -120,8 +120,8 @@ class Services(unittest.TestCase):
         self.terrace("upgrade", "-auto-approve")
         self.assertIn("are up to date", self.terrace("upgrade"))
         self.assertNotIn('"local"', "".join(path.read_text() for path in self.cluster.directory.glob("stacks/*/*.tf")))
-        self.terrace("plan", "-detailed-exitcode", "-var=rds_postgres_version=99", "rds")
-        applied = self.terrace("up", "-auto-approve", "-only", "iam", "etcd", "admiral")
+        self.terrace("plan", "-detailed-exitcode", "-var=rds_postgres_version=99", "-only", "rds")
+        applied = self.terrace("up", "-auto-approve", "-only", "vpc", "iam", "etcd", "admiral")
         self.assertNotIn("Destroying", applied)
         self.terrace("plan", "-detailed-exitcode", "admiral", "rds")
 
