@@ -72,6 +72,11 @@ terrace_library(cluster stacks node aws_provider)
 terrace_library(cli backends cluster json_format lab plugins tftest PkgConfig::ncursesw)
 target_compile_definitions(cli PUBLIC TERRACE_VERSION="${PROJECT_VERSION}")
 terrace_share_templates()
+
+# Every run of a test parses and evaluates the platform, so the dev build optimises these layers.
+foreach(layer hcl lang config schema)
+  target_compile_options(${layer} PRIVATE $<$<CONFIG:Debug>:-O1>)
+endforeach()
 include(cmake/generated.cmake)
 # The work that a plan does for each object is optimised across sources.
 set_target_properties(hcl lang config schema state plan PROPERTIES INTERPROCEDURAL_OPTIMIZATION_RELEASE ON)
