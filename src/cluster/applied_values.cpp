@@ -34,8 +34,17 @@ std::set<std::string> variables_behind(const config::Configuration& configuratio
   return names;
 }
 
-// Returns the earlier value of an attribute that now has the value `after`, and so forces a replacement.
-std::string replaced_value(const plan::Plan& plan, const std::string& after) {
+// Infers the earlier value of a variable that is now `after`, for a state without recorded values: from an attribute
+// that has this value and forces a replacement, or from an output list that now has this length.
+std::string inferred_value(const plan::Plan& plan, const std::string& after) {
+  for (const auto& [name, output] : plan.outputs) {
+    const auto is_list = [](const lang::Value& value) {
+      return value.has_content() && value.type().kind() == lang::TypeKind::kList;
+    };
+    if (is_list(output.before) && is_list(output.after) && output.before.length() != output.after.length() &&
+        std::to_string(output.after.length()) == after)
+      return std::to_string(output.before.length());
+  }
   for (const plan::ResourceChange& change : plan.changes) {
     for (const lang::Path& path : change.details->replace_paths) {
       if (path.size() != 1) continue;
@@ -52,7 +61,7 @@ std::vector<EditedValue> edited_values(const stacks::Stack& stack, const plan::P
   const std::map<std::string, std::string>& recorded = plan.prior_state.applied_values;
   std::vector<EditedValue> edits;
   for (const auto& [name, after] : values_to_record(plan, *stack.configuration->root)) {
-    const std::string before = recorded.contains(name) ? recorded.at(name) : replaced_value(plan, after);
+    const std::string before = recorded.contains(name) ? recorded.at(name) : inferred_value(plan, after);
     if (before != after) edits.push_back({name, before, after});
   }
   return edits;

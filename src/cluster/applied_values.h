@@ -21,7 +21,7 @@ struct EditedValue {
 };
 
 // Returns the edited variables that the resources in `stack` depend on. If there is none, returns those of the stacks
-// that it depends on. For a state without recorded values, returns the variables whose values force a replacement.
+// that it depends on. If the state has no recorded values, the plan may still tell some of them.
 std::vector<EditedValue> edits_behind(const stacks::StackGraph& stacks, const Plans& plans, const std::string& stack,
                                       const std::vector<state::ResourceAddress>& resources);
 

@@ -30,7 +30,8 @@ std::string loss_advice(const std::vector<cluster::DataLoss>& losses) {
       return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\".";
   }
   const auto tainted = std::ranges::find_if(losses, &cluster::DataLoss::is_tainted);
-  if (tainted == losses.end()) return text + "There is no undo. To keep them, undo the edit that causes this.";
+  if (tainted == losses.end())
+    return text + "Deleted data does not come back. To keep it, undo the edit that causes this.";
   return text +
          fmt::format("{} is marked as tainted. To keep it, remove the mark:\n  terrace -chdir=stacks/{} untaint '{}'",
                      tainted->name, tainted->stack, tainted->address);

@@ -179,6 +179,13 @@ class NodesTest(EditCase):
                     output = self.refused("apply", "-auto-approve", "-allow-data-loss", f"-replace={address}", "all")
                     self.assertRegex(output, r"Error: Cannot remove objects that are in use .* node i-\w+ of ")
 
+    def forget_values(self):
+        """Leaves the states as released versions write them."""
+        for path in self.cluster.directory.glob("stacks/*/terraform.tfstate"):
+            state = json.loads(path.read_text())
+            del state["terrace_values"]
+            path.write_text(json.dumps(state))
+
     def test_a_key_pair_is_not_mistaken_for_the_group_of_the_same_name(self):
         self.write("stacks/hooks/main.tf", PROVIDER + reads("etcd") + HOOK)
         self.terrace("keys", "create")
@@ -197,10 +204,7 @@ class NodesTest(EditCase):
         in_stack = ("-chdir=stacks/vpc", "apply", "-auto-approve", "-var-file=../../cluster.tfvars")
         for command in ("plan", "all"), ("up", "-auto-approve", "vpc"), in_stack:
             self.assertIn(expected, self.refused(*command))
-        for path in self.cluster.directory.glob("stacks/*/terraform.tfstate"):
-            state = json.loads(path.read_text())
-            del state["terrace_values"]
-            path.write_text(json.dumps(state))
+        self.forget_values()
         self.assertIn(expected, self.refused("plan", "all"))
         lines = [json.loads(line) for line in self.terrace("plan", "-json", "all", expect=1).splitlines()]
         self.assertIn(expected, [line["@message"] for line in lines])
@@ -211,6 +215,8 @@ class NodesTest(EditCase):
         self.terrace("up", "-auto-approve", "etcd")
         self.cluster.set("zone_count", "1")
         self.cluster.set("tags", '{ Owner = "ada" }')
+        self.assertIn("Error: Cannot change zone_count from 3 to 1 The plan", self.refused("plan", "all"))
+        self.forget_values()
         self.assertIn("Error: Cannot change zone_count from 3 to 1 The plan", self.refused("plan", "all"))
 
     def test_name_region_and_account_are_compared_with_the_states(self):
