@@ -145,7 +145,8 @@ class NodeUses {
   // One node stands for all nodes of its group that use the object in the same way.
   void record(const StackObject& object, const char* how, Use::End end) {
     if (group_ != nullptr && group_->is_removed()) {
-      if (group_->stack == object.stack) return;  // the stack's own graph orders these
+      // The stack's own graph orders its objects, and an update needs no order.
+      if (group_->stack == object.stack || !object.is_removed()) return;
       end = Use::End::kRemoval;
     }
     if (recorded_.emplace(&object, group_, end).second) uses.push_back({&object, group_, node_ + " " + how, end});

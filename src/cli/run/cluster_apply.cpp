@@ -20,6 +20,12 @@ std::string counts_text(const StackRun& run) {
   return fmt::format("{} added, {} changed, {} destroyed", run.added, run.updated, run.destroyed);
 }
 
+// Keeps the stack from starting. The first reason counts.
+void stop(StackRun& run, const std::string& reason) {
+  if (std::exchange(run.not_applied, true)) return;
+  run.outcome = (run.changed ? counts_text(run) + ", the rest not started: " : "not started: ") + reason;
+}
+
 std::map<std::string, std::string> values_of(const StackRun& run) {
   return cluster::values_to_record(run.operation->run().plan(), *run.operation->configuration().root);
 }
@@ -85,11 +91,8 @@ Task<void> ClusterRun::delete_first(std::string name, Signals& signals) {
   options.held.flip();
   const bool deleted = co_await run_steps(name, std::move(options), signals);
   if (deleted) co_return;
-  for (const auto& [other, stopped] : runs_) {
-    stopped->not_applied = true;
-    if (other == name) continue;
-    stopped->outcome = fmt::format("{}: {} failed", stopped->changed ? counts_text(*stopped) : "not started", name);
-  }
+  run.not_applied = true;
+  for (const auto& [other, its_run] : runs_) stop(*its_run, name + " failed");
 }
 
 // Lets the stacks that depend on `name` start, and returns whether those that used its old objects have been applied.
@@ -117,19 +120,15 @@ Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
     co_await usable;
     if (blocked.empty() && runs_.at(other)->not_applied) blocked = other;
   }
-  if (run.not_applied) {
-    // delete_first() has set the outcome.
-  } else if (signals.interrupt.requested) {
-    run.outcome = "not started: interrupted";
-  } else if (!blocked.empty()) {
-    run.outcome = flags_.destroy ? fmt::format("not started: {} depends on it and failed", blocked)
-                                 : fmt::format("not started: depends on {}, which failed", blocked);
-  } else if (run.failed) {
-    run.outcome = "not started: its plan failed";
-  }
-  if (run.changed && run.outcome.starts_with("not started"))
-    run.outcome = counts_text(run) + ", the rest " + run.outcome;
-  run.not_applied = !run.outcome.empty();
+  std::string reason;
+  if (signals.interrupt.requested)
+    reason = "interrupted";
+  else if (!blocked.empty())
+    reason =
+        flags_.destroy ? blocked + " depends on it and failed" : fmt::format("depends on {}, which failed", blocked);
+  else if (run.failed)
+    reason = "its plan failed";
+  if (!reason.empty()) stop(run, reason);
   if (!run.not_applied) {
     progress_->begin(name);
     bool applied = co_await apply_stack(name, run, signals);

@@ -198,6 +198,12 @@ class NodesTest(EditCase):
         self.assertRegex(self.refused("up", "-auto-approve", "vpc"),
                          r"aws_route.internet is deleted; node i-\w+ of \w+ reaches the internet .* moved block")
 
+    def test_a_subnet_moves_to_a_table_without_a_route_only_if_its_nodes_go(self):
+        path = self.cluster.directory / "stacks/vpc/main.tf"
+        path.write_text(path.read_text().replace('number = 5, way = "nodes"', 'number = 5, way = "private"'))
+        self.assertRegex(self.refused("plan", "all"), r"is changed; node i-\w+ of worker reaches the internet")
+        self.terrace("plan", "-replace=module.nodes.aws_autoscaling_group.this", "all")
+
     def test_a_new_block_is_refused_with_its_earlier_value_also_for_states_without_values(self):
         self.cluster.set("vpc_cidr", '"10.20.0.0/16"')
         expected = 'Error: Cannot change vpc_cidr from "10.10.0.0/16" to "10.20.0.0/16"'
