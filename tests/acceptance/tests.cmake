@@ -9,6 +9,8 @@ set(split_tests terraced lab containers partition apps)
 # These compute for the longest time, and start before the other computing tests.
 set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
   edits faults saved_plan variables team lost_states clone)
+# These have the label "extended". `check` leaves them to `lab-test`, to stay within a quarter of an hour.
+set(extended_tests life adopt)
 # These two start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock)
 
@@ -29,6 +31,9 @@ function(acceptance_test test)
   else()
     add_test(NAME acceptance/${test} COMMAND nice -n 10 ${python} ${ARGN})
     set_tests_properties(acceptance/${test} PROPERTIES PROCESSORS 2 COST 10)
+  endif()
+  if(name IN_LIST extended_tests)
+    set_tests_properties(acceptance/${test} PROPERTIES LABELS extended)
   endif()
   if(name IN_LIST long_tests)
     set_tests_properties(acceptance/${test} PROPERTIES COST 200)
