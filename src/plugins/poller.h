@@ -22,15 +22,11 @@ class Poller {
   // Calls `on_ready` with the events that occur (EPOLLIN, ...). Watching a descriptor again replaces its events.
   void watch(int fd, uint32_t events, std::function<void(uint32_t)> on_ready);
   void forget(int fd);
-  // Calls `on_time` once, after `length`. A negative length cancels the timer.
-  void set_timer(Duration length, std::function<void()> on_time);
-  // Waits up to `timeout` (negative: forever), and runs the callbacks of all ready descriptors.
+  // Waits up to `timeout`, and runs the callbacks of all ready descriptors.
   void dispatch(Duration timeout);
 
  private:
   int epoll_;
-  int timer_;
-  std::function<void()> on_time_;
   std::map<int, std::function<void(uint32_t)>> watched_;
 };
 

@@ -13,6 +13,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/encoding.h"
+#include "base/interrupts.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "pki/certificate.h"
@@ -23,9 +25,12 @@ namespace terrace::plugins {
 
 namespace {
 
-constexpr Duration kForEver{-1};
+constexpr Duration kPollInterval = std::chrono::seconds(1);
+// After a signal, operations that are finishing still make blocking calls. This is how long each may take.
+constexpr Duration kInterruptTime = std::chrono::seconds(3);
 constexpr Duration kStartTime = std::chrono::seconds(60);
 constexpr Duration kEndTime = std::chrono::seconds(2);
+constexpr size_t kLongestLine = 65536;  // the rest of a line of output is dropped
 constexpr size_t kKeptLines = 100;
 constexpr size_t kShownLines = 40;
 
@@ -65,6 +70,22 @@ Diagnostics error_of(std::string summary, std::string detail) {
   Diagnostics diagnostics;
   diagnostics.error(std::move(summary), std::move(detail));
   return diagnostics;
+}
+
+// Counts a task while it lives. The loop may drop a task at any co_await.
+class Counted {
+ public:
+  explicit Counted(int& count) : count_(count) { ++count_; }
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  int& count_;
+};
+
+void append_to_line(std::string& line, std::string_view bytes) {
+  line += bytes.substr(0, kLongestLine - line.size());
 }
 
 }  // namespace
@@ -127,14 +148,27 @@ Status<std::string> Process::spawn() {
   return {};
 }
 
+// Serves the plugin's descriptors, but not the loop. Returns false after `timeout`, or soon after a signal.
+bool Process::block_until(const std::function<bool()>& is_done, Duration timeout) {
+  const Clock& clock = services_.loop.clock();
+  const Duration start = clock.monotonic();
+  std::optional<Duration> interrupted_at;
+  while (!is_done()) {
+    const Duration elapsed = clock.monotonic() - start;
+    if (g_interrupts > 0 && !interrupted_at) interrupted_at = elapsed;
+    if (interrupted_at && elapsed - *interrupted_at >= kInterruptTime) is_abandoned_ = true;
+    if (is_abandoned_ || elapsed >= timeout) return false;
+    poller_.dispatch(std::min(kPollInterval, timeout - elapsed));
+  }
+  return true;
+}
+
 Diagnostics Process::connect() {
   if (is_connected_) return {};
-  const Duration limit = services_.loop.clock().monotonic() + kStartTime;
-  while (handshake_.find('\n') == std::string::npos && !has_ended_) {
-    const Duration left = limit - services_.loop.clock().monotonic();
-    if (left <= Duration{0}) break;
-    poller_.dispatch(left);
-  }
+  const auto has_line = [this] {
+    return handshake_.find('\n') != std::string::npos || handshake_.size() == kLongestLine;
+  };
+  block_until([&] { return has_line() || has_ended_; }, kStartTime);
   Diagnostics diagnostics = read_handshake();
   is_connected_ = !diagnostics.has_errors();
   return diagnostics;
@@ -143,15 +177,17 @@ Diagnostics Process::connect() {
 Diagnostics Process::read_handshake() {
   const std::string summary = "Provider " + shown_source(program_.source) + " could not be started";
   const size_t end = handshake_.find('\n');
-  if (end == std::string::npos) {
+  if (end == std::string::npos && handshake_.size() < kLongestLine) {
+    if (is_abandoned_) return error_of(summary, "terrace was interrupted while it waited for the provider.");
     const std::string why = has_ended_ ? fmt::format("{} exited with {} during start-up.", program_.path, ending())
                                        : program_.path + " did not answer within a minute.";
     return error_of(summary, why + last_output());
   }
-  const std::vector<std::string> parts = split(handshake_.substr(0, end), '|');
+  const std::string line = to_utf8(handshake_.substr(0, end));
+  const std::vector<std::string> parts = split(line, '|');
   if (parts.size() < 5 || parts[0] != "1" || parts[2] != "unix" || parts[4] != "grpc")
-    return error_of(summary, fmt::format("{} is not a provider that terrace can talk to. It began with: {}",
-                                         program_.path, handshake_.substr(0, end)));
+    return error_of(
+        summary, fmt::format("{} is not a provider that terrace can talk to. It began with: {}", program_.path, line));
   if (parts[1] != "5" && parts[1] != "6")
     return error_of(summary,
                     fmt::format("It speaks version {} of the plugin protocol. terrace speaks versions 5 and 6. "
@@ -159,14 +195,14 @@ Diagnostics Process::read_handshake() {
                                 parts[1]));
   protocol_ = parts[1] == "5" ? 5 : 6;
   socket_ = parts[3];
-  ConnectionSettings settings;
+  ChannelSettings settings;
   settings.socket = socket_;
   if (parts.size() > 5 && !parts[5].empty()) {
     settings.server_certificate = pem_of(parts[5]);
     settings.certificate = certificate_;
     settings.key = key_;
   }
-  connection_ = std::make_unique<Connection>(poller_, std::move(settings));
+  connection_ = std::make_unique<Connection>(poller_, settings);
   prints_ = std::make_unique<Call>();
   prints_->path = "plugin.GRPCStdio/StreamStdio";
   prints_->on_message = [this](std::string_view message) { take_output(find_field(message, 2), output_line_); };
@@ -184,7 +220,7 @@ void Process::read_output(int fd, bool is_errors) {
     if (is_errors)
       take_output(bytes, errors_line_);
     else if (protocol_ == 0)
-      handshake_ += bytes;
+      append_to_line(handshake_, bytes);
     else
       take_output(bytes, output_line_);
   } else if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
@@ -194,19 +230,19 @@ void Process::read_output(int fd, bool is_errors) {
 
 void Process::take_output(std::string_view bytes, std::string& line) {
   for (size_t end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
-    line += bytes.substr(0, end);
-    take_line(line);
+    append_to_line(line, bytes.substr(0, end));
+    take_line(to_utf8(line));
     line.clear();
     bytes.remove_prefix(end + 1);
   }
-  line += bytes;
+  append_to_line(line, bytes);
 }
 
 void Process::take_line(const std::string& line) {
   if (line.empty()) return;
   const nlohmann::json entry = line[0] == '{' ? checked_json(line) : nlohmann::json();
   if (entry.is_object() && entry.contains("@message")) {
-    const LogLevel level = level_of(entry.value("@level", ""));
+    const LogLevel level = level_of(text_at(entry, "@level"));
     if (services_.log.enabled(level))
       services_.log.write(level, fmt::format("provider {}: {}", shown_source(program_.source), line));
     return;
@@ -239,6 +275,7 @@ std::string Process::path_of(std::string_view method) const {
 
 Response Process::response_of(Call& call, std::string_view method) {
   Response response;
+  response.sent = call.sent;
   if (call.status == 0) {
     // The connection stays open. Removing the socket now leaves no file behind if terrace is killed.
     if (!folder_.empty() && !certificate_.empty()) remove_socket();
@@ -257,9 +294,8 @@ Diagnostics Process::call_errors(const Call& call, std::string_view method) {
                     fmt::format("It could not answer the call {}: {} (gRPC status {}).", method,
                                 call.message.empty() ? "no reason given" : call.message, call.status));
   }
-  // The process exits shortly after the connection closes.
-  const Duration limit = services_.loop.clock().monotonic() + kEndTime;
-  while (!has_ended_ && services_.loop.clock().monotonic() < limit) poller_.dispatch(std::chrono::milliseconds(100));
+  // The process exits shortly after the connection closes. One that did not is not waited for again.
+  if (!std::exchange(has_failed_call_, true)) block_until([this] { return has_ended_; }, kEndTime);
   if (!has_ended_)
     return error_of(fmt::format("Provider {} did not answer", name),
                     fmt::format("The call {} failed: {}.", method, call.message));
@@ -281,19 +317,20 @@ Response Process::call_blocking(std::string_view method, std::string request) {
   Call call;
   call.path = path_of(method);
   call.request = std::move(request);
-  if (!connection_) return Response{false, "", call_errors(call, method)};
+  if (!connection_) return response_of(call, method);
   connection_->begin(call);
-  while (!call.done) poller_.dispatch(kForEver);
+  if (!block_until([&call] { return call.done; }, Duration::max())) call.message = "terrace was interrupted";
   return response_of(call, method);
 }
 
 Task<void> Process::drive(std::shared_ptr<Process> self) {
+  if (self->drivers_ > 0) co_return;
+  const Counted driver(self->drivers_);
   while (self->waiting_ > 0) {
-    Task<bool> reading = self->services_.readiness.ready(self->poller_.fd(), Want::kRead, std::chrono::hours(1));
+    Task<bool> reading = self->services_.readiness.ready(self->poller_.fd(), Want::kRead, kPollInterval);
     co_await reading;
     self->poller_.dispatch(Duration{0});
   }
-  self->is_driven_ = false;
 }
 
 Task<Response> Process::call(std::string method, std::string request) {
@@ -306,11 +343,10 @@ Task<Response> Process::call(std::string method, std::string request) {
   call.request = std::move(request);
   call.on_done = [&done] { done.set(); };
   if (connection_) {
-    ++waiting_;
+    const Counted waiting(waiting_);
     connection_->begin(call);
-    if (!std::exchange(is_driven_, true)) services_.loop.spawn(drive(self));
+    if (drivers_ == 0) services_.loop.spawn(drive(self));
     co_await done;
-    --waiting_;
   }
   free_.release();
   co_return response_of(call, method);
@@ -335,6 +371,8 @@ void Process::note_end() {
     read_output(errors_->get(), true);
     read_output(output_->get(), false);
   }
+  // A child of the plugin may keep the socket open.
+  if (connection_) connection_->close("the provider has exited");
 }
 
 std::string Process::ending() {
@@ -358,12 +396,7 @@ void Process::request_shutdown() {
 void Process::end() {
   if (!child_) return;
   request_shutdown();
-  const Duration limit = services_.loop.clock().monotonic() + kEndTime;
-  while (!has_ended_) {
-    const Duration left = limit - services_.loop.clock().monotonic();
-    if (left <= Duration{0} || !connection_) break;
-    poller_.dispatch(std::max<Duration>(left, std::chrono::milliseconds(1)));
-  }
+  if (connection_) block_until([this] { return has_ended_; }, kEndTime);
   if (!has_ended_) {
     child_->signal(SIGKILL);
     status_ = child_->wait();

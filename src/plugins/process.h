@@ -19,6 +19,7 @@ namespace terrace::plugins {
 
 // The result of a call: a message, or the errors that explain its absence.
 struct Response {
+  bool sent = false;  // the plugin may have received the request
   bool received = false;
   std::string message;
   Diagnostics diagnostics;
@@ -39,13 +40,14 @@ class Process : public std::enable_shared_from_this<Process> {
   int protocol() const { return protocol_; }
   const PluginProgram& program() const { return program_; }
 
-  // Calls a method of the provider's service and blocks until the response arrives.
+  // Calls a method of the provider's service and blocks until the response arrives, or a few seconds after a signal.
   Response call_blocking(std::string_view method, std::string request);
   // Calls a method on the loop, concurrently with other calls.
   Task<Response> call(std::string method, std::string request);
 
   // Asks the plugin to cancel its operations.
   void interrupt();
+  bool is_interrupted() const { return stop_ != nullptr; }
   // Asks the plugin to exit; end() waits for that. Asking several plugins first lets them exit concurrently.
   void request_shutdown();
   void end();
@@ -53,6 +55,7 @@ class Process : public std::enable_shared_from_this<Process> {
 
  private:
   Status<std::string> spawn();
+  bool block_until(const std::function<bool()>& is_done, Duration timeout);
   void read_output(int fd, bool is_errors);
   void take_output(std::string_view bytes, std::string& line);
   void take_line(const std::string& line);
@@ -80,10 +83,12 @@ class Process : public std::enable_shared_from_this<Process> {
   std::optional<Descriptor> errors_;
   ExitStatus status_;
   int protocol_ = 0;
-  int waiting_ = 0;  // calls in progress on the loop
-  bool is_driven_ = false;
+  int waiting_ = 0;            // calls in progress on the loop
+  int drivers_ = 0;            // tasks that run drive()
+  bool is_abandoned_ = false;  // it did not answer in time after a signal, so nothing blocks for it again
   bool has_ended_ = false;
   bool is_connected_ = false;
+  bool has_failed_call_ = false;
   bool has_reported_exit_ = false;
   std::string output_line_;
   std::string errors_line_;

@@ -175,10 +175,14 @@ class PluginProvider final : public schema::Provider {
       // The provider did not report the object's new state.
       response.new_state = request.prior;
       response.private_data = request.private_data;
-      response.unsettled = request.prior.is_null() && has_begun_;
+      response.unsettled = request.prior.is_null() && reply.sent;
       co_return response;
     }
+    // Only a provider's own error means that it created nothing, and not even that after it was told to stop: it may
+    // have dropped a request that its service then carried out.
+    const bool is_refused = response.diagnostics.has_errors() && !process_->is_interrupted();
     response.new_state = read_value(reply.message, 1, type, response.diagnostics);
+    response.unsettled = request.prior.is_null() && !response.new_state.has_content() && !is_refused;
     response.private_data = find_field(reply.message, 2);
     response.identity = read_identity(request.type, find_field(reply.message, 5));
     const bool is_legacy = find_number(reply.message, 4) != 0;
@@ -390,7 +394,6 @@ class PluginProvider final : public schema::Provider {
   Task<Response> call_now(const char* in_5, const char* in_6, std::string request, int diagnostics_field) {
     Response reply;
     if (!is_ready(reply.diagnostics)) co_return reply;
-    has_begun_ = true;
     Task<Response> calling = process_->call(method(in_5, in_6), std::move(request));
     reply = co_await calling;
     reply.diagnostics.append(read_diagnostics(reply.message, diagnostics_field));
@@ -413,7 +416,6 @@ class PluginProvider final : public schema::Provider {
   Value configuration_;
   std::shared_ptr<Event> configuring_;  // other calls wait for it
   bool is_configured_ = false;
-  bool has_begun_ = false;  // a call may have changed something
 };
 
 }  // namespace

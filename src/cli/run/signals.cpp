@@ -6,19 +6,19 @@
 
 #include <array>
 
+#include "base/interrupts.h"
 #include "cli/activity.h"
 
 namespace terrace::cli {
 
 namespace {
 
-// A signal handler can use only globals: the number of signals, and the pipe that wakes the loop.
-volatile sig_atomic_t g_signals = 0;
+// A signal handler can use only globals. This pipe wakes the loop.
 int g_signal_pipe = -1;
 
 extern "C" void on_signal(int) {
-  g_signals = g_signals + 1;
-  if (g_signals > 1) {
+  g_interrupts = g_interrupts + 1;
+  if (g_interrupts > 1) {
     constexpr std::string_view kMessage =
         "\nTwo interrupts received. Exiting immediately. Run the same command again to finish what was in progress.\n";
     [[maybe_unused]] ssize_t written = write(STDERR_FILENO, kMessage.data(), kMessage.size());
@@ -34,7 +34,7 @@ Signals::Signals(Context& context) : context_(context) {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0) return;
   g_signal_pipe = ends[1];
-  g_signals = 0;
+  g_interrupts = 0;
   int read_end = ends[0];
   context.network.set_wakeup(read_end, [this, read_end] {
     char byte = 0;
@@ -52,6 +52,7 @@ Signals::Signals(Context& context) : context_(context) {
 Signals::~Signals() {
   signal(SIGINT, SIG_DFL);
   signal(SIGTERM, SIG_DFL);
+  g_interrupts = 0;
   context_.network.set_wakeup(-1, {});
   context_.signals = nullptr;
 }

@@ -75,8 +75,8 @@ class PluginCase(unittest.TestCase):
 
 
 class Plugins(PluginCase):
-    def begin_slow_apply(self):
-        self.write('resource "example_thing" "a" {\n  name = "a"\n  behavior = "slow"\n}\n')
+    def begin_slow_apply(self, behavior="slow", name="a"):
+        self.write(f'resource "example_thing" "a" {{\n  name = "{name}"\n  behavior = "{behavior}"\n}}\n')
         process = self.start("apply", "-auto-approve")
         until("the provider waits", lambda: (self.folder / "things/waits").exists() or process.poll() is not None)
         self.assertIsNone(process.poll(), process.stdout.read() if process.poll() is not None else "")
@@ -169,6 +169,22 @@ output "count" {
         # The object is in the state and will be replaced.
         self.assertIn("example_thing.a is tainted, so must be replaced", self.run_in("plan"))
 
+    def test_a_canceled_create_is_named(self):
+        process = self.begin_slow_apply("canceled")
+        process.terminate()
+        shown = process.communicate()[0]
+        self.assertEqual(process.returncode, 1, shown)
+        self.find_again()
+
+    def test_one_signal_ends_a_call_that_is_never_answered(self):
+        process = self.begin_slow_apply("mute", self.folder / "things/waits")
+        self.addCleanup(process.kill)
+        process.terminate()
+        shown = process.communicate(timeout=120)[0]
+        self.assertEqual(process.returncode, 1, shown)
+        self.assertRegex(shown, "[Ii]nterrupted")
+        self.check_nothing_runs()
+
     def test_killed(self):
         process = self.begin_slow_apply()
         process.kill()
@@ -201,6 +217,7 @@ class Protocol5(Plugins):
     test_killed = test_interrupted = test_provider_crashes = test_errors_name_the_source_location = (
         test_schemas_are_those_of_terraform
     ) = None
+    test_a_canceled_create_is_named = test_one_signal_ends_a_call_that_is_never_answered = None
 
 
 if __name__ == "__main__":

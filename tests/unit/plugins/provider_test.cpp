@@ -152,6 +152,25 @@ TEST_F(PluginProviderTest, ACrashLeavesTheIntentOpen) {
   EXPECT_TRUE(provider.validate_resource("example_thing", thing({{"name", Value::string("b")}})).has_errors());
 }
 
+// The large values exceed the socket's buffer and HTTP/2's window, so the responses arrive interleaved and in pieces.
+TEST_F(PluginProviderTest, BlockingCallsEndAmongConcurrentOnes) {
+  schema::Provider& provider = start();
+  const auto call = [](schema::Provider& to, Value config, int& answered) -> Task<void> {
+    const Value none = Value::null(config.type());
+    schema::PlanRequest request{"example_thing", none, config, config, ""};
+    Task<schema::PlanResponse> planning = to.plan_resource(request);
+    const schema::PlanResponse response = co_await planning;
+    const bool is_valid = to.validate_resource("example_thing", config).empty();
+    answered += is_valid && response.planned.attribute("name").identical(config.attribute("name")) ? 1 : 0;
+  };
+  int answered = 0;
+  TaskGroup calls(loop_);
+  for (size_t i = 0; i < 100; ++i)
+    calls.add(call(provider, thing({{"name", Value::string(std::string(i % 10 == 0 ? 500'000 : i, 'x'))}}), answered));
+  loop_.run(calls.join());
+  EXPECT_EQ(answered, 100);
+}
+
 TEST_F(PluginProviderTest, ALostObjectIsNamedWithoutItsSecrets) {
   schema::Provider& provider = start();
   schema::RecoverRequest request;
