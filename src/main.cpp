@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/umask.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/version.h"
@@ -56,7 +57,8 @@ int main(int argc, char** argv) {
   const cli::Environment environment(std::move(variables));
 
   SystemClock clock;
-  SystemFileSystem files;
+  SystemFileSystem disk;
+  UmaskFileSystem files(disk);
   SystemRandom random;
   Loop loop(clock, nullptr);
   CurlOptions options;

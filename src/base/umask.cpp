@@ -10,4 +10,12 @@ uint32_t less_umask(uint32_t mode) {
   return mode & ~static_cast<uint32_t>(mask);
 }
 
+Status<FileError> UmaskFileSystem::write_atomic(const std::string& path, std::string_view content, uint32_t mode) {
+  constexpr uint32_t kDefaultMode = 0644;
+  const Result<FileInfo, FileError> before = disk_.info(path);
+  if (!before) return disk_.write_atomic(path, content, less_umask(mode));
+  return disk_.write_atomic(path, content,
+                            mode == kDefaultMode ? before->mode & 0777 : less_umask(mode) | (mode & before->mode));
+}
+
 }  // namespace terrace

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/umask.h"
 #include "cli/commands/backend_setup.h"
 #include "cli/commands/root_commands.h"
 #include "cli/run/aws_access.h"
@@ -158,6 +159,23 @@ std::string fetched_module(Context& context, const std::string& source, const st
   return fetched ? join_path(folder, join_path(data_directory(context.environment), "modules/root")) : std::string();
 }
 
+// Copies a file or a directory. std::filesystem::copy() alone would keep the modes, whatever the umask.
+void copy_with_umask(const std::filesystem::path& from, const std::filesystem::path& to, std::error_code& error) {
+  namespace fs = std::filesystem;
+  const fs::file_status status = fs::status(from, error);
+  if (error) return;
+  if (!fs::is_directory(status)) {
+    if (fs::copy_file(from, to, error))
+      fs::permissions(to, static_cast<fs::perms>(less_umask(static_cast<uint32_t>(status.permissions()))), error);
+    return;
+  }
+  fs::create_directory(to, error);
+  if (error) return;
+  for (const fs::directory_entry& entry : fs::directory_iterator(from, error)) {
+    if (!error) copy_with_umask(entry.path(), to / entry.path().filename(), error);
+  }
+}
+
 // Copies the module of -from-module into an empty directory. Prints the error and returns false on failure.
 bool copy_module(Context& context, const std::string& source) {
   const Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(".");
@@ -175,8 +193,7 @@ bool copy_module(Context& context, const std::string& source) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(from, error)) {
     const std::string name = entry.path().filename().string();
-    if (!name.starts_with(".git") && name != ".terraform" && !error)
-      std::filesystem::copy(entry.path(), name, std::filesystem::copy_options::recursive, error);
+    if (!name.starts_with(".git") && name != ".terraform" && !error) copy_with_umask(entry.path(), name, error);
   }
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
