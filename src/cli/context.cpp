@@ -35,7 +35,7 @@ void Context::show(const Diagnostics& diagnostics, const std::string& directory)
     diagnostic.summary = visible(diagnostic.summary);
     diagnostic.detail = visible(diagnostic.detail);
     const std::string text = render_diagnostic(diagnostic, options);
-    if (diagnostic.severity == Severity::kError) {
+    if (diagnostic.severity == Severity::kError || terminal.is_for_result()) {
       terminal.print_error(text);
     } else {
       terminal.print(text);

@@ -59,7 +59,7 @@ struct Context {
   // If set, show() passes diagnostics and their directory here instead of printing them. `doctor` sets it.
   std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
 
-  // Diagnostics on standard error; warnings alone go to standard output, as Terraform's do.
+  // Diagnostics on standard error; warnings go to standard output, as Terraform's do, unless that is for a result.
   // `directory` is the configuration's, where it is not the working directory.
   void show(const Diagnostics& diagnostics, const std::string& directory = {}) const;
   // The same for what many stacks may say: what one had already is left out.

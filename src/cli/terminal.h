@@ -38,6 +38,9 @@ class Terminal {
   // Whether text may carry colour.
   bool color() const { return color_; }
   void set_color(bool color) { color_ = color; }
+  // Whether standard output is for the command's result alone. Warnings then go to standard error.
+  bool is_for_result() const { return is_for_result_; }
+  void set_for_result(bool is_for_result) { is_for_result_ = is_for_result; }
   // Whether a line may be drawn over: the output is a terminal that knows how.
   bool is_live() const { return live_; }
   // Columns: the window's, or 78 where there is none.
@@ -48,6 +51,7 @@ class Terminal {
  protected:
   std::size_t outputs_ = 0;
   bool color_ = false;
+  bool is_for_result_ = false;
   bool live_ = false;
   int width_ = 78;
 };

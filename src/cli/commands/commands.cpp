@@ -79,6 +79,11 @@ constexpr std::array<std::string_view, 13> kWithSubcommands = {
     "apps", "backend",  "certs",     "cloudtrail", "config", "etcd",     "keys",
     "lab",  "metadata", "providers", "session",    "state",  "workspace"};
 
+// The commands that report their work on standard output, with its warnings. All others print a result there.
+constexpr std::array<std::string_view, 14> kReporting = {"apply",  "destroy", "doctor",  "down",    "get",
+                                                         "import", "init",    "plan",    "refresh", "roll",
+                                                         "test",   "up",      "upgrade", "validate"};
+
 std::array<char, 64> g_running{};  // for running_command(), which must not allocate
 
 void set_running(const std::string& name, const Arguments& arguments) {
@@ -250,10 +255,13 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
 
 int run_command(Context& context, const Command& command, const Arguments& arguments) {
   if (!enter_cluster(context, command, arguments)) return 1;
-  // No status line for JSON output, or for commands that draw on the terminal themselves.
-  const bool is_for_programs = std::any_of(arguments.begin(), arguments.end(), [](const std::string& argument) {
-    return argument == "-json" || argument == "--json" || argument == "-json=true";
+  const bool is_for_programs = std::any_of(arguments.begin(), arguments.end(), [](std::string_view argument) {
+    if (argument.starts_with("--")) argument.remove_prefix(1);
+    return argument == "-json" || argument == "-json=1" || argument.starts_with("-json=t") ||
+           argument.starts_with("-json=T");
   });
+  context.terminal.set_for_result(is_for_programs || std::ranges::count(kReporting, command.name) == 0);
+  // No status line for JSON output, or for commands that draw on the terminal themselves.
   const bool draws = command.name == "menu" || command.name == "lab" || command.name == "dashboard";
   if (context.activity == nullptr || draws || is_for_programs) return command.run(context, arguments);
   context.activity->begin(std::string("Running terrace ") + running_command());
