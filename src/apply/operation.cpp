@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 
@@ -32,9 +33,9 @@ Operation::Operation(Effects effects, OperationSettings settings)
 
 Operation::~Operation() = default;
 
-Diagnostics Operation::load_from(FileSystem& files) {
+Diagnostics Operation::load_from(FileSystem& files, const config::VariableSources& variables) {
   Checked<std::shared_ptr<config::Configuration>> loaded =
-      config::load_configuration(files, ".", effects_.backends.data_directory(), &settings_.variables);
+      config::load_configuration(files, ".", effects_.backends.data_directory(), &variables);
   Diagnostics diagnostics = std::move(loaded.diagnostics);
   configuration_ = std::move(loaded.value);
   if (diagnostics.has_errors()) return diagnostics;
@@ -47,7 +48,7 @@ Diagnostics Operation::load_from(FileSystem& files) {
 }
 
 Diagnostics Operation::load() {
-  return load_from(files_);
+  return load_from(files_, settings_.variables);
 }
 
 void Operation::load(const Operation& before) {
@@ -60,10 +61,10 @@ Diagnostics Operation::load(const plan::SavedPlan& saved) {
   saved_files_ = std::make_unique<DirectoryView>(effects_.files, settings_.directory, saved.sources);
   variables_ = saved.plan.variables;
   // Sources of modules may name them.
+  config::VariableSources variables = settings_.variables;
   for (const auto& [name, variable] : variables_) {
     if (variable.value.has_content() && variable.value.type() == lang::Type::string())
-      settings_.variables.options.push_back(
-          {config::VariableOption::Kind::kValue, name + "=" + variable.value.as_string()});
+      variables.options.push_back({config::VariableOption::Kind::kValue, name + "=" + variable.value.as_string()});
   }
   settings_.plan_time = parse_rfc3339(saved.plan.timestamp);
   auto setting = [&saved](const char* name) {
@@ -71,9 +72,10 @@ Diagnostics Operation::load(const plan::SavedPlan& saved) {
     return found == saved.settings.end() ? std::string() : found->second;
   };
   if (settings_.state.state_path.empty()) settings_.state.state_path = setting("state");
+  if (settings_.state.state_path.empty()) planned_store_ = setting("store");
   planned_workspace_ = setting("workspace");
   planned_ephemeral_ = split(setting("ephemeral"), ' ');
-  return load_from(*saved_files_);
+  return load_from(*saved_files_, variables);
 }
 
 plan::SavedPlan Operation::saved() {
@@ -97,6 +99,7 @@ plan::SavedPlan Operation::saved() {
   }
   if (!ephemeral.empty()) saved.settings["ephemeral"] = joined(ephemeral, " ");
   saved.settings["state"] = settings_.state.state_path;
+  saved.settings["store"] = store_->name();
   saved.settings["workspace"] = settings_.workspace;
   return saved;
 }
@@ -125,6 +128,12 @@ Task<Diagnostics> Operation::open_store() {
       co_await effects_.backends.open(files_, *configuration_->root, settings_.state);
   backend_ = std::move(opened.value);
   if (backend_) store_ = backend_->store(settings_.workspace);
+  // Lineage and serial can't tell two states apart that were never written.
+  if (store_ && !planned_store_.empty() && clean_path(planned_store_) != clean_path(store_->name()))
+    opened.diagnostics.error("The plan is for another state",
+                             fmt::format("The plan was made with the state at {}, but this directory uses {}. Nothing "
+                                         "was changed. Run \"terrace init\" with the backend settings of the plan.",
+                                         planned_store_, store_->name()));
   co_return std::move(opened.diagnostics);
 }
 
@@ -149,19 +158,69 @@ std::vector<schema::TypeUse> Operation::needed_uses() {
   return plan::needed_uses(*configuration_, *graph_, std::move(context), effects_.providers);
 }
 
+Checked<std::map<std::string, lang::Value>> Operation::compare_with_planned_variables() {
+  const std::map<std::string, config::Variable>& declared = configuration_->root->variables;
+  const auto differs = [&](const std::string& name, const lang::Value& given) {
+    const config::Variable& variable = declared.at(name);
+    const auto saved = variables_.find(name);
+    const lang::Value planned =
+        saved != variables_.end() ? saved->second.value : variable.default_value.value_or(lang::Value());
+    if (variable.ephemeral || (given.is_null() && planned.is_null())) return false;
+    return !given.without_marks_deep().identical(planned.without_marks_deep());
+  };
+  config::Module optional;
+  optional.variables = declared;
+  for (auto& [name, variable] : optional.variables) {
+    if (!variable.default_value) variable.default_value = lang::Value();
+  }
+  config::VariableSources sources = settings_.variables;
+  sources.environment.clear();
+  sources.directory = "/dev/null";  // no terraform.tfvars
+  Checked<std::map<std::string, lang::Value>> given =
+      config::collect_variables(files_, optional, sources, kept_sources_);
+  for (const auto& [name, value] : given.value) {
+    if (!differs(name, value)) continue;
+    given.diagnostics.error("Can't change variable when applying a saved plan",
+                            fmt::format("-var or -var-file sets the variable \"{}\" to another value than the plan was "
+                                        "made with. Nothing was changed. Leave it out, or make a new plan with it.",
+                                        name));
+  }
+  sources = settings_.variables;
+  sources.options.clear();
+  sources.directory = ".";
+  const std::map<std::string, lang::Value> ambient =
+      config::collect_variables(files_, optional, sources, kept_sources_).value;
+  for (const auto& [name, value] : ambient) {
+    const bool is_exported =
+        std::ranges::count(sources.environment, "TF_VAR_" + name, &std::pair<std::string, std::string>::first) > 0;
+    if (!is_exported || given.value.contains(name) || !differs(name, value)) continue;
+    given.diagnostics.warning(
+        "Ignoring variable when applying a saved plan",
+        fmt::format("TF_VAR_{} has another value than the plan was made with. The plan's value is used.", name));
+  }
+  return given;
+}
+
 // A saved plan has the values of all but the ephemeral ones.
 Diagnostics Operation::collect_variables() {
   config::VariableSources sources = settings_.variables;
   sources.directory = ".";
   config::Module unsaved;
+  Diagnostics diagnostics;
   if (saved_files_) {
+    Checked<std::map<std::string, lang::Value>> options = compare_with_planned_variables();
+    diagnostics = std::move(options.diagnostics);
+    if (diagnostics.has_errors()) return diagnostics;
+    // A file of -var-file may be a pipe, which can be read only once.
+    sources.options.clear();
+    for (auto& [name, value] : options.value) sources.assigned[name].value = std::move(value);
     for (const auto& [name, variable] : configuration_->root->variables) {
       if (!variable.ephemeral || variables_.contains(name)) continue;
       config::Variable& wanted = unsaved.variables[name] = variable;
       if (std::find(planned_ephemeral_.begin(), planned_ephemeral_.end(), name) != planned_ephemeral_.end())
         wanted.default_value.reset();
     }
-    if (unsaved.variables.empty()) return {};
+    if (unsaved.variables.empty()) return diagnostics;
     sources.undeclared_allowed = true;
   }
   const config::Module& module = saved_files_ ? unsaved : *configuration_->root;
@@ -175,7 +234,8 @@ Diagnostics Operation::collect_variables() {
     if (saved_files_ && one.code == Code::kVariableNotSet)
       one.detail += " The variable is ephemeral, so the plan file does not hold its value.";
   }
-  return std::move(given.diagnostics);
+  diagnostics.append(std::move(given.diagnostics));
+  return diagnostics;
 }
 
 Task<Diagnostics> Operation::open(std::string operation) {

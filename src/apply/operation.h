@@ -95,10 +95,12 @@ class Operation {
   const OperationSettings& settings() const { return settings_; }
 
  private:
-  Diagnostics load_from(FileSystem& files);
+  Diagnostics load_from(FileSystem& files, const config::VariableSources& variables);
   // Chooses the workspace and opens its state's store.
   Task<Diagnostics> open_store();
   Diagnostics collect_variables();
+  // Compares the values of -var, -var-file and TF_VAR_ with a saved plan's. Returns those of the options.
+  Checked<std::map<std::string, lang::Value>> compare_with_planned_variables();
   lang::FunctionContext functions();
 
   Effects effects_;
@@ -109,6 +111,7 @@ class Operation {
   std::optional<config::ObjectGraph> graph_;
   bool validated_ = false;
   std::string planned_workspace_;  // of a plan file
+  std::string planned_store_;      // of a plan file: the name of its state
   std::map<std::string, plan::Variable> variables_;
   std::vector<std::string> planned_ephemeral_;  // of a plan file: variables that must be set again
   std::vector<SourceFilePtr> kept_sources_;

@@ -415,6 +415,11 @@ bool is_plan_file(std::string_view bytes) {
   return bytes.substr(0, 13) == kMagic.substr(0, 13);
 }
 
+bool is_foreign_plan_file(std::string_view bytes) {
+  // It is a zip archive with a member of this name.
+  return bytes.starts_with("PK\x03\x04") && bytes.find("tfplan") != std::string_view::npos;
+}
+
 std::string encode_plan(const SavedPlan& saved, schema::ProviderRegistry& providers) {
   const Plan& plan = saved.plan;
   Out out;
@@ -506,6 +511,10 @@ Checked<SavedPlan> decode_plan(std::string_view bytes, const std::string& name, 
         "Failed to load plan file",
         fmt::format("{} can't be used as a plan: {}. Make a new one with \"terrace plan -out={}\".", name, why, name));
   };
+  if (is_foreign_plan_file(bytes)) {
+    refuse("Terraform or OpenTofu wrote it, and only that program can show or apply it");
+    return result;
+  }
   if (bytes.substr(0, kMagic.size()) != kMagic) {
     refuse(is_plan_file(bytes) ? "another release wrote it" : "it is not a plan file");
     return result;

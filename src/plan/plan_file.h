@@ -23,6 +23,8 @@ struct SavedPlan {
 
 // True when the bytes begin as a plan file does.
 bool is_plan_file(std::string_view bytes);
+// True for a plan file of Terraform or OpenTofu. decode_plan() refuses it, and says whose it is.
+bool is_foreign_plan_file(std::string_view bytes);
 std::string encode_plan(const SavedPlan& saved, schema::ProviderRegistry& providers);
 // `name` is for the messages. `prepare` is told of the types in the plan before `providers` is asked for them.
 Checked<SavedPlan> decode_plan(std::string_view bytes, const std::string& name, schema::ProviderRegistry& providers,

@@ -51,6 +51,23 @@ Diagnostics without_checks(Diagnostics diagnostics, const plan::Plan& plan) {
   return rest;
 }
 
+// Returns an error for the first planning option that asks for something else than the saved plan does.
+Diagnostics check_planning_options(const RunFlags& flags, const plan::Plan& plan) {
+  const auto differs = [](const std::vector<std::string>& given, const std::vector<std::string>& planned) {
+    return !given.empty() && std::set(given.begin(), given.end()) != std::set(planned.begin(), planned.end());
+  };
+  const std::pair<const char*, bool> options[] = {
+      {"-target", differs(flags.targets, plan.targets)},
+      {"-exclude", differs(flags.excludes, plan.excludes)},
+      {"-replace", differs(flags.replaces, plan.replaces)},
+      {"-destroy", flags.destroy && plan.mode != plan::Mode::kDestroy},
+      {"-refresh-only", flags.refresh_only && plan.mode != plan::Mode::kRefreshOnly}};
+  for (const auto& [option, conflicts] : options) {
+    if (conflicts) return conflicting_option_error(option);
+  }
+  return {};
+}
+
 // Runs plan and, where asked, apply; the one path of plan, apply, destroy and refresh.
 class RootRun {
  public:
@@ -109,6 +126,8 @@ class RootRun {
     }
     Checked<plan::SavedPlan> saved =
         plan::decode_plan(*bytes, path, registry_, providers_.effects(working_directory()).prepare_providers);
+    saved.diagnostics.append(flags_.check(context_));
+    if (!saved.diagnostics.has_errors()) saved.diagnostics.append(check_planning_options(flags_, saved.value.plan));
     view_->diagnostics(saved.diagnostics);
     if (saved.diagnostics.has_errors()) return 1;
     start();

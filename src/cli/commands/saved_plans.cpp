@@ -33,6 +33,11 @@ Checked<ClusterPlan> read_cluster_plan(Context& context, const std::string& path
         fmt::format("{} was made in the folder of one configuration. Nothing was changed. Apply it there:\n\n"
                     "  terrace -chdir=stacks/NAME apply {}",
                     path, shell_word(join_path(working_directory(), path))));
+  } else if (plan::is_foreign_plan_file(*bytes)) {
+    result.diagnostics.error("Failed to load plan file",
+                             fmt::format("Terraform or OpenTofu wrote {0}, and only that program can apply it. Make a "
+                                         "new plan with \"terrace plan -out={0} all\".",
+                                         path));
   } else {
     result = decode_cluster_plan(*bytes, path);
   }
@@ -118,6 +123,15 @@ RunFlags planned_flags(const RunFlags& given, const ClusterPlan& saved) {
 
 }  // namespace
 
+Diagnostics conflicting_option_error(const std::string& option) {
+  Diagnostics diagnostics;
+  diagnostics.error(fmt::format("{} can't change a saved plan", option),
+                    fmt::format("The plan was made with other options. Nothing was changed. Leave out {0}, or make a "
+                                "new plan with {0}.",
+                                option));
+  return diagnostics;
+}
+
 bool names_file(Context& context, const std::string& argument) {
   if (argument.find('/') != std::string::npos && !context.files.exists(argument + "/.")) return true;
   if (argument == "all" || has_configuration(context, "stacks/" + argument)) return false;
@@ -131,12 +145,7 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   if (show_refusal(context, flags, read.diagnostics)) return 1;
   apply::InputFiles files(context.files, working_directory(), apply::InputFiles::Use::kReplay, std::move(saved.inputs));
   if (const std::string option = conflicting_option(flags, saved, files); !option.empty()) {
-    Diagnostics diagnostics;
-    diagnostics.error(fmt::format("{} can't change a saved plan", option),
-                      fmt::format("The plan was made with other options. Nothing was changed. Leave out {0}, or make a "
-                                  "new plan with {0}.",
-                                  option));
-    show_refusal(context, flags, diagnostics);
+    show_refusal(context, flags, conflicting_option_error(option));
     return 1;
   }
   ClusterAccess here(context);

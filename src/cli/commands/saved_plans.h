@@ -9,6 +9,9 @@
 
 namespace terrace::cli {
 
+// Returns the error for an option of `apply FILE` that asks for something else than the plan does.
+Diagnostics conflicting_option_error(const std::string& option);
+
 // In a cluster directory, returns whether the argument is meant as a file, not as a stack.
 bool names_file(Context& context, const std::string& argument);
 

@@ -38,7 +38,7 @@ int show_command(Context& context, const Arguments& arguments) {
     if (!bytes)
       return context.fail("Failed to load plan", fmt::format("Couldn't load the file: {}.", bytes.error().message));
     if (is_cluster_plan(*bytes)) return show_cluster_plan(context, *bytes, path, json);
-    if (plan::is_plan_file(*bytes)) {
+    if (plan::is_plan_file(*bytes) || plan::is_foreign_plan_file(*bytes)) {
       Checked<plan::SavedPlan> saved =
           plan::decode_plan(*bytes, path, registry, providers.effects(working_directory()).prepare_providers);
       context.show(saved.diagnostics);

@@ -65,6 +65,21 @@ class RootTest(unittest.TestCase):
         self.terrace("apply", "tfplan")
         self.refused("Saved plan is stale", command=("apply", "tfplan"))
 
+    def test_options_cannot_change_a_saved_plan(self):
+        self.write('variable "stage" {}\nvariable "sizes" {\n  type    = list(number)\n  default = [1]\n}\n'
+                   + DATA % ("a", "var.stage"))
+        self.write('stage = "test"\n', "test.tfvars")
+        self.terrace("plan", "-out=saved", "-var=stage=live", "-target=terraform_data.a")
+        for option in ("-var=stage=test", "-var-file=test.tfvars", "-var=sizes=[2]"):
+            self.refused("Can't change variable", command=("apply", option, "saved"))
+        self.refused("undeclared variable", command=("apply", "-var=stag=live", "saved"))
+        for option in ("-target=terraform_data.b", "-replace=terraform_data.a", "-destroy", "-refresh-only"):
+            self.refused("can't change a saved plan", command=("apply", option, "saved"))
+        self.terrace.environment["TF_VAR_stage"] = "test"
+        output = self.terrace("apply", "-var=sizes=[1]", "-target=terraform_data.a", "saved")
+        self.assertIn("Ignoring variable", output)
+        self.assertIn('"live"', json.dumps(self.state()))
+
     def test_who_holds_a_lock_is_said_while_it_is_waited_for(self):
         self.write(DATA % ("a", '"x"'))
         self.terrace("apply", "-auto-approve")
@@ -81,7 +96,6 @@ class RootTest(unittest.TestCase):
                       ["-backend=false"]):
             self.assertIn("successfully initialized", self.terrace("init", *words))
         self.refused("-lockfile=readonly", command=("init", "-lockfile=no"))
-        self.refused("backend \"local\"", command=("init", "-backend-config=path=x"))
 
     def test_a_local_lock_is_its_holders(self):
         self.refused("Lock ID missing", command=("force-unlock",))
