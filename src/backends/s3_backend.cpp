@@ -137,12 +137,14 @@ std::string key_of(const Json& settings, const std::string& workspace) {
   return prefix_of(settings) + workspace + "/" + text_in(settings, "key");
 }
 
-// The names of the workspaces whose states are among `keys`.
+// The names of the workspaces whose states or journals are among `keys`.
 std::vector<std::string> workspaces_of(const std::vector<std::string>& keys, const std::string& prefix,
                                        const std::string& key) {
   std::vector<std::string> names;
   const std::string ending = "/" + key;
-  for (const std::string& each : keys) {
+  for (const std::string& listed : keys) {
+    const std::size_t journal = listed.rfind(ending + ".journal/");
+    const std::string each = journal == std::string::npos ? listed : listed.substr(0, journal + ending.size());
     if (!each.starts_with(prefix) || !each.ends_with(ending) || each.size() <= prefix.size() + ending.size()) continue;
     std::string name = each.substr(prefix.size(), each.size() - prefix.size() - ending.size());
     if (name.find('/') == std::string::npos) names.push_back(std::move(name));
@@ -221,7 +223,7 @@ class S3BackendType final : public state::BackendType {
     return "s3://" + text_in(json, "bucket") + "/" + key_of(json, workspace);
   }
 
-  Task<Checked<std::unique_ptr<state::Backend>>> open(lang::Value given) override {
+  Task<Checked<std::unique_ptr<state::Backend>>> open(lang::Value given, FileSystem&, std::string) override {
     Checked<std::unique_ptr<state::Backend>> result;
     const Json settings = aws::to_json(given);
     S3Place place;

@@ -269,6 +269,15 @@ Task<Diagnostics> S3StateStore::force_unlock(std::string id) {
 }
 
 Task<Diagnostics> S3StateStore::erase() {
+  // A journal that stayed would bring the workspace back.
+  Result<std::optional<std::string>, FileError> journal = co_await journal_.read();
+  Status<FileError> removed;
+  if (!journal || journal->has_value()) removed = co_await journal_.remove();
+  if (!removed) {
+    Diagnostics diagnostics;
+    diagnostics.error("Failed to delete the workspace", removed.error().message + ".");
+    co_return diagnostics;
+  }
   std::vector<std::string> keys{place_.key};
   if (!place_.former_key.empty()) keys.push_back(place_.former_key);
   Status<aws::ApiError> done = co_await aws::delete_objects(*place_.aws, place_.bucket, std::move(keys));

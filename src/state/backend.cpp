@@ -4,14 +4,13 @@
 
 #include <fmt/format.h>
 
+#include "base/json_fields.h"
 #include "hcl/json.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
-#include "state/json_text.h"
 #include "state/value_json.h"
-#include "state/version.h"
 
 namespace terrace::state {
 
@@ -58,6 +57,18 @@ class Arguments {
     }
   }
 
+  // Takes NAME=VALUE of -backend-config. The value of an object, a set or a map is an expression.
+  void take_text(const std::string& name, const std::string& text, std::vector<SourceFilePtr>& kept) {
+    const schema::Attribute* argument = block_.find_attribute(name);
+    if (argument == nullptr || argument->type.is_primitive()) return take(name, Value::string(text), {});
+    kept.push_back(std::make_shared<SourceFile>(SourceFile{fmt::format("<-backend-config={}=...>", name), text, true}));
+    Checked<hcl::ExpressionPtr> expression = hcl::parse_expression(*kept.back());
+    const bool failed = expression.diagnostics.has_errors();
+    diagnostics_.append(std::move(expression.diagnostics));
+    if (failed) return;
+    if (std::optional<Value> value = lang::constant(*expression.value, diagnostics_)) take(name, *value, {});
+  }
+
   void take(const std::string& name, const Value& value, const SourceRange& range) {
     const schema::Attribute* argument = block_.find_attribute(name);
     if (argument == nullptr) {
@@ -85,7 +96,7 @@ class Arguments {
   Diagnostics& diagnostics_;
 };
 
-// A file of -backend-config, whose attributes stand at the top.
+// A file of -backend-config, whose attributes stand at the top. It may hold secrets, so errors show none of its lines.
 void take_file(FileSystem& files, const std::string& path, Arguments& arguments, std::vector<SourceFilePtr>& kept,
                Diagnostics& diagnostics) {
   Result<std::string, FileError> text = files.read(path);
@@ -93,9 +104,9 @@ void take_file(FileSystem& files, const std::string& path, Arguments& arguments,
     diagnostics.error("Failed to read file", fmt::format("-backend-config={}: {}.", path, text.error().message));
     return;
   }
-  auto source = std::make_shared<SourceFile>(SourceFile{path, *std::move(text)});
+  auto source = std::make_shared<SourceFile>(SourceFile{path, *std::move(text), true});
   kept.push_back(source);
-  Checked<hcl::File> parsed = path.ends_with(".json") ? hcl::parse_json_file(source) : hcl::parse_file(source);
+  Checked<hcl::File> parsed = path.ends_with(".json") ? hcl::parse_json_file(source, true) : hcl::parse_file(source);
   bool failed = parsed.diagnostics.has_errors();
   diagnostics.append(std::move(parsed.diagnostics));
   if (!failed) arguments.take(*parsed.value.body);
@@ -121,6 +132,27 @@ std::string local_path(const LocalBackend::Options& options, const std::string& 
   return join_path(options.workspace_dir, workspace + "/terraform.tfstate");
 }
 
+// Describes the first argument that is set in the record and is not in `arguments`. Returns "" if there is none.
+std::string unknown_argument(const BackendRecord& record, const schema::Block& arguments) {
+  const nlohmann::json config = checked_json(record.config);
+  if (!config.is_object()) return {};
+  for (const auto& member : config.items()) {
+    if (!member.value().is_null() && arguments.find_attribute(member.key()) == nullptr)
+      return fmt::format("the argument \"{}\"", member.key());
+  }
+  return {};
+}
+
+// Returns the path of a local state that has content, or else of its journal, or "". A first apply that was killed
+// leaves only a journal.
+std::string state_or_journal(FileSystem& files, const std::string& state) {
+  for (const std::string& path : {state, state + ".journal"}) {
+    const Result<FileInfo, FileError> info = files.info(path);
+    if (info && info->size > 0) return path;
+  }
+  return {};
+}
+
 constexpr const char* kInitAdvice =
     "Existing states may be in the old place. Run \"terrace init -migrate-state\" to copy them, or \"terrace init "
     "-reconfigure\" to leave them there.";
@@ -129,7 +161,9 @@ constexpr const char* kInitAdvice =
 
 bool BackendChoice::operator==(const BackendChoice& other) const {
   if (type != other.type) return false;
-  if (type != "local") return settings.identical(other.settings);
+  // Values are compared as text, because their types differ in which attributes are optional.
+  if (type != "local")
+    return encode_value(settings, settings.type()) == encode_value(other.settings, other.settings.type());
   const LocalBackend::Options mine = local_options(*this, {}), others = local_options(other, {});
   return clean_path(mine.path) == clean_path(others.path) &&
          clean_path(mine.workspace_dir) == clean_path(others.workspace_dir);
@@ -144,7 +178,6 @@ bool is_workspace_name(const std::string& name) {
 
 std::unique_ptr<StateStore> LocalBackend::store(const std::string& workspace) {
   const std::string lies_at = local_path(options_, workspace);
-  if (workspace != kDefaultWorkspace) (void)files_.make_directories(directory_of(lies_at));
   std::string backup = options_.backup_path;
   if (backup.empty() && options_.edited_s > 0) backup = fmt::format("{}.{}.backup", lies_at, options_.edited_s);
   return std::make_unique<LocalStateStore>(files_, loop_, random_, identity_,
@@ -210,17 +243,20 @@ Checked<BackendChoice> Backends::configured(FileSystem& files, const config::Mod
   Diagnostics& diagnostics = result.diagnostics;
   if (root.backend) choice.type = root.backend->type;
   diagnostics = check_type(choice.type, root.backend ? root.backend->range : SourceRange{});
-  if (diagnostics.has_errors() || (!root.backend && more.empty())) return result;
+  if (!root.backend && root.cloud.valid()) diagnostics = check_type("cloud", root.cloud);
+  if (diagnostics.has_errors() || !root.backend) return result;
   const schema::Block& block = arguments_of(choice.type);
   choice.settings = schema::empty_value(block);
   Arguments arguments(choice.type, block, choice.settings, diagnostics);
-  if (root.backend && root.backend->body) arguments.take(*root.backend->body);
+  if (root.backend->body) arguments.take(*root.backend->body);
+  choice.block = choice.settings;
+  if (more.size() == 1 && more[0].empty()) return result;  // -backend-config="" asks for the block alone
   for (const std::string& each : more) {
     const std::size_t equals = each.find('=');
     if (equals == std::string::npos)
       take_file(files, each, arguments, kept_, diagnostics);
     else
-      arguments.take(each.substr(0, equals), Value::string(each.substr(equals + 1)), {});
+      arguments.take_text(each.substr(0, equals), each.substr(equals + 1), kept_);
   }
   return result;
 }
@@ -235,88 +271,83 @@ Checked<BackendChoice> Backends::choice_of(const std::string& name, const Value&
   if (!config.has_content()) return result;
   Arguments arguments(result.value.type, block, result.value.settings, result.diagnostics);
   const bool is_map = config.type().kind() == lang::TypeKind::kMap;
+  if (!is_map && !config.type().is_object()) {
+    result.diagnostics.error("Invalid backend configuration", "The argument \"config\" must be an object.");
+    return result;
+  }
   for (std::size_t i = 0; i < config.length(); ++i)
     arguments.take(is_map ? config.keys()[i] : config.type().attributes()[i].name, config.elements()[i], {});
   return result;
 }
 
-Checked<std::optional<BackendChoice>> Backends::recorded(FileSystem& files) const {
-  Checked<std::optional<BackendChoice>> result;
+Checked<std::optional<RecordedBackend>> Backends::recorded(FileSystem& files) const {
+  Checked<std::optional<RecordedBackend>> result;
+  const auto unreadable = [&](const std::string& cause) {
+    result.diagnostics.error("Unreadable backend record",
+                             fmt::format("{}: {}. The file records where the state of this directory is. Run \"terrace "
+                                         "init -reconfigure\" to write it again.",
+                                         record_path(), cause));
+    return result;
+  };
   Result<std::string, FileError> text = files.read(record_path());
   if (!text) {
     if (!text.error().not_found()) result.diagnostics.error("Unreadable backend record", text.error().message + ".");
     return result;
   }
-  std::string name;
-  std::string_view config;
-  JsonCursor cursor(*text);
-  std::string key;
-  cursor.begin_object();
-  while (cursor.next_key(key)) {
-    if (key != "backend" || cursor.null()) {
-      cursor.skip();
-      continue;
-    }
-    cursor.begin_object();
-    while (cursor.next_key(key)) {
-      if (key == "type")
-        name = cursor.string();
-      else if (key == "config")
-        config = cursor.raw();
-      else
-        cursor.skip();
-    }
+  Result<BackendRecord, std::string> record = parse_backend_record(*text);
+  if (!record) return unreadable(record.error());
+  if (record->type.empty()) return result;
+  const std::string lacking = has_type(record->type) ? unknown_argument(*record, arguments_of(record->type))
+                                                     : fmt::format("the backend \"{}\"", record->type);
+  if (!lacking.empty()) {
+    result.diagnostics.error(
+        fmt::format("The state is in a backend that terrace can't use: \"{}\"", record->type),
+        fmt::format("{} records {}, which terrace does not have. Nothing was changed. To bring the state over, run "
+                    "the first command with the old backend block, and the others with the new one:\n\n"
+                    "  terraform state pull >old.tfstate\n  terrace init -reconfigure\n"
+                    "  terrace state push old.tfstate",
+                    record_path(), lacking));
+    return result;
   }
-  if (cursor.failed()) {
-    result.diagnostics.error("Unreadable backend record",
-                             fmt::format("{}: {}. The file records where the state of this directory is. Run \"terrace "
-                                         "init -reconfigure\" to write it again.",
-                                         record_path(), cursor.error()));
-  } else if (has_type(name)) {
-    Result<Value, std::string> settings = decode_value(config, arguments_of(name).implied_type());
-    if (settings)
-      result.value = BackendChoice{name, *std::move(settings)};
-    else
-      result.diagnostics.error("Unreadable backend record", fmt::format("{}: {}.", record_path(), settings.error()));
-  }
+  const schema::Block& arguments = arguments_of(record->type);
+  Result<Value, std::string> settings = decode_value(record->config, arguments.implied_type());
+  if (!settings) return unreadable(settings.error());
+  if (settings->is_null()) settings = schema::empty_value(arguments);
+  result.value = RecordedBackend{{record->type, *std::move(settings)}, *record};
   return result;
 }
 
 Status<FileError> Backends::record(FileSystem& files, const BackendChoice& choice) const {
-  if (choice == BackendChoice{}) return files.remove(record_path());
+  if (choice.settings.is_null()) return files.remove(record_path());
   Status<FileError> made = files.make_directories(options_.data_directory);
   if (!made.ok()) return made;
-  JsonWriter writer;
-  writer.begin_object();
-  writer.key("version");
-  writer.integer(3);
-  writer.key("terraform_version");
-  writer.string(kTerraformVersion);
-  writer.key("backend");
-  writer.begin_object();
-  writer.key("type");
-  writer.string(choice.type);
-  writer.key("config");
-  writer.raw(encode_value(choice.settings, arguments_of(choice.type).implied_type()));
-  // Terraform compares the settings themselves where this differs from its own sum of them.
-  writer.key("hash");
-  writer.integer(0);
-  writer.end_object();
-  writer.end_object();
-  return files.write_atomic(record_path(), writer.text(), 0600);
+  return files.write_atomic(record_path(), backend_record_text(choice.type, choice.block, choice.settings), 0600);
 }
 
-void Backends::complete(BackendChoice& choice, const std::optional<BackendChoice>& record) const {
-  if (!record || record->type != choice.type || choice.settings.is_null()) return;
-  for (const schema::Attribute& argument : arguments_of(choice.type).attributes) {
-    if (choice.settings.attribute(argument.name).is_null())
-      choice.settings = choice.settings.with_attribute(argument.name, record->settings.attribute(argument.name));
+void Backends::complete(BackendChoice& choice, const std::optional<RecordedBackend>& recorded) const {
+  if (!recorded || recorded->choice.type != choice.type || choice.settings.is_null()) return;
+  const Value& settings = recorded->choice.settings;
+  if (recorded->record.is_of(choice.block)) {
+    choice.settings = settings;
+  } else if (recorded->record.hash == 0 && choice.type != "local") {
+    // Older releases did not record the block. Any argument that it lacks may be from -backend-config.
+    for (const schema::Attribute& argument : arguments_of(choice.type).attributes) {
+      if (choice.settings.attribute(argument.name).is_null())
+        choice.settings = choice.settings.with_attribute(argument.name, settings.attribute(argument.name));
+    }
   }
 }
 
 Diagnostics Backends::missing_arguments(const BackendChoice& choice, const SourceRange& range) const {
   Diagnostics diagnostics;
-  if (choice.type == "local") return diagnostics;
+  if (choice.type == "local") {
+    for (const char* name : {kPath, kWorkspaceDir}) {
+      if (text_of(choice.settings, name, name).empty())
+        diagnostics.error("Invalid backend argument",
+                          fmt::format("{} of the backend \"local\" must not be empty.", name), range);
+    }
+    return diagnostics;
+  }
   for (const std::string& name : type(choice.type)->required()) {
     const Value& value = choice.settings.attribute(name);
     if (value.has_content() && !(value.type().kind() == lang::TypeKind::kString && value.as_string().empty())) continue;
@@ -329,31 +360,40 @@ Diagnostics Backends::missing_arguments(const BackendChoice& choice, const Sourc
   return diagnostics;
 }
 
+// For a directory without a record: a state that is still in the usual files must be migrated first.
+Diagnostics Backends::check_local_leftovers(FileSystem& files, const BackendChoice& choice,
+                                            const SourceRange& range) const {
+  const Checked<std::string> selected = workspace(files);
+  if (selected.diagnostics.has_errors()) return {};
+  for (const std::string& name : {std::string(kDefaultWorkspace), selected.value}) {
+    const std::string left = state_or_journal(files, local_path({}, name));
+    if (left.empty() || (choice.type == "local" && !state_or_journal(files, state_name(choice, name)).empty()))
+      continue;
+    return needs_init(fmt::format("Initial configuration of the requested backend \"{}\"", choice.type),
+                      fmt::format("There is a state in {}. Run \"terrace init\" to copy it to the new backend.", left),
+                      range);
+  }
+  return {};
+}
+
 Checked<BackendChoice> Backends::chosen(FileSystem& files, const config::Module& root) {
   Checked<BackendChoice> choice = configured(files, root);
   Diagnostics& diagnostics = choice.diagnostics;
-  Checked<std::optional<BackendChoice>> record = recorded(files);
+  if (diagnostics.has_errors()) return choice;
+  Checked<std::optional<RecordedBackend>> record = recorded(files);
   diagnostics.append(std::move(record.diagnostics));
   if (diagnostics.has_errors()) return choice;
   const SourceRange range = root.backend ? root.backend->range : SourceRange{};
-  const std::string& type = choice.value.type;
-  if (record.value && record.value->type != type) {
-    diagnostics.append(needs_init(
-        type == "local" ? fmt::format("Unsetting the previously set backend \"{}\"", record.value->type)
-                        : fmt::format("Backend type changed from \"{}\" to \"{}\"", record.value->type, type),
-        kInitAdvice, range));
-  } else if (record.value) {
-    complete(choice.value, record.value);
-    if (!(choice.value == *record.value))
-      diagnostics.append(needs_init(
-          root.backend ? "Backend configuration block has changed" : "Unsetting the previously set backend \"local\"",
-          kInitAdvice, range));
-  } else if (type != "local") {
-    Result<FileInfo, FileError> left = files.info("terraform.tfstate");
-    if (left && left->size > 0)
-      diagnostics.append(needs_init(
-          fmt::format("Initial configuration of the requested backend \"{}\"", type),
-          "There is a state in terraform.tfstate. Run \"terrace init\" to copy it to the new backend.", range));
+  complete(choice.value, record.value);
+  if (!record.value) {
+    if (choice.value != BackendChoice{}) diagnostics.append(check_local_leftovers(files, choice.value, range));
+  } else if (const BackendChoice& before = record.value->choice; choice.value != before) {
+    std::string reason = "Backend configuration block has changed";
+    if (!root.backend)
+      reason = fmt::format("Unsetting the previously set backend \"{}\"", before.type);
+    else if (before.type != choice.value.type)
+      reason = fmt::format("Backend type changed from \"{}\" to \"{}\"", before.type, choice.value.type);
+    diagnostics.append(needs_init(reason, kInitAdvice, range));
   }
   if (!diagnostics.has_errors()) diagnostics.append(missing_arguments(choice.value, range));
   return choice;
@@ -374,11 +414,13 @@ Task<Checked<std::unique_ptr<Backend>>> Backends::open(FileSystem& files, const 
   BackendChoice kept = choice.value;
   Task<Checked<std::unique_ptr<Backend>>> opening = open(files, std::move(choice.value), std::move(flags));
   result = co_await opening;
-  if (kept == BackendChoice{} || result.diagnostics.has_errors() || recorded(files).value) co_return result;
+  if (kept == BackendChoice{} || result.diagnostics.has_errors()) co_return result;
+  const std::optional<RecordedBackend> before = recorded(files).value;
+  if (before && before->record.is_of(kept.block)) co_return result;
   // From now on a block that is changed or taken out is noticed.
   Status<FileError> written = record(files, kept);
   // Files can be read where nothing can be written.
-  if (!written.ok() && type != "local")
+  if (!written.ok() && type != "local" && !before)
     result.diagnostics.error("Failed to save the backend configuration", written.error().message + ".");
   co_return result;
 }
@@ -399,7 +441,8 @@ Task<Checked<std::unique_ptr<Backend>>> Backends::open(FileSystem& files, Backen
   }
   result.diagnostics = missing_arguments(choice, {});
   if (result.diagnostics.has_errors()) co_return result;
-  Task<Checked<std::unique_ptr<Backend>>> opening = found->second->open(std::move(choice.settings));
+  Task<Checked<std::unique_ptr<Backend>>> opening =
+      found->second->open(std::move(choice.settings), files, options_.data_directory);
   co_return co_await opening;
 }
 

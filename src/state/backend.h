@@ -13,6 +13,7 @@
 #include "config/module.h"
 #include "lang/value.h"
 #include "schema/schema.h"
+#include "state/backend_record.h"
 #include "state/state_store.h"
 
 namespace terrace::state {
@@ -56,7 +57,7 @@ class LocalBackend final : public Backend {
   Options options_;
 };
 
-// A kind of backend that is not local: "s3".
+// A kind of backend that is not local: "s3", "http".
 class BackendType {
  public:
   virtual ~BackendType() = default;
@@ -65,16 +66,24 @@ class BackendType {
   virtual std::vector<std::string> required() const = 0;
   // What tells a workspace's state from every other: "s3://bucket/key".
   virtual std::string state_name(const lang::Value& settings, const std::string& workspace) const = 0;
-  // `settings` has a value for each argument. Errors say which one is wrong.
-  virtual Task<Checked<std::unique_ptr<Backend>>> open(lang::Value settings) = 0;
+  // `settings` has a value for each argument. Errors say which one is wrong. The backend may keep files of its own in
+  // `data_directory` of `files`.
+  virtual Task<Checked<std::unique_ptr<Backend>>> open(lang::Value settings, FileSystem& files,
+                                                       std::string data_directory) = 0;
 };
 
 // What a root module is set to: by its block, or as `terrace init` recorded it.
 struct BackendChoice {
   std::string type = "local";
-  lang::Value settings;  // an object; null where no block names a backend
-  // Do both name the same place? Files need no block for their usual one.
+  lang::Value settings;    // an object; null where no block names a backend
+  lang::Value block = {};  // the same without what -backend-config gave; null if it is not from a configuration
+  // Do both have the same settings? Files need no block for their usual place.
   bool operator==(const BackendChoice& other) const;
+};
+
+struct RecordedBackend {
+  BackendChoice choice;
+  BackendRecord record;
 };
 
 class Backends {
@@ -109,11 +118,12 @@ class Backends {
   // a block it is local.
   Checked<BackendChoice> configured(FileSystem& files, const config::Module& root,
                                     const std::vector<std::string>& more = {});
-  // Gives `choice` what the record alone says: it was once given to `init`.
-  void complete(BackendChoice& choice, const std::optional<BackendChoice>& record) const;
+  // If the block is the one that was recorded, gives `choice` what -backend-config gave then.
+  void complete(BackendChoice& choice, const std::optional<RecordedBackend>& recorded) const;
   Diagnostics missing_arguments(const BackendChoice& choice, const SourceRange& range) const;
-  // Nothing where the module was never set to anything but the usual files.
-  Checked<std::optional<BackendChoice>> recorded(FileSystem& files) const;
+  // Nothing where no backend was recorded. A backend or an argument that terrace lacks is an error.
+  Checked<std::optional<RecordedBackend>> recorded(FileSystem& files) const;
+  // `choice` is from configured(). Without a block, removes the record.
   Status<FileError> record(FileSystem& files, const BackendChoice& choice) const;
 
   const std::string& data_directory() const { return options_.data_directory; }
@@ -127,6 +137,7 @@ class Backends {
   std::string record_path() const { return join_path(options_.data_directory, "terraform.tfstate"); }
   const BackendType* type(const std::string& name) const;
   const schema::Block& arguments_of(const std::string& type_name) const;
+  Diagnostics check_local_leftovers(FileSystem& files, const BackendChoice& choice, const SourceRange& range) const;
   Diagnostics check_type(const std::string& name, const SourceRange& range) const;
 
   Loop& loop_;

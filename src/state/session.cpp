@@ -66,7 +66,7 @@ Task<Diagnostics> StateSession::settle() {
       co_return diagnostics;
     }
   }
-  Task<Diagnostics> saving = save();
+  Task<Diagnostics> saving = write(leaves_open_);
   diagnostics = co_await saving;
   if (diagnostics.has_errors()) co_return diagnostics;
   Status<FileError> removed = co_await store_.journal().remove();
@@ -119,18 +119,24 @@ Diagnostics StateSession::save_elsewhere(const std::string& text) {
 }
 
 Task<Diagnostics> StateSession::save() {
+  return write(leaves_open_ || (has_leftovers_ && !journal_));
+}
+
+Task<Diagnostics> StateSession::write(bool keeps_journal) {
   Diagnostics diagnostics;
+  Task<std::optional<int64_t>> ending = store_.end_checkpoints();
+  const std::optional<int64_t> checkpoint = co_await ending;
   const State& now = edit();
   // A state that was never written is, even when it is empty: it tells that the configuration was applied.
-  if (stored_->lineage.empty() || !same_content(now, *stored_)) {
+  if (checkpoint || stored_->lineage.empty() || !same_content(now, *stored_)) {
     if (state_.lineage.empty()) state_.lineage = random_.uuid();
-    state_.serial = stored_->serial + 1;
+    state_.serial = checkpoint.value_or(stored_->serial) + 1;
     extend_history(*stored_, state_);
     std::string text = serialize_state(state_);
     // A state that nothing can read is never put over one that can be read.
     diagnostics = parse_state(text, "that was to be saved").diagnostics;
     if (!diagnostics.has_errors()) {
-      Task<Diagnostics> writing = store_.write(text);
+      Task<Diagnostics> writing = keeps_journal ? store_.write_with_journal(text) : store_.write(text);
       diagnostics = co_await writing;
     }
     if (diagnostics.has_errors()) {

@@ -57,6 +57,7 @@ class StateSession {
   bool written() const { return written_; }
 
  private:
+  Task<Diagnostics> write(bool keeps_journal);
   Diagnostics save_elsewhere(const std::string& text);
 
   StateStore& store_;

@@ -61,6 +61,12 @@ class StateStore {
   // Replaces the text whole or not at all. The text that read() gave is kept as a backup where the store has one.
   virtual Task<Diagnostics> write(std::string text) = 0;
 
+  // A store without a place for the journal saves it in checkpoints of the state. The next two calls are for it.
+  // Like write(), for a state whose journal still has open intents.
+  virtual Task<Diagnostics> write_with_journal(std::string text) { return write(std::move(text)); }
+  // Waits for the checkpoint in progress. If the stored state is a checkpoint, returns its serial.
+  virtual Task<std::optional<int64_t>> end_checkpoints() { co_return std::nullopt; }
+
   // Tries once a second until `timeout` has passed. The error shows the holder. `operation` as in LockInfo.
   virtual Task<Diagnostics> lock(std::string operation, Duration timeout) = 0;
   // Nothing happens without a lock held.

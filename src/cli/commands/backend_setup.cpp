@@ -1,12 +1,15 @@
 #include "cli/commands/backend_setup.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
 
 #include "base/age.h"
+#include "base/text.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
+#include "state/value_json.h"
 
 namespace terrace::cli {
 
@@ -17,53 +20,100 @@ std::string describe_backend(const state::Backends& backends, const state::Backe
   return fmt::format("the backend \"{}\" ({})", choice.type, backends.state_name(choice, state::kDefaultWorkspace));
 }
 
+// Says what has changed. Names arguments without their values, which may be secrets.
+std::string describe_change(const state::Backends& backends, const state::BackendChoice& before,
+                            const state::BackendChoice& desired) {
+  const std::string now = describe_backend(backends, desired);
+  if (now != describe_backend(backends, before) || desired.settings.is_null())
+    return fmt::format("The configuration now uses {}. Before, it was {}.", now, describe_backend(backends, before));
+  std::vector<std::string> names;
+  for (const lang::Type::Attribute& argument : desired.settings.type().attributes()) {
+    if (state::encode_value(desired.settings.attribute(argument.name), argument.type) !=
+        state::encode_value(before.settings.attribute(argument.name), argument.type))
+      names.push_back(argument.name);
+  }
+  return fmt::format("These arguments of {} have changed: {}.", now, joined(names));
+}
+
 }  // namespace
 
 Diagnostics BackendSetup::run(const config::Module& root) {
-  Checked<state::BackendChoice> desired = backends_.configured(files_, root, flags_.config);
-  Diagnostics diagnostics = std::move(desired.diagnostics);
-  Checked<std::optional<state::BackendChoice>> record = backends_.recorded(files_);
-  const bool was_set = record.value.has_value() || record.diagnostics.has_errors();
+  Checked<state::BackendChoice> configured = backends_.configured(files_, root, flags_.config);
+  state::BackendChoice& desired = configured.value;
+  Diagnostics diagnostics = std::move(configured.diagnostics);
+  if (!root.backend && !flags_.config.empty())
+    diagnostics.warning("Missing backend configuration",
+                        "-backend-config has no effect, because the configuration has no \"backend\" block. The state "
+                        "is in a local file. To use the option, add a block, such as:\n\n  terraform {\n    backend "
+                        "\"local\" {}\n  }");
+  Checked<std::optional<state::RecordedBackend>> recorded = backends_.recorded(files_);
+  const bool was_set = recorded.value.has_value() || recorded.diagnostics.has_errors();
   // -reconfigure ignores the recorded backend and overwrites it.
   if (flags_.reconfigure)
-    record.value.reset();
+    recorded.value.reset();
   else
-    diagnostics.append(std::move(record.diagnostics));
+    diagnostics.append(std::move(recorded.diagnostics));
   if (diagnostics.has_errors()) return diagnostics;
-  backends_.complete(desired.value, record.value);
-  diagnostics = backends_.missing_arguments(desired.value, root.backend ? root.backend->range : SourceRange{});
+  // New options replace all earlier ones.
+  if (flags_.config.empty()) backends_.complete(desired, recorded.value);
+  diagnostics.append(backends_.missing_arguments(desired, root.backend ? root.backend->range : SourceRange{}));
+  if (diagnostics.has_errors() || (!root.backend && !was_set)) return diagnostics;
+  const state::BackendChoice before = recorded.value ? recorded.value->choice : state::BackendChoice{};
+  if (before != desired) diagnostics.append(change(before, desired, recorded.value.has_value()));
   if (diagnostics.has_errors()) return diagnostics;
-  const bool is_local = desired.value.type == "local";
-  if (is_local && !flags_.config.empty())
-    diagnostics.error("Backend settings are not supported here",
-                      fmt::format("-backend-config={} was given, but the states are local files. Set their path in the "
-                                  "configuration: backend \"local\" {{ path = ... }}.",
-                                  flags_.config.front()));
-  if (diagnostics.has_errors()) return diagnostics;
-  if (record.value ? *record.value == desired.value : is_local && !was_set) return diagnostics;
-  if (record.value && !flags_.migrate && !flags_.force_copy) {
-    diagnostics.error(
-        "Backend configuration changed",
-        fmt::format("The configuration now uses {}. Before, it was {}. Nothing was changed.\n\nTo copy "
-                    "existing states to the new backend, run \"terrace init -migrate-state\". To use the "
-                    "new backend without them, run \"terrace init -reconfigure\".",
-                    describe_backend(backends_, desired.value), describe_backend(backends_, *record.value)));
-    return diagnostics;
+  const bool is_same = recorded.value && root.backend && before == desired;
+  if (!is_same || !recorded.value->record.is_of(desired.block)) {
+    Status<FileError> written = backends_.record(files_, desired);
+    if (!written.ok()) diagnostics.error("Cannot save the backend configuration", written.error().message + ".");
   }
-  if (flags_.reconfigure) {
-    Checked<std::unique_ptr<state::Backend>> opened = context_.loop.run(backends_.open(files_, desired.value, {}));
-    diagnostics = std::move(opened.diagnostics);
+  if (!root.backend)
+    done_ = "Successfully unset the backend. terrace will now operate locally.";
+  else if (!is_same)
+    done_ = fmt::format(
+        "Successfully configured the backend \"{}\"! terrace will automatically\nuse this backend unless the backend "
+        "configuration changes.",
+        desired.type);
+  if (root.backend && !diagnostics.has_errors()) diagnostics.append(check_workspace(desired));
+  return diagnostics;
+}
+
+Diagnostics BackendSetup::change(const state::BackendChoice& before, const state::BackendChoice& desired,
+                                 bool was_recorded) {
+  if (flags_.reconfigure) return context_.loop.run(backends_.open(files_, desired, {})).diagnostics;
+  if (!was_recorded || flags_.migrate || flags_.force_copy) return migrate(before, desired);
+  Diagnostics diagnostics;
+  diagnostics.error("Backend configuration changed",
+                    describe_change(backends_, before, desired) +
+                        " Nothing was changed.\n\nTo copy existing states to the new backend, run \"terrace init "
+                        "-migrate-state\". To use the new backend without them, run \"terrace init -reconfigure\".");
+  return diagnostics;
+}
+
+// A misspelled workspace has an empty state, and an apply would create everything again.
+Diagnostics BackendSetup::check_workspace(const state::BackendChoice& choice) {
+  Checked<std::string> selected = backends_.workspace(files_);
+  if (selected.diagnostics.has_errors() || selected.value == state::kDefaultWorkspace) return selected.diagnostics;
+  Checked<std::unique_ptr<state::Backend>> backend = context_.loop.run(backends_.open(files_, choice, {}));
+  if (backend.diagnostics.has_errors()) return backend.diagnostics;
+  Checked<std::vector<std::string>> names = context_.loop.run(backend.value->workspaces());
+  Diagnostics& diagnostics = names.diagnostics;
+  if (diagnostics.has_errors() || std::ranges::count(names.value, selected.value) > 0) return diagnostics;
+  const std::string summary = fmt::format("Currently selected workspace \"{}\" does not exist", selected.value);
+  if (names.value.size() > 1) {
+    diagnostics.error(summary,
+                      fmt::format("The backend has these workspaces: {}. {}, or create it with \"terrace workspace new "
+                                  "{}\". Then run \"terrace init\" again.",
+                                  joined(names.value),
+                                  backends_.workspace_is_fixed() ? "Set TF_WORKSPACE to one of them"
+                                                                 : "Run \"terrace workspace select NAME\"",
+                                  selected.value));
+  } else if (backends_.workspace_is_fixed()) {
+    diagnostics.warning(summary, "TF_WORKSPACE names it, and the backend has only the workspace \"default\".");
+  } else if (const Status<FileError> written = backends_.select_workspace(files_, state::kDefaultWorkspace); written) {
+    diagnostics.warning(summary, "The backend has only the workspace \"default\", which is now selected.");
   } else {
-    diagnostics = migrate(record.value.value_or(state::BackendChoice{}), desired.value);
+    diagnostics.error("Failed to select the workspace", written.error().message + ".");
   }
-  if (diagnostics.has_errors()) return diagnostics;
-  Status<FileError> written = backends_.record(files_, desired.value);
-  if (!written.ok()) diagnostics.error("Cannot save the backend configuration", written.error().message + ".");
-  done_ = is_local ? "Successfully unset the backend. terrace will now operate locally."
-                   : fmt::format(
-                         "Successfully configured the backend \"{}\"! terrace will automatically\nuse this backend "
-                         "unless the backend configuration changes.",
-                         desired.value.type);
   return diagnostics;
 }
 

@@ -34,6 +34,8 @@ class BackendSetup {
   const std::string& done() const { return done_; }
 
  private:
+  Diagnostics change(const state::BackendChoice& before, const state::BackendChoice& desired, bool was_recorded);
+  Diagnostics check_workspace(const state::BackendChoice& choice);
   Diagnostics migrate(const state::BackendChoice& before, const state::BackendChoice& wanted);
   bool approved(const state::BackendChoice& before, const state::BackendChoice& wanted, const StateMigration& migration,
                 Diagnostics& diagnostics);

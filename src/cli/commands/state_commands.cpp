@@ -140,8 +140,17 @@ int state_pull(Context& context, const Arguments& arguments) {
   accept_variables(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  std::optional<state::State> state = read_state(context);
+  AwsAccess aws(context);
+  RootState root(context, aws, {});
+  std::optional<state::State> state = root.read();
   if (!state) return 1;
+  if (root.is_interrupted()) {
+    Diagnostics diagnostics;
+    diagnostics.warning("The state may be incomplete",
+                        "A run is active, or was interrupted. This copy lacks the objects that it was still creating. "
+                        "Before you move the state, complete it with \"terrace apply\".");
+    context.show(diagnostics);
+  }
   if (!state->lineage.empty()) context.print(state::serialize_state(*state));
   return 0;
 }

@@ -1,8 +1,11 @@
 #include "cli/commands/state_edit.h"
 
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include "base/age.h"
+#include "base/text.h"
 
 namespace terrace::cli {
 
@@ -66,20 +69,37 @@ Task<Diagnostics> StateEdit::lock_and_read() {
   }
   Diagnostics opened = co_await session_->open();
   diagnostics.append(std::move(opened));
-  if (!diagnostics.has_errors() && !session_->open_intents().empty())
+  std::vector<std::string> creates;
+  for (const state::Intent& intent : session_->open_intents())
+    creates.push_back(intent.address.instance_text(intent.key));
+  if (!diagnostics.has_errors() && !creates.empty())
     diagnostics.error("An earlier run was interrupted",
-                      fmt::format("It was creating or destroying objects, and {} is missing these changes. Nothing was "
-                                  "changed. Run \"terrace plan\" or \"terrace apply\" first to complete the state.",
-                                  session_->store().name()));
+                      fmt::format("It was creating {}, and {} does not have the result. Nothing was changed. Run "
+                                  "\"terrace apply\" first to complete the state. If it can't tell whether an object "
+                                  "exists, look for the object and add it with \"terrace import\".",
+                                  joined(creates), session_->store().name()));
   co_return diagnostics;
 }
 
+bool StateEdit::is_file(const std::string& path) const {
+  std::error_code error;
+  const std::string own = session_->store().name();
+  if (std::filesystem::equivalent(own, path, error)) return true;
+  // A state that has only a journal has no file yet.
+  const std::filesystem::path real = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+  return !error && real == std::filesystem::weakly_canonical(std::filesystem::absolute(own, error), error);
+}
+
 bool StateEdit::save() {
-  return show(context_.loop.run(session_->save()));
+  return show(context_.loop.run(session_->has_leftovers() ? session_->settle() : session_->save()));
 }
 
 bool StateEdit::replace(std::string text) {
-  return show(context_.loop.run(session_->store().write(std::move(text))));
+  if (!show(context_.loop.run(session_->store().write(std::move(text))))) return false;
+  // The journal continues the state that was replaced. Without the lock it may belong to an active run.
+  if (!session_->has_leftovers() || !flags_.lock) return true;
+  const Status<FileError> removed = context_.loop.run(session_->store().journal().remove());
+  return removed || context_.refuse("Failed to remove the journal", removed.error().message + ".");
 }
 
 int edit_state(Context& context, const StateEditFlags& flags, const std::string& operation,

@@ -33,6 +33,8 @@ class StateEdit {
   // Locks and reads the state. Prints the error and returns false on failure.
   bool open();
   state::State& state() { return session_->edit(); }
+  // Returns whether `path` leads to the file of this state.
+  bool is_file(const std::string& path) const;
   // Writes the state, and keeps the previous one as terraform.tfstate.SECONDS.backup, as Terraform does. Prints the
   // error and returns false on failure.
   bool save();

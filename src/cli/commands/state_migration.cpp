@@ -73,10 +73,12 @@ std::string conflict_text(const StateMigration::Workspace& workspace, const stat
 Task<Diagnostics> require_no_journal(state::StateStore& store) {
   Diagnostics diagnostics;
   Result<std::optional<std::string>, FileError> journal = co_await store.journal().read();
-  if (!journal || journal->has_value())
+  if (!journal)
+    diagnostics.error("Unreadable journal", journal.error().message + ".");
+  else if (journal->has_value())
     diagnostics.error("An earlier run was interrupted",
                       fmt::format("{} is missing some of its changes. Nothing was changed. To complete that state, run "
-                                  "\"terrace plan\" with the backend configuration that uses it.",
+                                  "\"terrace apply\" with the backend configuration that uses it.",
                                   store.name()));
   co_return diagnostics;
 }

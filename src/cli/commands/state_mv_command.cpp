@@ -158,7 +158,7 @@ int state_mv(Context& context, const Arguments& arguments) {
   StateEdit source(context, edit, "state-mv");
   if (!source.open()) return 1;
   std::unique_ptr<StateEdit> other;
-  if (!out.path.empty() && clean_path(out.path) != clean_path(edit.path)) {
+  if (!out.path.empty() && !source.is_file(out.path)) {
     out.lock = edit.lock;
     out.lock_timeout = edit.lock_timeout;
     other = std::make_unique<StateEdit>(context, out, "state-mv");

@@ -40,8 +40,8 @@ class Workspaces {
   state::Backend& backend() { return root_.backend(); }
 
   // Refuses a name that TF_WORKSPACE would outweigh, and one that no workspace can have.
-  bool may_select(const std::string& name) {
-    if (aws_.backends.workspace_is_fixed())
+  bool may_select(const std::string& name, bool is_new = false) {
+    if (aws_.backends.workspace_is_fixed() && !(is_new && name == aws_.backends.workspace(context_.files).value))
       return context_.refuse(
           "The selected workspace is currently overridden using the TF_WORKSPACE environment variable",
           "To select a new workspace, unset it.");
@@ -114,7 +114,7 @@ int workspace_new(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (int code = wants_name(context, rest)) return code;
   Workspaces workspaces(context);
-  if (!workspaces.may_select(rest[0]) || !workspaces.open()) return 1;
+  if (!workspaces.may_select(rest[0], true) || !workspaces.open()) return 1;
   if (workspaces.has(rest[0]))
     return context.fail(fmt::format("Workspace \"{}\" already exists", rest[0]),
                         fmt::format("Select it with \"terrace workspace select {}\".", rest[0]));
@@ -139,8 +139,8 @@ int workspace_select(Context& context, const Arguments& arguments) {
   if (int code = wants_name(context, rest)) return code;
   Workspaces workspaces(context);
   if (!workspaces.may_select(rest[0]) || !workspaces.open()) return 1;
-  if (rest[0] == workspaces.selected()) return 0;
   const bool is_new = !workspaces.has(rest[0]);
+  if (!is_new && rest[0] == workspaces.selected()) return 0;
   if (is_new && !or_create)
     return context.fail(fmt::format("Workspace \"{}\" doesn't exist", rest[0]),
                         "You can create this workspace with the \"new\" subcommand or include the \"-or-create\" flag "

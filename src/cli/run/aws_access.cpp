@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "backends/http_backend.h"
 #include "backends/s3_backend.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
@@ -42,7 +43,9 @@ AwsAccess::AwsAccess(Context& context)
     : effects{context.loop, context.network, context.files, context.random, models, processes, context.log},
       pool(effects, aws::process_environment(), &context.parallelism),
       s3(backends::make_s3_backend(pool, context.loop, context.random, waiting_identity(context))),
-      backends(context.loop, context.random, {{"s3", s3.get()}}, backend_options(context)) {
+      http(backends::make_http_backend(context.loop, context.network, context.random, context.log,
+                                       context.environment.all(), waiting_identity(context))),
+      backends(context.loop, context.random, {{"http", http.get()}, {"s3", s3.get()}}, backend_options(context)) {
   pool.is_interrupted = [&context] { return context.signals != nullptr && context.signals->interrupt.requested; };
   pool.longest_capacity_wait = context.timeout;
 }

@@ -20,6 +20,7 @@ struct AwsAccess {
   aws::SessionEffects effects;
   aws::ProviderPool pool;
   std::unique_ptr<state::BackendType> s3;
+  std::unique_ptr<state::BackendType> http;
   state::Backends backends;
 };
 

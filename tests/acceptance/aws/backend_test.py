@@ -246,6 +246,29 @@ class S3Test(unittest.TestCase):
         self.here("plan", "-detailed-exitcode")
         self.assertTrue(pathlib.Path(self.here.directory, "terraform.tfstate").exists())
 
+    def test_objects_are_arguments_in_the_block_and_in_backend_config(self):
+        self.write(self.here, BACKEND % ("a", 'endpoints = { s3 = "%s" }' % self.proxy.endpoint) + DATA % "x")
+        role = '-backend-config=assume_role={ role_arn = "arn:aws:iam::%s:role/states" }' % world.ACCOUNT
+        session = ("<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>AKIAIOSFODNN7EXAMPLE</AccessKeyId>"
+                   "<SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>2099-01-01T00:00:00Z"
+                   "</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>")
+        self.proxy.before = lambda _, request: (200, session.encode()) if request.operation == "AssumeRole" else None
+        for options in ([role], [role], []):
+            self.here("init", *options)
+        self.proxy.clear()
+        self.here("apply", "-auto-approve")
+        self.assertIn("AssumeRole", [request.operation for request in self.proxy.requests])
+        self.write(self.here, BACKEND % ("a", "") + DATA % "x")
+        self.refused(self.here, ["Backend configuration block has changed"], "plan")
+        self.refused(self.here, ["have changed: endpoints"], "init", role)
+
+    def test_a_workspace_with_only_a_journal_is_listed_and_deleted(self):
+        self.s3.put_object(Bucket="states", Key="env:/dev/a/terraform.tfstate.journal/00000001",
+                           Body='{"journal":1,"lineage":"l","serial":0}\n')
+        self.assertIn("dev", self.here("workspace", "list"))
+        self.here("workspace", "delete", "-force", "dev")
+        self.assertEqual(self.keys(), [])
+
     def test_what_is_wrong_is_told(self):
         self.write(self.here, BACKEND % ("a", 'bukket = "x"') + DATA % "x")
         self.refused(self.here, ["Unsupported argument", 'Did you mean "bucket"?'], "plan")

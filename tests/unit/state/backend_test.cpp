@@ -31,7 +31,9 @@ class ShelfType final : public BackendType {
   std::string state_name(const lang::Value& settings, const std::string& workspace) const override {
     return settings.attribute("place").as_string() + "/" + workspace;
   }
-  Task<Checked<std::unique_ptr<Backend>>> open(lang::Value) override { co_return Checked<std::unique_ptr<Backend>>{}; }
+  Task<Checked<std::unique_ptr<Backend>>> open(lang::Value, FileSystem&, std::string) override {
+    co_return Checked<std::unique_ptr<Backend>>{};
+  }
 
  private:
   schema::Block block_;
@@ -76,6 +78,35 @@ TEST_F(BackendsTest, AnotherPlaceThanTheRecordedOneAsksForInit) {
   EXPECT_THAT(refusal(""), HasSubstr("Unsetting the previously set backend \"shelf\""));
 }
 
+TEST_F(BackendsTest, OnlyWhatInitWasGivenComesFromTheRecord) {
+  const std::string both = "shelf\" {\n place = \"attic\"\n shelf = \"2\"";
+  ASSERT_TRUE(backends.record(files, backends.configured(files, root(both), {"place=cellar"}).value).ok());
+  EXPECT_EQ(backends.state_name(backends.chosen(files, root(both)).value, "default"), "cellar/default");
+  EXPECT_THAT(refusal("shelf\" {\n place = \"attic\""), HasSubstr("configuration block has changed"));
+}
+
+TEST_F(BackendsTest, TheRecordOfAnOlderReleaseIsUsedAndGetsItsHash) {
+  files.put(".terraform/terraform.tfstate",
+            R"({"version":3,"backend":{"type":"shelf","config":{"place":"attic","shelf":"2"},"hash":0}})");
+  const std::string block = "shelf\" {\n shelf = \"2\"";
+  ASSERT_FALSE(loop.run(backends.open(files, root(block), {})).diagnostics.has_errors());
+  EXPECT_EQ(backends.state_name(backends.chosen(files, root(block)).value, "default"), "attic/default");
+  EXPECT_THAT(refusal("shelf\" {"), HasSubstr("configuration block has changed"));
+}
+
+TEST_F(BackendsTest, ARecordOfWhatTerraceLacksIsAnError) {
+  files.put(".terraform/terraform.tfstate", R"({"backend":{"type":"gcs","config":{},"hash":1}})");
+  EXPECT_THAT(refusal(""), HasSubstr("records the backend \"gcs\""));
+  files.put(".terraform/terraform.tfstate", R"({"backend":{"type":"shelf","config":{"place":"a","key":"b"}}})");
+  EXPECT_THAT(refusal("shelf\" {"), HasSubstr("records the argument \"key\""));
+}
+
+TEST_F(BackendsTest, AJournalThatIsStillInAFileAsksForInit) {
+  files.put("terraform.tfstate.journal", "{}");
+  for (const char* block : {"shelf\" {\n place = \"attic\"", "local\" {\n path = \"other\""})
+    EXPECT_THAT(refusal(block), HasSubstr("There is a state in terraform.tfstate.journal"));
+}
+
 TEST_F(BackendsTest, AStateThatIsStillInAFileAsksForInit) {
   files.put("terraform.tfstate", "{}");
   EXPECT_THAT(refusal("shelf\" {\n place = \"attic\""), HasSubstr("There is a state in terraform.tfstate"));
@@ -90,8 +121,7 @@ TEST_F(BackendsTest, FilesThatWereSomewhereElseAskForInit) {
   EXPECT_THAT(refusal(two), HasSubstr("configuration block has changed"));
   EXPECT_THAT(refusal(""), HasSubstr("Unsetting the previously set backend \"local\""));
   EXPECT_THAT(refusal("shelf\" {\n place = \"attic\""), HasSubstr("changed from \"local\" to \"shelf\""));
-  // An argument that only `init` was given stays.
-  EXPECT_EQ(backends.state_name(backends.chosen(files, root("local\" {")).value, "default"), "one.tfstate");
+  EXPECT_THAT(refusal("local\" {"), HasSubstr("configuration block has changed"));
   ASSERT_TRUE(backends.record(files, BackendChoice{}).ok());
   EXPECT_EQ(refusal(""), "");
 }

@@ -106,14 +106,14 @@ class StatesMover {
     stack.files = std::make_unique<apply::DirectoryView>(context_.files, found.directory);
     Checked<state::BackendChoice> now = backends_.configured(*stack.files, *found.configuration->root);
     Checked<state::BackendChoice> desired = desired_choice(found);
-    Checked<std::optional<state::BackendChoice>> record = backends_.recorded(*stack.files);
+    Checked<std::optional<state::RecordedBackend>> record = backends_.recorded(*stack.files);
     Diagnostics diagnostics = std::move(now.diagnostics);
     diagnostics.append(std::move(desired.diagnostics));
     diagnostics.append(std::move(record.diagnostics));
     if (diagnostics.has_errors()) return diagnostics;
     stack.desired = std::move(desired.value);
     const bool to_files = stack.desired.type == "local";
-    stack.is_recorded = record.value ? *record.value == stack.desired : to_files;
+    stack.is_recorded = record.value ? record.value->choice == stack.desired : to_files;
     // The source is the recorded backend. A directory that was never initialized uses its configured backend.
     // Otherwise, local state files may be left from before.
     std::optional<state::BackendChoice> from;
@@ -121,8 +121,8 @@ class StatesMover {
       return backends_.state_name(choice, state::kDefaultWorkspace) !=
              backends_.state_name(stack.desired, state::kDefaultWorkspace);
     };
-    if (record.value && is_elsewhere(*record.value))
-      from = std::move(record.value);
+    if (record.value && is_elsewhere(record.value->choice))
+      from = std::move(record.value->choice);
     else if (!record.value && is_elsewhere(now.value))
       from = std::move(now.value);
     else if (!to_files)
