@@ -1,9 +1,7 @@
 // terrace: provisions and operates clusters on AWS. This file makes the effects and hands them to the command line.
 #include <locale.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <cstring>
 #include <exception>
@@ -12,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/process_setup.h"
 #include "base/umask.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
@@ -42,13 +41,7 @@ namespace {
 int main(int argc, char** argv) {
   using namespace terrace;
   std::set_terminate(end);
-  const rlimit no_core{0, 0};  // it would hold secrets
-  setrlimit(RLIMIT_CORE, &no_core);
-  constexpr rlim_t kStack = 100 << 20;  // for the longest chain of references that a configuration may have
-  if (rlimit stack{}; getrlimit(RLIMIT_STACK, &stack) == 0 && stack.rlim_cur < kStack) {
-    stack.rlim_cur = std::min(kStack, stack.rlim_max);
-    setrlimit(RLIMIT_STACK, &stack);
-  }
+  set_up_process();
   std::map<std::string, std::string> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     if (const char* equals = std::strchr(*variable, '='))

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process_setup.h"
 #include "base/text.h"
 
 namespace terrace {
@@ -87,6 +88,7 @@ int exec_child(const SpawnOptions& options, const ExecArguments& exec, pid_t par
       !redirect_stream(options.errors, STDERR_FILENO))
     return errno;
   reset_child_signals(options);
+  prepare_for_exec();
   bool denied = false;
   for (const std::string& path : exec.candidates) {
     (options.shell_fallback ? ::execvpe : ::execve)(path.c_str(), exec.argv.data(), exec.envp.data());

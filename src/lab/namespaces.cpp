@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/descriptor.h"
+#include "base/process_setup.h"
 #include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
@@ -77,6 +78,7 @@ void default_signals() {
   if (::chdir(contained.directory.c_str()) != 0) give_up(report, "entering its directory");
   std::vector<char*> arguments = pointers(contained.arguments);
   std::vector<char*> environment = pointers(contained.environment);
+  prepare_for_exec();
   ::execvpe(arguments[0], arguments.data(), environment.data());
   give_up(report, "running its program");
 }
@@ -150,6 +152,7 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
       std::vector<char*> words = pointers(arguments);
       std::vector<char*> variables = pointers(environment);
+      prepare_for_exec();
       ::execvpe(words[0], words.data(), variables.data());
       fail(arguments[0]);
     }

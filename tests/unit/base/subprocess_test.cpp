@@ -40,6 +40,12 @@ std::string spawned_output(SpawnOptions options) {
   return read_until_closed(pipe.reader);
 }
 
+TEST(Subprocess, InheritsOnlyTheStandardStreams) {
+  const Descriptor leaked(::fcntl(STDERR_FILENO, F_DUPFD, 40));
+  ASSERT_TRUE(leaked.valid());
+  EXPECT_EQ(spawned_output(shell_options("ls /proc/$$/fd; true")), "0\n1\n2\n");
+}
+
 TEST(Subprocess, ReportsAFailureIfSigchldWasIgnored) {
   ::signal(SIGCHLD, SIG_IGN);
   EXPECT_EQ(Subprocess::spawn(shell_options("exit 3"))->wait().code, 3);

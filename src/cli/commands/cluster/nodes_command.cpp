@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/process_setup.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -165,6 +166,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
   context.terminal.set_footer("");
+  prepare_for_exec();
   execvp(argv[0], argv.data());
   return context.fail("Cannot run ssh", fmt::format("{}. Install an SSH client, or connect with another one to {}@{}.",
                                                     std::strerror(errno), user, address));
