@@ -72,7 +72,7 @@ class RemoteRun {
     const bool has_content = config_.attribute("content").has_content();
     if (source.empty() == !has_content) co_return Failure{std::string("exactly one of source and content must be set")};
     if (has_content) {
-      const Result<std::string, std::string> kept = ssh_.keep("content", text_of(config_, "content"));
+      const Result<std::string, std::string> kept = ssh_.keep(text_of(config_, "content"), 0644);
       if (!kept) co_return Failure{kept.error()};
       source = *kept;
     } else {

@@ -1,17 +1,18 @@
 #include "apply/ssh.h"
 
-#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cctype>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 
 #include <fmt/format.h>
 
 #include "base/duration.h"
-#include "base/file_system.h"
 #include "base/shell.h"
 #include "lang/members.h"
 
@@ -21,33 +22,38 @@ namespace {
 
 using lang::Value;
 
-int64_t port(const Value& object, const char* name) {
-  const int64_t number = number_of(object, name, 0);
-  return number == 0 ? 22 : number;
+// Hosts and users reach ssh's options and a shell. Letters, digits and non-ASCII text mean nothing to either.
+bool is_plain(std::string_view name, std::string_view punctuation) {
+  return !name.starts_with('-') && std::all_of(name.begin(), name.end(), [punctuation](char c) {
+    const auto byte = static_cast<unsigned char>(c);
+    return byte >= 0x80 || std::isalnum(byte) != 0 || punctuation.find(c) != std::string_view::npos;
+  });
+}
+
+// An IPv6 address may be written in brackets.
+std::string host_in(const Value& connection, const char* name) {
+  const std::string host = text_of(connection, name);
+  return host.size() > 2 && host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
 }
 
 }  // namespace
 
 Result<SshConnection, std::string> read_connection(const Value& value) {
   SshConnection connection;
-  connection.machine = {text_of(value, "host"),
-                        text_of(value, "user"),
-                        text_of(value, "password"),
-                        text_of(value, "private_key"),
-                        text_of(value, "certificate"),
-                        text_of(value, "host_key"),
-                        port(value, "port")};
-  connection.bastion = {text_of(value, "bastion_host"),
-                        text_of(value, "bastion_user"),
-                        text_of(value, "bastion_password"),
-                        text_of(value, "bastion_private_key"),
-                        text_of(value, "bastion_certificate"),
-                        text_of(value, "bastion_host_key"),
-                        port(value, "bastion_port")};
+  connection.machine = {host_in(value, "host"),        text_of(value, "user"),        text_of(value, "password"),
+                        text_of(value, "private_key"), text_of(value, "certificate"), text_of(value, "host_key"),
+                        number_of(value, "port")};
+  connection.bastion = {host_in(value, "bastion_host"),        text_of(value, "bastion_user"),
+                        text_of(value, "bastion_password"),    text_of(value, "bastion_private_key"),
+                        text_of(value, "bastion_certificate"), text_of(value, "bastion_host_key"),
+                        number_of(value, "bastion_port")};
   SshTarget& machine = connection.machine;
   SshTarget& bastion = connection.bastion;
   if (machine.user.empty()) machine.user = "root";
-  // As in Terraform, the bastion's user and keys default to the machine's.
+  if (machine.port == 0) machine.port = 22;
+  // As in Terraform, the bastion's port, user and credentials default to the machine's.
+  if (bastion.port == 0) bastion.port = machine.port;
+  if (bastion.private_key.empty() && bastion.certificate.empty()) bastion.certificate = machine.certificate;
   if (bastion.user.empty()) bastion.user = machine.user;
   if (bastion.password.empty()) bastion.password = machine.password;
   if (bastion.private_key.empty()) bastion.private_key = machine.private_key;
@@ -56,9 +62,11 @@ Result<SshConnection, std::string> read_connection(const Value& value) {
     return Failure{"connections of type \"" + type + "\" are not supported, only ssh"};
   if (!text_of(value, "proxy_host").empty()) return Failure{std::string("proxy_host is not supported")};
   if (machine.host.empty()) return Failure{std::string("the connection block has no host")};
-  for (const std::string& name : {machine.host, machine.user, bastion.host, bastion.user}) {
-    if (name.starts_with('-') || name.find_first_of(" \t\r\n") != std::string::npos)
-      return Failure{"\"" + name + "\" is not a valid host or user"};
+  for (const SshTarget* target : {&machine, &bastion}) {
+    if (!is_plain(target->host, "._-:%")) return Failure{"\"" + target->host + "\" is not a valid host"};
+    if (!is_plain(target->user, "._-:%@+=,/$\\")) return Failure{"\"" + target->user + "\" is not a valid user"};
+    if (target->port < 1 || target->port > UINT16_MAX)
+      return Failure{fmt::format("{} is not a valid port", target->port)};
   }
   const Value& agent = value.attribute("agent");
   connection.agent = !agent.has_content() || agent.as_bool();
@@ -73,32 +81,21 @@ Result<SshConnection, std::string> read_connection(const Value& value) {
 
 Ssh::Ssh(Processes& processes, SshConnection connection) : processes_(processes), connection_(std::move(connection)) {}
 
-Ssh::~Ssh() {
-  std::error_code ignored;
-  if (!folder_.empty()) std::filesystem::remove_all(folder_, ignored);
-}
-
-Result<std::string, std::string> Ssh::keep(const std::string& name, const std::string& content) {
-  if (folder_.empty()) {
-    std::string made = (std::filesystem::temp_directory_path() / "terrace-ssh-XXXXXX").string();
-    if (mkdtemp(made.data()) == nullptr) return Failure{made + ": " + std::strerror(errno)};
-    folder_ = made;
+Result<std::string, std::string> Ssh::keep(std::string_view content, mode_t mode) {
+  const auto failure = [](const std::string& why) { return Failure{"a temporary file can't be created: " + why}; };
+  Descriptor file(::memfd_create("terrace-ssh", MFD_CLOEXEC));
+  if (!file.valid() || ::fchmod(file.get(), mode) != 0) return failure(std::strerror(errno));
+  while (!content.empty()) {
+    const ssize_t written = ::write(file.get(), content.data(), content.size());
+    if (written < 0) return failure(std::strerror(errno));
+    content.remove_prefix(static_cast<std::size_t>(written));
   }
-  const std::string path = join_path(folder_, name);
-  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
-  if (file < 0) return Failure{path + ": " + std::strerror(errno)};
-  std::string_view rest = content;
-  while (!rest.empty()) {
-    const ssize_t written = write(file, rest.data(), rest.size());
-    if (written < 0) {
-      const std::string why = std::strerror(errno);
-      close(file);
-      return Failure{path + ": " + why};
-    }
-    rest.remove_prefix(static_cast<std::size_t>(written));
-  }
-  close(file);
-  return path;
+  // ssh closes the descriptors that it inherits, so it opens this process's. Only this user can do that.
+  std::error_code error;
+  const std::string process = std::filesystem::canonical("/proc/self", error);
+  if (error) return failure("/proc/self: " + error.message());
+  files_.push_back(std::move(file));
+  return fmt::format("{}/fd/{}", process, files_.back().get());
 }
 
 Result<std::vector<std::string>, std::string> Ssh::options_of(const SshTarget& target, const std::string& name) {
@@ -108,10 +105,10 @@ Result<std::vector<std::string>, std::string> Ssh::options_of(const SshTarget& t
     options.push_back(option);
   };
   // These files grant access to the machine.
-  const auto file = [&](const char* kind, std::string content, const char* option) -> Status<std::string> {
+  const auto file = [&](std::string content, const char* option) -> Status<std::string> {
     if (content.empty()) return {};
     if (!content.ends_with('\n')) content += '\n';
-    const Result<std::string, std::string> path = keep(name + "-" + kind, content);
+    const Result<std::string, std::string> path = keep(content, 0600);
     if (!path) return Failure{path.error()};
     add(option + *path);
     return {};
@@ -129,10 +126,10 @@ Result<std::vector<std::string>, std::string> Ssh::options_of(const SshTarget& t
   } else {
     add("StrictHostKeyChecking=yes");
     add("HostKeyAlias=" + name);
-    done = file("known-hosts", name + " " + target.host_key, "UserKnownHostsFile=");
+    done = file(name + " " + target.host_key, "UserKnownHostsFile=");
   }
-  if (done.ok()) done = file("key", target.private_key, "IdentityFile=");
-  if (done.ok()) done = file("certificate", target.certificate, "CertificateFile=");
+  if (done.ok()) done = file(target.private_key, "IdentityFile=");
+  if (done.ok()) done = file(target.certificate, "CertificateFile=");
   if (!done.ok()) return Failure{done.error()};
   if (!target.private_key.empty()) add("IdentitiesOnly=yes");
   if (!connection_.agent || !target.private_key.empty()) add("IdentityAgent=none");
@@ -140,25 +137,42 @@ Result<std::vector<std::string>, std::string> Ssh::options_of(const SshTarget& t
   return options;
 }
 
+// ssh gets a password from a program, never from the terminal.
+Result<std::string, std::string> Ssh::askpass_of(const SshTarget& target) {
+  const Result<std::string, std::string> password = keep(target.password + "\n", 0600);
+  return password ? keep("#!/bin/sh\nexec cat " + shell_word(*password) + "\n", 0700) : password;
+}
+
+// The connection to the bastion has an askpass of its own, so that neither host gets the other's password.
+Result<std::string, std::string> Ssh::proxy_command() {
+  const Result<std::vector<std::string>, std::string> options = options_of(connection_.bastion, "bastion");
+  if (!options) return Failure{options.error()};
+  const Result<std::string, std::string> askpass = askpass_of(connection_.bastion);
+  if (!askpass) return askpass;
+  std::string command = "env SSH_ASKPASS_REQUIRE=force SSH_ASKPASS=" + shell_word(*askpass) + " ssh";
+  for (const std::string& each : *options) command += " " + shell_word(each);
+  const std::string machine = fmt::format("[{}]:{}", connection_.machine.host, connection_.machine.port);
+  command += " -W " + shell_word(machine) + " -- " + shell_word(connection_.bastion.host);
+  std::string escaped;  // ssh expands %h and others in the command
+  for (const char c : command) escaped.append(c == '%' ? 2 : 1, c);
+  return escaped;
+}
+
 Status<std::string> Ssh::prepare() {
   if (!common_.arguments.empty()) return {};
   Result<std::vector<std::string>, std::string> options = options_of(connection_.machine, "machine");
   if (!options) return Failure{options.error()};
   if (!connection_.bastion.host.empty()) {
-    const Result<std::vector<std::string>, std::string> bastion = options_of(connection_.bastion, "bastion");
-    if (!bastion) return Failure{bastion.error()};
-    std::string command = "ProxyCommand=ssh";
-    for (const std::string& each : *bastion) command += " " + shell_word(each);
-    options->push_back("-o");
-    options->push_back(command + " -W '[%h]:%p' -- " + shell_word(connection_.bastion.host));
+    const Result<std::string, std::string> command = proxy_command();
+    if (!command) return Failure{command.error()};
+    options->insert(options->end(), {"-o", "ProxyCommand=" + *command});
+    common_.environment.emplace_back("SHELL", "/bin/sh");  // ssh runs the command with it
   }
-  // ssh gets the password from a program, never from the terminal.
   if (!connection_.machine.password.empty()) {
-    const Result<std::string, std::string> kept = keep("password", connection_.machine.password + "\n");
-    if (!kept) return Failure{kept.error()};
-    const Result<std::string, std::string> askpass = keep("ask", "#!/bin/sh\nexec cat " + shell_word(*kept) + "\n");
+    const Result<std::string, std::string> askpass = askpass_of(connection_.machine);
     if (!askpass) return Failure{askpass.error()};
-    common_.environment = {{"SSH_ASKPASS", *askpass}, {"SSH_ASKPASS_REQUIRE", "force"}};
+    common_.environment.emplace_back("SSH_ASKPASS", *askpass);
+    common_.environment.emplace_back("SSH_ASKPASS_REQUIRE", "force");
   }
   common_.arguments = *std::move(options);
   return {};

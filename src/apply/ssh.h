@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "base/loop.h"
 #include "base/processes.h"
 #include "base/result.h"
@@ -33,7 +34,6 @@ Result<SshConnection, std::string> read_connection(const lang::Value& value);
 class Ssh {
  public:
   Ssh(Processes& processes, SshConnection connection);
-  ~Ssh();
   Ssh(const Ssh&) = delete;
   Ssh& operator=(const Ssh&) = delete;
 
@@ -42,8 +42,8 @@ class Ssh {
   Task<Status<std::string>> run(std::string command, std::string input, std::function<void(std::string_view)> output);
   // Copies a local file or directory to the machine.
   Task<Status<std::string>> copy(std::string from, const std::string& to, std::function<void(std::string_view)> output);
-  // Writes a temporary local file that lives as long as this object, and returns its path.
-  Result<std::string, std::string> keep(const std::string& name, const std::string& content);
+  // Creates a file in memory and returns its path. It lives as long as this object, so a killed run leaves no secret.
+  Result<std::string, std::string> keep(std::string_view content, mode_t mode);
 
  private:
   Status<std::string> prepare();
@@ -51,11 +51,14 @@ class Ssh {
   Task<Status<std::string>> start(std::vector<std::string> program, std::vector<std::string> rest, std::string input,
                                   std::function<void(std::string_view)> output);
   Result<std::vector<std::string>, std::string> options_of(const SshTarget& target, const std::string& name);
+  // Returns the path of a program that prints the target's password.
+  Result<std::string, std::string> askpass_of(const SshTarget& target);
+  Result<std::string, std::string> proxy_command();
 
   Processes& processes_;
   SshConnection connection_;
-  std::string folder_;  // holds keys and passwords; only this user can read it
-  Command common_;      // the options common to ssh and scp, set by prepare()
+  std::vector<Descriptor> files_;  // of keep()
+  Command common_;                 // the options common to ssh and scp, set by prepare()
 };
 
 }  // namespace terrace::apply

@@ -1,6 +1,7 @@
 """The provisioners file and remote-exec, against an SSH server that this test starts."""
 
 import asyncio
+import http.server
 import os
 import pathlib
 import subprocess
@@ -35,6 +36,7 @@ class Machine(asyncssh.SSHServer):
     """Accepts the user `core` with the test's key or password, and forwards connections like a bastion."""
 
     passed_on = []
+    logins = []
 
     def begin_auth(self, username):
         self.username = username
@@ -44,11 +46,23 @@ class Machine(asyncssh.SSHServer):
         return True
 
     def validate_password(self, username, password):
-        return (username, password) == ("core", "open sesame")
+        Machine.logins.append((username, password))
+        return (username, password) in (("core", "open sesame"), ("%h", "of the bastion"))
 
     def connection_requested(self, host, port, *_):
         Machine.passed_on.append((host, port))
         return True
+
+
+class KeptAlive(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
 
 
 class ProvisionersTest(unittest.TestCase):
@@ -153,6 +167,7 @@ resource "terraform_data" "machine" {{
         self.assertIn("(remote-exec): Connected!", shown)
         self.assertIn("(remote-exec): it's 127.0.0.1", shown)
         self.assertEqual((self.there / "note").read_text(), "it's 127.0.0.1\n")
+        self.assertEqual((self.there / "note").stat().st_mode, (self.directory / "main.tf").stat().st_mode & ~0o022)
         self.assertEqual((self.there / "conf/inner/a b.txt").read_text(), "x")
         self.assertEqual((self.there / "inner/a b.txt").read_text(), "x")
         self.terrace("destroy", "-auto-approve")
@@ -181,6 +196,40 @@ resource "terraform_data" "machine" {{
         self.assertTrue((self.there / "done").exists())
         self.assertIn(("127.0.0.1", self.port), Machine.passed_on)
 
+    def test_each_host_gets_its_own_password(self):
+        Machine.logins.clear()
+        self.configure(
+            f'  provisioner "remote-exec" {{\n    inline = ["ls -A {self.directory}/tmp >{self.there}/files"]\n  }}\n',
+            'password = "open sesame"\nbastion_host = "127.0.0.1"\n'
+            'bastion_user = "%h"\nbastion_password = "of the bastion"',
+        )
+        self.terrace("apply", "-auto-approve")
+        self.assertEqual(set(Machine.logins), {("core", "open sesame"), ("%h", "of the bastion")})
+        self.assertEqual((self.there / "files").read_text(), "", "a killed run would leave these")
+
+    def test_a_command_inherits_no_descriptor_limit_or_signal_setting(self):
+        report = "ls /proc/$$/fd; ulimit -a; grep -E '^(Sig(Blk|Ign)|Umask)' /proc/self/status"
+        (self.directory / "report").write_text(report)
+        # The request leaves a connection open.
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), KeptAlive)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        (self.directory / "main.tf").write_text(f"""
+data "http" "a" {{
+  url = "http://127.0.0.1:{server.server_port}/"
+}}
+resource "terraform_data" "a" {{
+  input = data.http.a.status_code
+  provisioner "local-exec" {{
+    command = "sh report >seen"
+  }}
+}}
+""")
+        self.terrace("apply", "-auto-approve")
+        expected = subprocess.check_output(["sh", "report"], cwd=self.directory, text=True)
+        self.assertEqual((self.directory / "seen").read_text(), expected)
+
     def test_what_goes_wrong(self):
         for provisioner, login, words in [
             ('inline = ["echo before; exit 7"]', None, "Process exited with status 7|exit status 7"),
@@ -192,6 +241,8 @@ resource "terraform_data" "machine" {{
                 "timeout - last error",
             ),
             ('inline = ["true"]', 'type = "winrm"', "only ssh"),
+            ('inline = ["true"]', "bastion_host = \"a'b\"", "not a valid host"),
+            ('inline = ["true"]', 'bastion_user = "a;b"', "not a valid user"),
         ]:
             with self.subTest(words):
                 self.configure(
