@@ -23,6 +23,8 @@ const char* reason_of(int status) {
       return "Bad Request";
     case 401:
       return "Unauthorized";
+    case 403:
+      return "Forbidden";
     case 404:
       return "Not Found";
     case 405:
@@ -128,9 +130,10 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
   } catch (const std::exception& error) {
     page.body = fmt::format("unexpected fault: {}\n", error.what());
   }
-  const std::string answer =
-      fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-                  page.status, reason_of(page.status), page.type, page.body.size(), page.body);
+  const std::string answer = fmt::format(
+      "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n"
+      "Connection: close\r\n\r\n{}",
+      page.status, reason_of(page.status), page.type, page.body.size(), page.body);
   const Status<std::string> written = co_await stream->write(answer, kPatience);
   if (written.ok()) stream->finish();
 }

@@ -127,9 +127,14 @@ class PagesTest(unittest.TestCase):
                 urllib.request.urlopen(other)
             self.assertEqual(refused.exception.code, 404)
             refused.exception.close()
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            urllib.request.urlopen(urllib.request.Request(address, headers={"Host": "localhost.example.com"}))
+        self.assertEqual(refused.exception.code, 403)
+        refused.exception.close()
 
         def shown():
             with urllib.request.urlopen(address) as answer:
+                self.assertEqual(answer.headers["Cache-Control"], "no-store")
                 return answer.read().decode()
 
         until("the page shows the stacks", lambda: "never created" in shown())

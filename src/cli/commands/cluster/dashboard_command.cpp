@@ -1,5 +1,6 @@
 // terrace dashboard: serves the cluster's status to a browser on this machine, as a page that updates itself.
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
@@ -20,6 +21,14 @@ constexpr int kPortAttempts = 20;
 constexpr Duration kPollInterval = std::chrono::seconds(30);
 constexpr Duration kMaxVerdictAge = std::chrono::minutes(2);  // an older verdict is not shown as current
 constexpr Duration kTick = std::chrono::milliseconds(250);
+
+// A web page can make its own host name resolve to 127.0.0.1. Any port is accepted, because SSH may forward another
+// one.
+bool is_for_this_machine(const node::PageRequest& request) {
+  const auto host = request.headers.find("host");
+  return host != request.headers.end() &&
+         RE2::FullMatch(host->second, R"((?i)(127\.0\.0\.1|localhost|\[::1\])(:\d+)?)");
+}
 
 class Dashboard {
  public:
@@ -63,6 +72,7 @@ class Dashboard {
   }
 
   node::Page respond(const node::PageRequest& request) {
+    if (!is_for_this_machine(request)) return {403, "text/plain", "Use the address that terrace printed.\n"};
     if (request.path != path_) return {404, "text/plain", "Not found. Use the address that terrace printed.\n"};
     if (request.method != "GET") return {405, "text/plain", "Only GET works here.\n"};
     is_requested_ = true;
