@@ -99,7 +99,8 @@ class PlanCheck {
 void compare(const Value& planned, const Value& made, const Path& path, std::vector<std::string>& wrong) {
   if (!planned.is_known() || planned.identical(made)) return;
   const TypeKind kind = planned.type().kind();
-  const bool has_both = planned.has_content() && made.has_content() && !planned.type().is_primitive();
+  const bool has_both =
+      planned.has_content() && made.has_content() && !planned.type().is_primitive() && made.type().kind() == kind;
   const bool is_set = kind == TypeKind::kSet;
   // A set with unknown elements may come out smaller.
   if (has_both && is_set && !planned.is_wholly_known() && made.length() <= planned.length()) return;
@@ -111,7 +112,8 @@ void compare(const Value& planned, const Value& made, const Path& path, std::vec
     PathStep step = PathStep::index(Value::number(static_cast<int64_t>(i)));
     if (kind == TypeKind::kObject) step = PathStep::attribute(planned.type().attributes()[i].name);
     if (kind == TypeKind::kMap) step = PathStep::index(Value::string(planned.keys()[i]));
-    if (kind == TypeKind::kMap && planned.keys()[i] != made.keys()[i]) {
+    if ((kind == TypeKind::kMap && planned.keys()[i] != made.keys()[i]) ||
+        (kind == TypeKind::kObject && step.name != made.type().attributes()[i].name)) {
       wrong.push_back(location(path) + ": the new keys are not the planned ones");
       return;
     }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include "base/encoding.h"
 #include "plugins/wire.h"
 
 namespace terrace::plugins {
@@ -40,7 +43,7 @@ Path read_path(std::string_view message) {
     if (steps.field() != 1) continue;
     MessageReader step(steps.bytes());
     while (step.next()) {
-      if (step.field() == 1) path.push_back(PathStep::attribute(step.text()));
+      if (step.field() == 1) path.push_back(PathStep::attribute(to_utf8(step.text())));
       if (step.field() == 2) path.push_back(PathStep::index(Value::string(step.text())));
       if (step.field() == 3) path.push_back(PathStep::index(Value::number(static_cast<int64_t>(step.number()))));
     }
@@ -54,10 +57,11 @@ Diagnostic read_diagnostic(std::string_view message) {
   MessageReader fields(message);
   while (fields.next()) {
     if (fields.field() == 1 && fields.number() == 2) diagnostic.severity = Severity::kWarning;
-    if (fields.field() == 2) diagnostic.summary = fields.text();
-    if (fields.field() == 3) diagnostic.detail = fields.text();
+    if (fields.field() == 2) diagnostic.summary = to_utf8(fields.text());
+    if (fields.field() == 3) diagnostic.detail = to_utf8(fields.text());
     if (fields.field() == 4) path = read_path(fields.bytes());
   }
+  if (diagnostic.summary.empty()) diagnostic.summary = "The provider reported a problem";
   if (path.empty()) return diagnostic;
   const std::string location = lang::path_text(path).substr(1);
   if (diagnostic.detail.find(path[0].name) == std::string::npos &&
@@ -72,6 +76,15 @@ Diagnostics read_diagnostics(std::string_view response, int field) {
   while (fields.next()) {
     if (fields.field() == field) diagnostics.add(read_diagnostic(fields.bytes()));
   }
+  return diagnostics;
+}
+
+Diagnostics invalid_response(const std::string& provider, const std::string& what) {
+  Diagnostics diagnostics;
+  diagnostics.error(
+      "Invalid response from a provider",
+      fmt::format("Provider {} sent {}. This is a bug in the provider. Report it to the provider's developers.",
+                  provider, what));
   return diagnostics;
 }
 

@@ -18,6 +18,9 @@ Diagnostic read_diagnostic(std::string_view message);
 // Decodes every diagnostic in `field` of a response.
 Diagnostics read_diagnostics(std::string_view response, int field);
 
+// Returns the error for a provider that sent `what`.
+Diagnostics invalid_response(const std::string& provider, const std::string& what);
+
 // Redacts the sensitive parts of `value` from the diagnostics, because a provider may quote its input.
 void hide_secrets(Diagnostics& diagnostics, const lang::Value& value);
 

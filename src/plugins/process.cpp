@@ -18,6 +18,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "pki/certificate.h"
+#include "plugins/diagnostics.h"
 #include "plugins/package.h"
 #include "plugins/wire.h"
 
@@ -276,7 +277,10 @@ std::string Process::path_of(std::string_view method) const {
 Response Process::response_of(Call& call, std::string_view method) {
   Response response;
   response.sent = call.sent;
-  if (call.status == 0) {
+  if (call.status == 0 && !is_well_formed(call.response)) {
+    response.diagnostics =
+        invalid_response(shown_source(program_.source), fmt::format("a malformed response to {}", method));
+  } else if (call.status == 0) {
     // The connection stays open. Removing the socket now leaves no file behind if terrace is killed.
     if (!folder_.empty() && !certificate_.empty()) remove_socket();
     response.received = true;

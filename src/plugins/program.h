@@ -12,9 +12,10 @@ namespace terrace::plugins {
 class PluginHost;
 
 struct PluginProgram {
-  std::string source;   // "registry.terraform.io/hashicorp/aws"
-  std::string version;  // "6.46.0"; empty for a dev override
-  std::string path;     // the executable
+  std::string source;         // "registry.terraform.io/hashicorp/aws"
+  std::string version;        // "6.46.0"; empty for a dev override
+  std::string path;           // the executable
+  std::string checksum = {};  // of its package, as in the lock file; empty for a dev override
 };
 
 // Starts the plugins whose schemas are not cached, concurrently, and fetches the schemas. Returns an error for each

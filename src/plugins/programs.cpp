@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/encoding.h"
 #include "plugins/schemas.h"
 #include "plugins/wire.h"
 
@@ -11,8 +12,10 @@ namespace terrace::plugins {
 
 namespace {
 
-// The start of a cache file. The protocol's version follows.
-constexpr std::string_view kCacheHeader = "terrace provider schema 2, protocol ";
+// Returns the first line of a cache file. The checksum shows that the rest is what was checked and stored.
+std::string cache_header(int protocol, std::string_view response) {
+  return fmt::format("terrace provider schema 3, protocol {}, {}\n", protocol, hex_encode(crc32(response)));
+}
 
 }  // namespace
 
@@ -40,7 +43,8 @@ std::string Programs::cache_file(const PluginProgram& program) {
   if (services_.settings.cache.empty() || program.version.empty()) return "";
   const Result<FileInfo, FileError> info = services_.files.info(program.path);
   if (!info.ok()) return "";
-  std::string name = fmt::format("{}_{}_{:x}_{:x}", program.source, program.version, info->size, info->modified_ns);
+  std::string name = fmt::format("{}_{}_{:x}_{:x}_{}", program.source, program.version, info->size, info->modified_ns,
+                                 program.checksum);
   std::replace(name.begin(), name.end(), '/', '_');
   return join_path(services_.settings.cache, name);
 }
@@ -48,13 +52,13 @@ std::string Programs::cache_file(const PluginProgram& program) {
 std::shared_ptr<const Schemas> Programs::cached(const PluginProgram& program) {
   const std::string path = cache_file(program);
   if (path.empty()) return nullptr;
-  const Result<std::string, FileError> text = services_.files.read(path);
-  if (!text.ok() || !text->starts_with(kCacheHeader) || text->size() < kCacheHeader.size() + 2) return nullptr;
-  const int protocol = (*text)[kCacheHeader.size()] - '0';
-  Checked<schema::ProviderSchema> read =
-      read_schemas(std::string_view(*text).substr(kCacheHeader.size() + 2), protocol);
-  if (read.diagnostics.has_errors()) return nullptr;
-  return std::make_shared<const Schemas>(Schemas{std::move(read.value), {}});
+  Result<std::string, FileError> text = services_.files.read(path);
+  if (!text.ok()) return nullptr;
+  const std::string header = text->substr(0, text->find('\n') + 1);
+  text->erase(0, header.size());
+  const int protocol = header.find("protocol 5") == std::string::npos ? 6 : 5;
+  if (header != cache_header(protocol, *text)) return nullptr;
+  return std::make_shared<const Schemas>(Schemas{read_schemas_on_demand(*std::move(text), protocol), {}});
 }
 
 std::shared_ptr<Process> Programs::start(const PluginProgram& program, Diagnostics& diagnostics) {
@@ -87,8 +91,8 @@ std::shared_ptr<const Schemas> Programs::fetch_schemas(const PluginProgram& prog
     idle_[program.path].push_back(process);
     // The cache is only an optimization: without it the next run fetches the schemas again.
     if (!path.empty() && services_.files.make_directories(services_.settings.cache, 0700).ok())
-      (void)services_.files.write_atomic(
-          path, fmt::format("{}{}\n{}", kCacheHeader, process->protocol(), response.message), 0600);
+      (void)services_.files.write_atomic(path, cache_header(process->protocol(), response.message) + response.message,
+                                         0600);
   }
   return std::make_shared<const Schemas>(std::move(found));
 }

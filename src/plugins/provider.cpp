@@ -45,9 +45,36 @@ std::string known_by(const schema::Block& block, const Value& planned) {
 
 // Decodes the response to an open or a renew call.
 schema::Lease read_lease(const std::string& type, std::string_view reply, int private_field) {
+  constexpr int64_t kLatestRenewal = int64_t{1} << 33;  // later times overflow in nanoseconds, and mean never
   schema::Lease lease{type, std::string(find_field(reply, private_field)), std::nullopt};
-  if (const auto at = static_cast<int64_t>(find_number(find_field(reply, 2), 1)); at > 0) lease.renew_at_s = at;
+  if (const auto at = static_cast<int64_t>(find_number(find_field(reply, 2), 1)); at > 0 && at < kLatestRenewal)
+    lease.renew_at_s = at;
   return lease;
+}
+
+// What the object in a response may be. The object itself is never unknown.
+enum class Unknowns : uint8_t { kAllowed, kBecomeNull, kRefused };
+struct Expect {
+  bool may_be_null;
+  Unknowns unknowns;
+};
+constexpr Expect kChangedObject{false, Unknowns::kAllowed};  // planned or applied; the caller checks the unknowns
+constexpr Expect kDeletedObject{true, Unknowns::kAllowed};
+constexpr Expect kStoredObject{false, Unknowns::kBecomeNull};  // upgraded or moved
+constexpr Expect kFoundObject{true, Unknowns::kBecomeNull};    // read or imported
+constexpr Expect kResultObject{false, Unknowns::kRefused};     // of a data source or an ephemeral resource
+
+// Returns an empty string if the value is as expected.
+std::string unexpected_part(const Value& value, Expect expect) {
+  if (value.is_null() && !expect.may_be_null) return "no object and no error";
+  if (!value.is_known()) return "an unknown value in place of an object";
+  return expect.unknowns == Unknowns::kRefused && !value.is_wholly_known() ? "a result with unknown values" : "";
+}
+
+Value without_unknowns(const Value& value, const Type& type) {
+  if (value.is_wholly_known()) return value;
+  const Result<Value, std::string> stored = state::decode_value(state::encode_value(value, type), type);
+  return stored.ok() ? *stored : value;
 }
 
 class PluginProvider final : public schema::Provider {
@@ -109,7 +136,7 @@ class PluginProvider final : public schema::Provider {
                                     .str();
     Response reply = call_blocking("UpgradeResourceState", "UpgradeResourceState", request, 2);
     Checked<Value> result{Value(), std::move(reply.diagnostics)};
-    result.value = read_value(reply.message, 1, type_of(schema().resources, type), result.diagnostics);
+    result.value = read_value(reply.message, 1, type_of(schema().resources, type), kStoredObject, result.diagnostics);
     return result;
   }
 
@@ -125,7 +152,7 @@ class PluginProvider final : public schema::Provider {
     Response reply = co_await calling;
     schema::ReadResponse response;
     response.diagnostics = std::move(reply.diagnostics);
-    response.new_state = read_value(reply.message, 1, type, response.diagnostics);
+    response.new_state = read_value(reply.message, 1, type, kFoundObject, response.diagnostics);
     response.private_data = find_field(reply.message, 3);
     response.identity = read_identity(request.type, find_field(reply.message, 5));
     co_return response;
@@ -145,7 +172,8 @@ class PluginProvider final : public schema::Provider {
     Response reply = co_await calling;
     schema::PlanResponse response;
     response.diagnostics = std::move(reply.diagnostics);
-    response.planned = read_value(reply.message, 1, type, response.diagnostics);
+    const Expect expect = request.proposed.is_null() ? kDeletedObject : kChangedObject;
+    response.planned = read_value(reply.message, 1, type, expect, response.diagnostics);
     bool is_legacy = false;
     MessageReader fields(reply.message);
     while (fields.next()) {
@@ -181,12 +209,14 @@ class PluginProvider final : public schema::Provider {
     // Only a provider's own error means that it created nothing, and not even that after it was told to stop: it may
     // have dropped a request that its service then carried out.
     const bool is_refused = response.diagnostics.has_errors() && !process_->is_interrupted();
-    response.new_state = read_value(reply.message, 1, type, response.diagnostics);
+    const Expect expect = request.planned.is_null() ? kDeletedObject : kChangedObject;
+    response.new_state = read_value(reply.message, 1, type, expect, response.diagnostics);
     response.unsettled = request.prior.is_null() && !response.new_state.has_content() && !is_refused;
     response.private_data = find_field(reply.message, 2);
     response.identity = read_identity(request.type, find_field(reply.message, 5));
     const bool is_legacy = find_number(reply.message, 4) != 0;
-    if (!is_legacy && !response.diagnostics.has_errors())
+    // No provider may report a delete as done and return the object.
+    if ((!is_legacy || request.planned.is_null()) && !response.diagnostics.has_errors())
       response.diagnostics.append(check_applied(name(), request.planned, response.new_state));
     co_return response;
   }
@@ -219,7 +249,8 @@ class PluginProvider final : public schema::Provider {
     Response reply = co_await calling;
     schema::ReadResponse response;
     response.diagnostics = std::move(reply.diagnostics);
-    response.new_state = read_value(reply.message, 1, type_of(schema().resources, request.type), response.diagnostics);
+    response.new_state =
+        read_value(reply.message, 1, type_of(schema().resources, request.type), kStoredObject, response.diagnostics);
     response.private_data = find_field(reply.message, 3);
     response.identity = read_identity(request.type, find_field(reply.message, 4));
     co_return response;
@@ -238,7 +269,7 @@ class PluginProvider final : public schema::Provider {
     Response reply = co_await calling;
     schema::OpenResponse response;
     response.diagnostics = std::move(reply.diagnostics);
-    response.value = read_value(reply.message, 3, type, response.diagnostics);
+    response.value = read_value(reply.message, 3, type, kResultObject, response.diagnostics);
     response.lease = read_lease(request.type, reply.message, 4);
     co_return response;
   }
@@ -279,7 +310,7 @@ class PluginProvider final : public schema::Provider {
     Response reply = co_await calling;
     schema::DataResponse response;
     response.diagnostics = std::move(reply.diagnostics);
-    response.state = read_value(reply.message, 1, type, response.diagnostics);
+    response.state = read_value(reply.message, 1, type, kResultObject, response.diagnostics);
     co_return response;
   }
 
@@ -318,13 +349,14 @@ class PluginProvider final : public schema::Provider {
     return found == nullptr ? kNone : found->implied_type;
   }
 
-  Value read_value(std::string_view reply, int field, const Type& type, Diagnostics& diagnostics) const {
-    Result<Value, std::string> value = from_dynamic_value(find_field(reply, field), type);
-    if (value.ok()) return *std::move(value);
-    diagnostics.error("Invalid response from a provider",
-                      fmt::format("Provider {} sent a value that does not fit its own schema: {}. This is a bug in the "
-                                  "provider. Report it to the provider's developers.",
-                                  name(), value.error()));
+  // Returns null after an error.
+  Value read_value(std::string_view reply, int field, const Type& type, Expect expect, Diagnostics& diagnostics) const {
+    const Result<Value, std::string> value = from_dynamic_value(find_field(reply, field), type);
+    const std::string wrong =
+        value.ok() ? unexpected_part(*value, expect) : "a value that does not fit its own schema: " + value.error();
+    if (wrong.empty()) return expect.unknowns == Unknowns::kBecomeNull ? without_unknowns(*value, type) : *value;
+    // A provider that reports an error need not send a value.
+    if (!value.ok() || !diagnostics.has_errors()) diagnostics.append(invalid_response(name(), wrong));
     return Value::null(type);
   }
 
@@ -338,7 +370,13 @@ class PluginProvider final : public schema::Provider {
       if (fields.field() != 1) continue;
       schema::ImportedObject object;
       object.type = find_field(fields.bytes(), 1);
-      object.state = read_value(fields.bytes(), 2, type_of(schema().resources, object.type), response.diagnostics);
+      if (!schema().resources.contains(object.type)) {
+        response.diagnostics.append(invalid_response(name(), "an object of a type that it does not have"));
+        continue;
+      }
+      object.state =
+          read_value(fields.bytes(), 2, type_of(schema().resources, object.type), kFoundObject, response.diagnostics);
+      if (object.state.is_null()) continue;
       object.private_data = find_field(fields.bytes(), 3);
       object.identity = read_identity(object.type, find_field(fields.bytes(), 4));
       response.objects.push_back(std::move(object));

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/encoding.h"
+#include "diag/utf8.h"
 #include "plugins/diagnostics.h"
 #include "plugins/wire.h"
 #include "state/value_json.h"
@@ -46,6 +48,16 @@ Type collection_of(Nesting nesting, Type object) {
   return object;
 }
 
+constexpr int kMaxSchemaDepth = 100;
+
+int count_of(uint64_t number) {
+  return static_cast<int>(std::clamp<int64_t>(static_cast<int64_t>(number), 0, INT32_MAX));
+}
+
+bool is_valid_name(std::string_view name) {
+  return !name.empty() && find_bad_utf8(name) == std::string::npos;
+}
+
 template <typename T>
 void sort_by_name(std::vector<T>& items) {
   std::sort(items.begin(), items.end(), [](const T& a, const T& b) { return a.name < b.name; });
@@ -55,33 +67,33 @@ class SchemaReader {
  public:
   explicit SchemaReader(int protocol) : protocol_(protocol) {}
 
-  schema::TypeSchema type_schema(std::string_view message) {
-    int64_t version = 0;
-    Block content;
-    MessageReader fields(message);
+  // `identity` is the type's entry in the response to GetResourceIdentitySchemas, if it has one.
+  schema::TypeSchema type_schema(std::string_view message, std::string_view identity = {}) {
+    const auto version = static_cast<int64_t>(find_number(message, 1));
+    ok_ = ok_ && is_well_formed(message) && version >= 0;
+    schema::TypeSchema made(version, block(find_field(message, 2), 0));
+    MessageReader fields(identity);
     while (fields.next()) {
-      if (fields.field() == 1) version = static_cast<int64_t>(fields.number());
-      if (fields.field() == 2) content = block(fields.bytes());
+      if (fields.field() == 1) made.identity_version = static_cast<int64_t>(fields.number());
+      if (fields.field() != 2) continue;
+      Attribute& part = made.identity.attributes.emplace_back();
+      part.name = find_field(fields.bytes(), 1);
+      part.type = type(find_field(fields.bytes(), 2));
+      part.required = find_number(fields.bytes(), 3) != 0;
     }
-    ok_ = ok_ && !fields.failed();
-    return schema::TypeSchema(version, std::move(content));
+    ok_ = ok_ && made.identity_version >= 0;
+    finish(made.identity);
+    return made;
   }
 
-  // Decodes one entry of a map from names to schemas.
-  void add_type(std::string_view entry, schema::TypeSchemas& types) {
-    std::string name;
-    schema::TypeSchema schema;
-    MessageReader fields(entry);
-    while (fields.next()) {
-      if (fields.field() == 1) name = fields.text();
-      if (fields.field() == 2) schema = type_schema(fields.bytes());
-    }
-    ok_ = ok_ && !fields.failed();
-    types.add(name, std::move(schema));
+  // Checks a name that the provider chose.
+  std::string name(std::string_view text) {
+    ok_ = ok_ && is_valid_name(text);
+    return std::string(text);
   }
 
   void add_function(std::string_view entry, schema::ProviderSchema& into) {
-    schema::FunctionSchema& made = into.functions[std::string(find_field(entry, 1))];
+    schema::FunctionSchema& made = into.functions[name(find_field(entry, 1))];
     MessageReader fields(find_field(entry, 2));
     while (fields.next()) {
       if (fields.field() == 1) made.parameters.push_back(parameter(fields.bytes()));
@@ -90,80 +102,76 @@ class SchemaReader {
     }
   }
 
-  // Decodes a response to GetResourceIdentitySchemas.
-  void add_identities(std::string_view response, schema::ProviderSchema& into) {
-    MessageReader entries(response);
-    while (entries.next()) {
-      const std::string name(find_field(entries.bytes(), 1));
-      if (entries.field() != 1 || !into.resources.contains(name)) continue;
-      schema::TypeSchema known = into.resources.at(name);
-      MessageReader fields(find_field(entries.bytes(), 2));
-      while (fields.next()) {
-        if (fields.field() == 1) known.identity_version = static_cast<int64_t>(fields.number());
-        if (fields.field() != 2) continue;
-        Attribute& made = known.identity.attributes.emplace_back();
-        made.name = find_field(fields.bytes(), 1);
-        made.type = type(find_field(fields.bytes(), 2));
-        made.required = find_number(fields.bytes(), 3) != 0;
-      }
-      sort_by_name(known.identity.attributes);
-      into.resources.add(name, std::move(known));
-    }
-  }
-
   bool ok() const { return ok_; }
 
  private:
   schema::FunctionSchema::Parameter parameter(std::string_view message) {
-    return {std::string(find_field(message, 1)), type(find_field(message, 2)), find_number(message, 3) != 0,
+    return {to_utf8(std::string(find_field(message, 1))), type(find_field(message, 2)), find_number(message, 3) != 0,
             find_number(message, 4) != 0};
   }
 
-  Block block(std::string_view message) {
+  // Sorts the members, and checks that each has a name of its own.
+  void finish(Block& block) {
+    sort_by_name(block.attributes);
+    sort_by_name(block.blocks);
+    const auto has_own_names = [](const auto& members) {
+      const auto is_same = [](const auto& a, const auto& b) { return a.name == b.name; };
+      return std::adjacent_find(members.begin(), members.end(), is_same) == members.end() &&
+             std::all_of(members.begin(), members.end(), [](const auto& each) { return is_valid_name(each.name); });
+    };
+    ok_ = ok_ && has_own_names(block.attributes) && has_own_names(block.blocks);
+    for (const NestedBlock& nested : block.blocks) ok_ = ok_ && block.find_attribute(nested.name) == nullptr;
+  }
+
+  bool is_too_deep(int depth) {
+    ok_ = ok_ && depth <= kMaxSchemaDepth;
+    return depth > kMaxSchemaDepth;
+  }
+
+  Block block(std::string_view message, int depth) {
     Block made;
+    if (is_too_deep(depth)) return made;
     MessageReader fields(message);
     while (fields.next()) {
-      if (fields.field() == 2) made.attributes.push_back(attribute(fields.bytes()));
-      if (fields.field() == 3) made.blocks.push_back(nested_block(fields.bytes()));
+      if (fields.field() == 2) made.attributes.push_back(attribute(fields.bytes(), depth + 1));
+      if (fields.field() == 3) made.blocks.push_back(nested_block(fields.bytes(), depth + 1));
     }
     ok_ = ok_ && !fields.failed();
-    sort_by_name(made.attributes);
-    sort_by_name(made.blocks);
+    finish(made);
     return made;
   }
 
-  NestedBlock nested_block(std::string_view message) {
+  NestedBlock nested_block(std::string_view message, int depth) {
     NestedBlock made;
     MessageReader fields(message);
     while (fields.next()) {
       if (fields.field() == 1) made.name = fields.text();
-      if (fields.field() == 2) made.block = block(fields.bytes());
+      if (fields.field() == 2) made.block = block(fields.bytes(), depth);
       if (fields.field() == 3) made.nesting = nesting_of(fields.number());
-      if (fields.field() == 4) made.min_items = static_cast<int>(fields.number());
-      if (fields.field() == 5) made.max_items = static_cast<int>(fields.number());
+      if (fields.field() == 4) made.min_items = count_of(fields.number());
+      if (fields.field() == 5) made.max_items = count_of(fields.number());
     }
     ok_ = ok_ && !fields.failed();
     return made;
   }
 
-  Attribute attribute(std::string_view message) {
+  Attribute attribute(std::string_view message, int depth) {
     Attribute made;
+    if (is_too_deep(depth)) return made;
     MessageReader fields(message);
     const int write_only = protocol_ == 5 ? 10 : 11;
     const int nested_type = protocol_ == 5 ? -1 : 10;
     while (fields.next()) {
       const bool is_set = fields.number() != 0;
       if (fields.field() == 1) made.name = fields.text();
-      if (fields.field() == 2) {
-        made.type = type(fields.bytes());
-      }
+      if (fields.field() == 2 && !made.nested) made.type = type(fields.bytes());
       if (fields.field() == 4) made.required = is_set;
       if (fields.field() == 5) made.optional = is_set;
       if (fields.field() == 6) made.computed = is_set;
       if (fields.field() == 7) made.sensitive = is_set;
       if (fields.field() == 9 && is_set) made.deprecated = "This argument is deprecated.";
       if (fields.field() == write_only) made.write_only = is_set;
-      if (fields.field() == nested_type) set_nested(made, fields.bytes());
+      if (fields.field() == nested_type) set_nested(made, fields.bytes(), depth);
     }
     ok_ = ok_ && !fields.failed();
     return made;
@@ -173,20 +181,20 @@ class SchemaReader {
   Type type(std::string_view json) {
     auto known = types_.find(json);
     if (known != types_.end()) return known->second;
-    Result<Type, std::string> type = state::decode_type(json);
+    Result<Type, std::string> type = state::decode_type(to_utf8(std::string(json)));
     ok_ = ok_ && type.ok();
     return types_[std::string(json)] = type.ok() ? *type : Type();
   }
 
-  void set_nested(Attribute& of, std::string_view message) {
+  void set_nested(Attribute& of, std::string_view message, int depth) {
     NestedBlock nested;
     MessageReader fields(message);
     while (fields.next()) {
-      if (fields.field() == 1) nested.block.attributes.push_back(attribute(fields.bytes()));
+      if (fields.field() == 1) nested.block.attributes.push_back(attribute(fields.bytes(), depth + 1));
       if (fields.field() == 3) nested.nesting = nesting_of(fields.number());
     }
     ok_ = ok_ && !fields.failed();
-    sort_by_name(nested.block.attributes);
+    finish(nested.block);
     of.type = collection_of(nested.nesting, nested.block.implied_type());
     of.nested = std::make_shared<const NestedBlock>(std::move(nested));
   }
@@ -196,25 +204,57 @@ class SchemaReader {
   bool ok_ = true;
 };
 
-}  // namespace
+// Returns the identity schemas by resource type.
+std::map<std::string_view, std::string_view> identities_in(std::string_view response) {
+  std::map<std::string_view, std::string_view> identities;
+  MessageReader entries(find_field(response, kIdentitiesField));
+  while (entries.next()) {
+    if (entries.field() == 1) identities[find_field(entries.bytes(), 1)] = find_field(entries.bytes(), 2);
+  }
+  return identities;
+}
 
-Checked<schema::ProviderSchema> read_schemas(std::string_view response, int protocol) {
+// If `owner` holds the response, each type is decoded when it is first used.
+Checked<schema::ProviderSchema> decode_schemas(std::string_view response, int protocol,
+                                               const std::shared_ptr<const std::string>& owner) {
   Checked<schema::ProviderSchema> result;
-  SchemaReader reader(protocol);
+  const auto reader = std::make_shared<SchemaReader>(protocol);
+  bool is_whole = is_well_formed(response);
+  const auto add_type = [&](std::string_view entry, schema::TypeSchemas& types, std::string_view identity) {
+    is_whole = is_whole && is_well_formed(entry);
+    const std::string name = reader->name(find_field(entry, 1));
+    const std::string_view message = find_field(entry, 2);
+    if (owner)
+      types.add_later(name, [owner, reader, message, identity] { return reader->type_schema(message, identity); });
+    else
+      types.add(name, reader->type_schema(message, identity));
+  };
+  std::map<std::string_view, std::string_view> identities = identities_in(response);
   MessageReader fields(response);
   while (fields.next()) {
-    if (fields.field() == 1) result.value.provider = reader.type_schema(fields.bytes()).block;
-    if (fields.field() == 2) reader.add_type(fields.bytes(), result.value.resources);
-    if (fields.field() == 3) reader.add_type(fields.bytes(), result.value.data_sources);
-    if (fields.field() == 4) result.diagnostics.add(read_diagnostic(fields.bytes()));
-    if (fields.field() == 7) reader.add_function(fields.bytes(), result.value);
-    if (fields.field() == 8) reader.add_type(fields.bytes(), result.value.ephemerals);
-    if (fields.field() == kIdentitiesField) reader.add_identities(fields.bytes(), result.value);
+    const std::string_view bytes = fields.bytes();
+    if (fields.field() == 1) result.value.provider = reader->type_schema(bytes).block;
+    if (fields.field() == 2) add_type(bytes, result.value.resources, identities[find_field(bytes, 1)]);
+    if (fields.field() == 3) add_type(bytes, result.value.data_sources, {});
+    if (fields.field() == 4) result.diagnostics.add(read_diagnostic(bytes));
+    if (fields.field() == 7) reader->add_function(bytes, result.value);
+    if (fields.field() == 8) add_type(bytes, result.value.ephemerals, {});
   }
-  if (fields.failed() || !reader.ok())
+  if (!is_whole || !reader->ok())
     result.diagnostics.error("Unreadable provider schema",
                              "The provider described its resource types in a form that terrace can't read.");
   return result;
+}
+
+}  // namespace
+
+Checked<schema::ProviderSchema> read_schemas(std::string_view response, int protocol) {
+  return decode_schemas(response, protocol, nullptr);
+}
+
+schema::ProviderSchema read_schemas_on_demand(std::string response, int protocol) {
+  const auto kept = std::make_shared<const std::string>(std::move(response));
+  return decode_schemas(*kept, protocol, kept).value;
 }
 
 }  // namespace terrace::plugins

@@ -1,7 +1,14 @@
 #include "plugins/values.h"
 
+#include <algorithm>
+#include <bit>
+#include <cmath>
+
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/encoding.h"
+#include "plugins/msgpack.h"
 #include "plugins/wire.h"
 #include "state/value_json.h"
 
@@ -15,6 +22,8 @@ using lang::TypeKind;
 using lang::Value;
 using nlohmann::json;
 
+constexpr int kMaxValueDepth = 900;       // leaves room for the levels that a state or plan adds
+constexpr int kShownSteps = 20;           // of the path in an error
 constexpr uint64_t kRefinedUnknown = 12;  // the msgpack extension for an unknown value with refinements
 
 json number_json(const Number& number) {
@@ -75,98 +84,161 @@ struct Unreadable {
   std::string what;
 };
 
+// Returns how deep the brackets of a type's JSON nest.
+int bracket_depth(std::string_view text) {
+  int depth = 0, deepest = 0;
+  for (const char c : text) {
+    if (c == '[' || c == '{') deepest = std::max(deepest, ++depth);
+    if (c == ']' || c == '}') --depth;
+  }
+  return deepest;
+}
+
 class Reader {
  public:
-  Value read(const json& from, const Type& type) {
-    if (from.is_null()) return Value::null(type);
-    if (from.is_binary() && from.get_binary().has_subtype()) return unknown(from.get_binary(), type);
+  explicit Reader(std::string_view bytes) : items_(bytes) {}
+
+  Value whole(const Type& type) {
+    Value value = read(type, 0);
+    if (items_.failed() || !items_.is_at_end()) throw Unreadable{"", "not msgpack"};
+    return value;
+  }
+
+ private:
+  using Kind = MsgpackItem::Kind;
+
+  [[noreturn]] void fail(const std::string& expected) const {
+    throw Unreadable{"", items_.failed() ? "not msgpack" : expected + " is required"};
+  }
+
+  Value read(const Type& type, int depth) {
+    if (depth > kMaxValueDepth) throw Unreadable{"", fmt::format("it nests deeper than {} levels", kMaxValueDepth)};
+    const MsgpackItem item = items_.next();
+    if (item.kind == Kind::kNil) return Value::null(type);
+    if (item.kind == Kind::kExtension) return unknown(item, type);
     switch (type.kind()) {
       case TypeKind::kDynamic:
-        return dynamic(from);
+        return dynamic(item, depth + 1);
       case TypeKind::kString:
-        if (!from.is_string()) fail("a string");
-        return Value::string(from.get<std::string>());
+        if (item.kind != Kind::kBytes) fail("a string");
+        return Value::string(std::string(item.bytes));
       case TypeKind::kNumber:
-        return Value::number(number(from));
+        return Value::number(number(item));
       case TypeKind::kBool:
-        if (!from.is_boolean()) fail("a bool");
-        return Value::boolean(from.get<bool>());
+        if (item.kind != Kind::kBool) fail("a bool");
+        return Value::boolean(item.number != 0);
       case TypeKind::kList:
       case TypeKind::kSet:
       case TypeKind::kTuple:
-        return sequence(from, type);
+        return sequence(item, type, depth + 1);
       case TypeKind::kMap:
+        return map(item, type, depth + 1);
       case TypeKind::kObject:
-        return members(from, type);
+        return object(item, type, depth + 1);
     }
     return Value::null(type);
   }
 
- private:
-  [[noreturn]] static void fail(const std::string& expected) { throw Unreadable{"", expected + " is required"}; }
-
-  static Value unknown(const json::binary_t& extension, const Type& type) {
+  static Value unknown(const MsgpackItem& extension, const Type& type) {
     lang::Refinement refinement;
     // A map that starts with 1: false marks the value as not null.
     refinement.not_null =
-        extension.subtype() == kRefinedUnknown && extension.size() > 2 && extension[1] == 0x01 && extension[2] == 0xC2;
+        extension.number == kRefinedUnknown && extension.bytes.size() > 2 && extension.bytes.substr(1, 2) == "\x01\xC2";
     return Value::unknown(type, std::move(refinement));
   }
 
-  Value dynamic(const json& from) {
-    if (!from.is_array() || from.size() != 2 || !from[0].is_binary()) fail("a value with its type");
-    const json::binary_t& text = from[0].get_binary();
-    Result<Type, std::string> type = state::decode_type(std::string(text.begin(), text.end()));
+  Value dynamic(const MsgpackItem& pair, int depth) {
+    const MsgpackItem text = items_.next();
+    if (pair.kind != Kind::kArray || pair.number != 2 || text.kind != Kind::kBytes) fail("a value with its type");
+    const Result<Type, std::string> type = state::decode_type(to_utf8(std::string(text.bytes)));
     if (!type.ok()) throw Unreadable{"", type.error()};
-    return read(from[1], *type);
+    // The state stores the type next to the value, even next to an empty one.
+    return read(*type, depth + bracket_depth(text.bytes));
   }
 
-  static Number number(const json& from) {
-    if (from.is_number_unsigned() && from.get<uint64_t>() > INT64_MAX)
-      return *Number::parse(std::to_string(from.get<uint64_t>()));
-    if (from.is_number_integer()) return Number(from.get<int64_t>());
-    if (from.is_number_float()) return Number::from_double(from.get<double>());
-    std::optional<Number> parsed = from.is_string() ? Number::parse(from.get<std::string>()) : std::nullopt;
+  // A state cannot store NaN or an infinity.
+  Number number(const MsgpackItem& item) const {
+    if (item.kind == Kind::kUnsigned && item.number > INT64_MAX) return *Number::parse(std::to_string(item.number));
+    if (item.kind == Kind::kUnsigned || item.kind == Kind::kSigned) return Number(static_cast<int64_t>(item.number));
+    if (item.kind == Kind::kFloat) {
+      const auto real = std::bit_cast<double>(item.number);
+      if (!std::isfinite(real)) fail("a finite number");
+      return Number::from_double(real);
+    }
+    const std::optional<Number> parsed = item.kind == Kind::kBytes ? Number::parse(item.bytes) : std::nullopt;
     if (!parsed) fail("a number");
     return *parsed;
   }
 
-  Value at(const std::string& location, const json& from, const Type& type) {
+  Value at(const std::string& location, const Type& type, int depth) {
     try {
-      return read(from, type);
+      return read(type, depth);
     } catch (Unreadable& wrong) {
-      wrong.location = location + wrong.location;
+      if (depth <= kShownSteps) wrong.location = location + wrong.location;
       throw;
     }
   }
 
-  Value sequence(const json& from, const Type& type) {
+  // In a collection of any type, all elements have the type of the first one that has a type.
+  Value element(const std::string& location, const Type& collection, int depth, Type& common) {
+    Value value = at(location, collection.element(), depth);
+    if (!collection.element().is_dynamic() || value.type().is_dynamic()) return value;
+    if (common.is_dynamic()) common = value.type();
+    if (!(common == value.type())) throw Unreadable{location, "all elements must have the same type"};
+    return value;
+  }
+
+  Value sequence(const MsgpackItem& array, const Type& type, int depth) {
     const bool is_tuple = type.is_tuple();
-    if (!from.is_array() || (is_tuple && from.size() != type.elements().size())) fail(type.friendly_name());
+    if (array.kind != Kind::kArray || (is_tuple && array.number != type.elements().size())) fail(type.friendly_name());
     std::vector<Value> elements;
-    elements.reserve(from.size());
-    for (size_t i = 0; i < from.size(); ++i)
-      elements.push_back(at("[" + std::to_string(i) + "]", from[i], is_tuple ? type.elements()[i] : type.element()));
+    Type common;
+    for (size_t i = 0; i < array.number; ++i) {
+      const std::string location = "[" + std::to_string(i) + "]";
+      elements.push_back(is_tuple ? at(location, type.elements()[i], depth) : element(location, type, depth, common));
+    }
     if (is_tuple) return Value::tuple(std::move(elements));
     return type.kind() == TypeKind::kSet ? Value::set(type.element(), std::move(elements))
                                          : Value::list(type.element(), std::move(elements));
   }
 
-  Value members(const json& from, const Type& type) {
-    if (!from.is_object()) fail(type.friendly_name());
-    std::vector<Value::Member> found;
-    if (type.kind() == TypeKind::kMap) {
-      for (const auto& [key, member] : from.items())
-        found.emplace_back(key, at("[\"" + key + "\"]", member, type.element()));
-      return Value::map(type.element(), std::move(found));
-    }
-    for (const Type::Attribute& attribute : type.attributes()) {
-      auto member = from.find(attribute.name);
-      found.emplace_back(attribute.name, member == from.end() ? Value::null(attribute.type)
-                                                              : at("." + attribute.name, *member, attribute.type));
-    }
-    return Value::object(std::move(found));
+  std::string key() {
+    const MsgpackItem item = items_.next();
+    if (item.kind != Kind::kBytes) fail("a string as the key");
+    return to_utf8(std::string(item.bytes));
   }
+
+  Value map(const MsgpackItem& pairs, const Type& type, int depth) {
+    if (pairs.kind != Kind::kMap) fail(type.friendly_name());
+    std::vector<Value::Member> members;
+    Type common;
+    for (size_t i = 0; i < pairs.number; ++i) {
+      const std::string name = lang::normalize_nfc(key());
+      members.emplace_back(name, element("[\"" + name + "\"]", type, depth, common));
+    }
+    return Value::map(type.element(), std::move(members));
+  }
+
+  // A missing attribute is null, and one that the type lacks is skipped.
+  Value object(const MsgpackItem& pairs, const Type& type, int depth) {
+    if (pairs.kind != Kind::kMap) fail(type.friendly_name());
+    std::vector<Value::Member> members;
+    for (const Type::Attribute& attribute : type.attributes())
+      members.emplace_back(attribute.name, Value::null(attribute.type));
+    for (size_t i = 0; i < pairs.number; ++i) {
+      const std::string name = key();
+      const int index = type.attribute_index(name);
+      if (index < 0) {
+        items_.skip();
+        continue;
+      }
+      const auto place = static_cast<size_t>(index);
+      members[place].second = at("." + name, type.attributes()[place].type, depth);
+    }
+    return Value::object(std::move(members));
+  }
+
+  MsgpackReader items_;
 };
 
 }  // namespace
@@ -178,10 +250,8 @@ std::string to_msgpack(const Value& value, const Type& type) {
 }
 
 Result<Value, std::string> from_msgpack(std::string_view bytes, const Type& type) {
-  const json parsed = json::from_msgpack(bytes.begin(), bytes.end(), true, false);
-  if (parsed.is_discarded()) return Failure{std::string("not msgpack")};
   try {
-    return Reader().read(parsed, type);
+    return Reader(bytes).whole(type);
   } catch (const Unreadable& wrong) {
     return Failure{wrong.location.empty() ? wrong.what
                                           : wrong.location.substr(wrong.location[0] == '.') + ": " + wrong.what};
@@ -193,11 +263,14 @@ std::string to_dynamic_value(const Value& value, const Type& type) {
 }
 
 Result<Value, std::string> from_dynamic_value(std::string_view message, const Type& type) {
+  if (!is_well_formed(message)) return Failure{std::string("the message is malformed")};
   const std::string_view msgpack = find_field(message, 1);
   if (!msgpack.empty()) return from_msgpack(msgpack, type);
   const std::string_view text = find_field(message, 2);
-  if (!text.empty()) return state::decode_value(text, type);
-  return Value::null(type);
+  if (text.empty()) return Value::null(type);
+  // Passing the value through msgpack applies the same checks to both encodings.
+  const Result<Value, std::string> value = state::decode_value(to_utf8(std::string(text)), type);
+  return value.ok() ? from_msgpack(to_msgpack(*value, type), type) : value;
 }
 
 }  // namespace terrace::plugins

@@ -81,6 +81,13 @@ bool MessageReader::next() {
   return ok;
 }
 
+bool is_well_formed(std::string_view message) {
+  MessageReader fields(message);
+  while (fields.next()) {
+  }
+  return !fields.failed();
+}
+
 std::string_view find_field(std::string_view message, int field) {
   std::string_view found;
   MessageReader reader(message);

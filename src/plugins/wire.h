@@ -42,6 +42,9 @@ class MessageReader {
   bool failed_ = false;
 };
 
+// Returns false if the message ends in the middle of a field. Its missing fields must then not be taken for empty.
+bool is_well_formed(std::string_view message);
+
 // Returns the last value of a field, or an empty string.
 std::string_view find_field(std::string_view message, int field);
 uint64_t find_number(std::string_view message, int field, uint64_t otherwise = 0);

@@ -101,6 +101,39 @@ TEST(Values, ErrorsNameThePath) {
   EXPECT_FALSE(from_msgpack("\xC1", type).ok());
 }
 
+TEST(Values, EveryFormatOfANumberIsRead) {
+  const std::vector<std::pair<std::string, std::string>> numbers = {
+      {bytes({0x7F}), "127"},
+      {bytes({0xE0}), "-32"},
+      {bytes({0xCC, 0xFF}), "255"},
+      {bytes({0xCD, 1, 0}), "256"},
+      {bytes({0xCE, 0xFF, 0, 0, 0}), "4278190080"},
+      {"\xCF" + std::string(8, '\xFF'), "18446744073709551615"},
+      {bytes({0xD0, 0x80}), "-128"},
+      {bytes({0xD1, 0x7F, 0xFF}), "32767"},
+      {bytes({0xD2, 0xFF, 0xFF, 0, 0}), "-65536"},
+      {"\xD3" + std::string(8, '\xFF'), "-1"},
+      {bytes({0xCA, 0x3F, 0xC0, 0, 0}), "1.5"},
+      {bytes({0xCB, 0xC0, 0x04, 0, 0, 0, 0, 0, 0}), "-2.5"},
+      {bytes({0xD9, 1, '1'}), "1"},
+      {bytes({0xDA, 0, 1, '2'}), "2"},
+      {bytes({0xDB, 0, 0, 0, 1, '3'}), "3"}};
+  for (const auto& [sent, text] : numbers) EXPECT_EQ(from_msgpack(sent, Type::number())->as_number().text(), text);
+}
+
+TEST(Values, WhatAStateCannotStoreIsRefused) {
+  EXPECT_EQ(from_msgpack(bytes({0xCA, 0x7F, 0xC0, 0, 0}), Type::number()).error(), "a finite number is required");
+  EXPECT_EQ(from_msgpack(bytes({0xCA, 0x7F, 0x80, 0, 0}), Type::number()).error(), "a finite number is required");
+  std::string deep;
+  for (int i = 0; i < 1000; ++i) deep += bytes({0x92, 0xC4, 0x09}) + "\"dynamic\"";
+  EXPECT_EQ(from_msgpack(deep + "\xC0", Type::dynamic()).error(), "it nests deeper than 900 levels");
+  const Value mixed = Value::list(Type::dynamic(), {Value::number(1), Value::string("x")});
+  EXPECT_EQ(from_msgpack(to_msgpack(mixed, mixed.type()), mixed.type()).error(),
+            "[1]: all elements must have the same type");
+  EXPECT_FALSE(
+      from_dynamic_value(to_dynamic_value(Value::string("cut"), Type::string()).substr(0, 4), Type::string()).ok());
+}
+
 std::string attribute(const char* name, const char* type, int mode) {
   return MessageWriter().text(1, name).text(2, type).number(mode, 1).str();
 }
@@ -150,6 +183,33 @@ TEST(Schemas, AreThoseOfTheProvider) {
   EXPECT_TRUE(thing.block.find_attribute("list")->nested->block.find_attribute("x")->optional);
   EXPECT_EQ(thing.block.find_block("rule")->max_items, 4);
   EXPECT_TRUE(read_schemas(MessageWriter().message(2, type.substr(0, 40)).str(), 6).diagnostics.has_errors());
+}
+
+TEST(Schemas, AreTheSameOnDemand) {
+  const std::string response = MessageWriter().message(2, thing_schema()).str();
+  EXPECT_EQ(read_schemas_on_demand(response, 6).resources.at("example_thing").implied_type.constraint_text(),
+            read_schemas(response, 6).value.resources.at("example_thing").implied_type.constraint_text());
+}
+
+TEST(Schemas, ContradictoryOnesAreRefused) {
+  const auto member = [](const char* name) {
+    return MessageWriter().message(2, attribute(name, R"("string")", 5)).str();
+  };
+  const auto nested = [](const std::string& block) {
+    return MessageWriter().message(3, MessageWriter().text(1, "a").message(2, block).str()).str();
+  };
+  const auto is_accepted = [](const std::string& block, int64_t version) {
+    const std::string schema = MessageWriter().number(1, static_cast<uint64_t>(version)).message(2, block).str();
+    const std::string entry = MessageWriter().text(1, "example_thing").message(2, schema).str();
+    return !read_schemas(MessageWriter().message(2, entry).str(), 6).diagnostics.has_errors();
+  };
+  std::string deep;
+  for (int i = 0; i < 200; ++i) deep = nested(deep);
+  EXPECT_TRUE(is_accepted(member("b") + nested(member("a")), 1));
+  EXPECT_FALSE(is_accepted(member("a"), -1));
+  for (const std::string& block :
+       {member("a") + member("a"), member("a") + nested(""), nested("") + nested(""), member(""), member("\xFF"), deep})
+    EXPECT_FALSE(is_accepted(block, 1));
 }
 
 TEST(Answers, DiagnosticsNameTheirArgument) {
