@@ -19,6 +19,8 @@ namespace terrace {
 namespace {
 
 constexpr long kIdleConnectionSeconds = 15;  // AWS closes idle connections after about 20
+constexpr std::size_t kMaxErrorBytes = 1 << 20;
+constexpr std::size_t kMaxHeaderBytes = 1 << 20;
 
 // One exchange under way. The coroutine that waits for it owns it.
 struct Transfer {
@@ -31,6 +33,7 @@ struct Transfer {
   CURLcode code = CURLE_OK;
   int sent = 0;              // how often
   std::size_t received = 0;  // bytes of the body
+  std::size_t header_bytes = 0;
   bool done = false;
   char error[CURL_ERROR_SIZE] = {};
 
@@ -51,7 +54,10 @@ std::size_t take_body(char* data, std::size_t size, std::size_t count, void* use
   long status = 0;
   if (transfer.request.on_body) curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &status);
   std::string_view bytes(data, size * count);
-  if (const std::size_t limit = transfer.request.max_body_bytes; limit != 0) {
+  std::size_t limit = transfer.request.max_body_bytes;
+  // The limit of a streamed body may be more than memory holds, and the body of an error is not streamed.
+  if (transfer.request.on_body && status / 100 != 2 && (limit == 0 || limit > kMaxErrorBytes)) limit = kMaxErrorBytes;
+  if (limit != 0) {
     transfer.response.truncated = bytes.size() > limit - transfer.received;
     bytes = bytes.substr(0, limit - transfer.received);
   }
@@ -69,7 +75,10 @@ curl_socket_t open_callers_socket(void* user, curlsocktype, curl_sockaddr*) {
 }
 
 std::size_t take_header(char* data, std::size_t size, std::size_t count, void* user) {
-  auto& response = static_cast<Transfer*>(user)->response;
+  auto& transfer = *static_cast<Transfer*>(user);
+  HttpResponse& response = transfer.response;
+  transfer.header_bytes += size * count;
+  if (transfer.header_bytes > kMaxHeaderBytes) return 0;  // ends the transfer
   std::string_view line(data, size * count);
   while (!line.empty() && (line.back() == '\r' || line.back() == '\n')) line.remove_suffix(1);
   if (line.starts_with("HTTP/")) {
@@ -335,6 +344,10 @@ struct CurlNetwork::Impl {
     NetworkError error;
     if (transfer.code == CURLE_ABORTED_BY_CALLBACK) {
       error.message = host_of(transfer.request.url) + ": the connection closed without a response";
+      return error;
+    }
+    if (transfer.header_bytes > kMaxHeaderBytes) {
+      error.message = host_of(transfer.request.url) + ": the response's headers are over the limit of 1 MiB";
       return error;
     }
     const std::string& socket = transfer.request.unix_socket;

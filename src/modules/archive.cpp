@@ -4,6 +4,7 @@
 #include <archive_entry.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -25,12 +26,16 @@ Status<std::string> copy_data(archive* from, archive* to, uint64_t& left, const 
   const void* block = nullptr;
   std::size_t size = 0;
   la_int64_t offset = 0;
+  uint64_t end = 0;
   for (;;) {
     const int read = archive_read_data_block(from, &block, &size, &offset);
-    if (read == ARCHIVE_EOF) return {};
     if (read < ARCHIVE_WARN) return error_from(from);
-    if (size > left) return Failure{fmt::format("it has more than {} MiB when it is unpacked", limits.bytes >> 20)};
-    left -= size;
+    // The holes of a sparse file count.
+    const uint64_t added = std::max<uint64_t>(static_cast<uint64_t>(offset) + size, end) - end;
+    if (added > left) return Failure{fmt::format("it has more than {} MiB when it is unpacked", limits.bytes >> 20)};
+    left -= added;
+    end += added;
+    if (read == ARCHIVE_EOF) return {};
     if (archive_write_data_block(to, block, size, offset) < ARCHIVE_WARN) return error_from(to);
   }
 }

@@ -10,15 +10,10 @@
 
 namespace terrace::modules {
 
-struct Download {
-  Headers headers;
-  uint64_t size = 0;       // of the whole response body
-  bool too_large = false;  // the body exceeds the limit, so the file is incomplete
-};
-
-// Replaces the file at `path` with the body of `url`, following redirects. Writes at most `max_bytes`. Calls
-// `on_progress`, if set, with the number of bytes received so far.
-Task<Result<Download, std::string>> download(Network& network, FileSystem& files, std::string url, std::string path,
-                                             uint64_t max_bytes, std::function<void(uint64_t)> on_progress = nullptr);
+// Replaces the file at `path` with the body of `url`, following redirects, and returns the response's headers. A body
+// over `max_bytes` ends the transfer. No file is left after an error. Calls `on_progress`, if set, with the number of
+// bytes received so far.
+Task<Result<Headers, std::string>> download(Network& network, FileSystem& files, std::string url, std::string path,
+                                            uint64_t max_bytes, std::function<void(uint64_t)> on_progress = nullptr);
 
 }  // namespace terrace::modules

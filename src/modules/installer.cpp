@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/encoding.h"
 #include "modules/archive.h"
 #include "modules/download.h"
 
@@ -18,6 +19,8 @@ constexpr int kDeepest = 50;  // calls within calls; more is a module that calls
 constexpr int kMostAddresses = 5;
 constexpr uint64_t kLargestPage = uint64_t{1} << 20;
 constexpr uint64_t kLargestArchive = uint64_t{512} << 20;
+constexpr const char* kChecksumOfDirectory =
+    "a checksum can only be given for an archive. Remove the checksum parameter";
 
 // Takes NAME out of a URL's query and gives its value.
 std::string take_parameter(std::string& url, const std::string& name) {
@@ -29,10 +32,11 @@ std::string take_parameter(std::string& url, const std::string& name) {
     const std::size_t end = std::min(query.find('&'), query.size());
     const std::string_view each = query.substr(0, end);
     query.remove_prefix(std::min(end + 1, query.size()));
-    if (each.starts_with(name + "="))
-      value = each.substr(name.size() + 1);
-    else
+    if (each.starts_with(name + "=")) {
+      if (value.empty()) value = each.substr(name.size() + 1);
+    } else {
       rest += (rest.empty() ? "?" : "&") + std::string(each);
+    }
   }
   url = url.substr(0, question) + rest;
   return value;
@@ -121,59 +125,86 @@ Task<Status<std::string>> Installer::clone(std::string url, std::string into) {
   co_return co_await run(std::move(submodules));
 }
 
-Task<Status<std::string>> Installer::download(std::string url, std::string path, uint64_t most, Headers* headers) {
-  const Result<Download, std::string> file =
-      co_await modules::download(effects_.network, effects_.files, url, path, most);
-  if (!file) co_return Failure{file.error()};
-  if (file->too_large)
-    co_return Failure{
-        fmt::format("{} has {} bytes; the limit is {} MiB", url.substr(0, url.find('?')), file->size, most >> 20)};
-  *headers = file->headers;
-  co_return Status<std::string>();
+Task<Result<Checksum, std::string>> Installer::expected_checksum(std::string parameter, std::string archive_url,
+                                                                 std::string scratch) {
+  constexpr std::string_view kList = "file:";
+  if (!parameter.starts_with(kList)) co_return parse_checksum(parameter);
+  const std::string address = parameter.substr(kList.size());
+  const Result<ModuleSource, std::string> list = config::parse_module_source(address);
+  const ModuleSource::Kind kind = list ? list->kind : ModuleSource::Kind::kLocal;
+  std::string path = scratch;
+  Status<std::string> done;
+  if (kind == ModuleSource::Kind::kArchive) {
+    const Result<Headers, std::string> got =
+        co_await download(effects_.network, effects_.files, list->package, scratch, kMaxDocumentBytes);
+    if (!got) done = Failure{got.error()};
+  } else if (kind == ModuleSource::Kind::kBucket) {
+    const BucketDownload wanted{*config::parse_bucket_source(list->package), true, scratch, kMaxDocumentBytes};
+    done = co_await effects_.download_from_bucket(wanted);
+  } else {
+    path = address.starts_with("file://") ? address.substr(std::string_view("file://").size()) : address;
+    const Result<FileInfo, FileError> info = effects_.files.info(path);
+    if (info && (info->size == 0 || info->size > kMaxDocumentBytes))  // a device has no size
+      done = Failure{fmt::format("{} is empty or over the limit of {} MiB", path, kMaxDocumentBytes >> 20)};
+  }
+  if (!done.ok()) co_return Failure{"the list of checksums can't be read: " + done.error()};
+  const Result<std::string, FileError> text = effects_.files.read(path);
+  (void)effects_.files.remove(scratch);
+  if (!text) co_return Failure{"the list of checksums can't be read: " + text.error().message};
+  co_return find_checksum(*text, address, archive_url);
 }
 
-Status<std::string> Installer::unpack_file(const ModuleSource& source, const std::string& path,
-                                           const std::string& into) {
+Task<Status<std::string>> Installer::unpack_file(ModuleSource source, std::string checksum, std::string path,
+                                                 std::string into) {
+  if (!checksum.empty()) {
+    const std::string scratch = into + ".checksums";
+    const Result<Checksum, std::string> expected = co_await expected_checksum(checksum, source.package, scratch);
+    if (!expected) co_return Failure{expected.error()};
+    if (Status<std::string> verified = verify_checksum(*expected, path); !verified.ok()) co_return verified;
+  }
   const Status<FileError> made = effects_.files.make_directories(into);
-  if (!made.ok()) return Failure{made.error().message};
+  if (!made.ok()) co_return Failure{made.error().message};
   const Status<std::string> done = unpack_archive(path, into);
-  if (!done.ok()) return Failure{source.shown_package() + ": " + done.error()};
-  return done;
+  if (!done.ok()) co_return Failure{source.shown_package() + ": " + done.error()};
+  co_return done;
 }
 
-Task<Status<std::string>> Installer::copy_from_bucket(ModuleSource source, std::string into) {
+Task<Status<std::string>> Installer::copy_from_bucket(ModuleSource source, std::string checksum, std::string into) {
   const std::string kind = archive_kind(source.package);
   const BucketDownload wanted{*config::parse_bucket_source(source.package), !kind.empty(),
                               kind.empty() ? into : into + "." + kind, kLargestArchive};
   Status<std::string> done = co_await effects_.download_from_bucket(wanted);
   if (!wanted.is_archive) co_return done;
-  if (done.ok()) done = unpack_file(source, wanted.path, into);
+  if (done.ok()) done = co_await unpack_file(source, checksum, wanted.path, into);
   (void)effects_.files.remove(wanted.path);
   co_return done;
 }
 
-Task<Status<std::string>> Installer::take_local(ModuleSource source, std::string into) {
+Task<Status<std::string>> Installer::take_local(ModuleSource source, std::string checksum, std::string into) {
   const bool is_archive = !archive_kind(source.package).empty();
   const std::string path = source.package.substr(std::string_view("file://").size());
   const Result<FileInfo, FileError> info = effects_.files.info(path);
   if (!info) co_return Failure{info.error().message};
-  if (is_archive && !info->is_directory) co_return unpack_file(source, path, into);
+  if (is_archive && !info->is_directory) co_return co_await unpack_file(source, checksum, path, into);
   if (!info->is_directory) co_return Failure{path + " is not a directory or an archive"};
+  if (!checksum.empty()) co_return Failure{std::string(kChecksumOfDirectory)};
   std::vector<std::string> link = {"ln", "-s", "--", path, into};
   co_return co_await run(std::move(link));
 }
 
-Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string into, int addresses) {
+Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string checksum, std::string into,
+                                            int addresses) {
   const std::string kind = archive_kind(source.package);
   const std::string archive = into + "." + (kind.empty() ? "page" : kind);
-  Headers headers;
-  Status<std::string> done =
-      co_await download(source.package, archive, kind.empty() ? kLargestPage : kLargestArchive, &headers);
-  if (done.ok() && kind.empty()) {
+  const uint64_t limit = kind.empty() ? kLargestPage : kLargestArchive;
+  const Result<Headers, std::string> headers =
+      co_await download(effects_.network, effects_.files, source.package, archive, limit);
+  if (!headers) co_return Failure{headers.error()};
+  if (kind.empty()) {
     // An address that is no archive says where the module is.
     const Result<std::string, FileError> page = effects_.files.read(archive);
     (void)effects_.files.remove(archive);
-    const std::string* header = find_header(headers, "x-terraform-get");
+    const std::string* header = find_header(*headers, "x-terraform-get");
     const std::string named = header != nullptr ? *header : page ? named_by_page(*page) : "";
     const Result<ModuleSource, std::string> next = config::parse_module_source(named);
     if (named.empty() || !next || is_on_this_machine(*next))
@@ -183,16 +214,20 @@ Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string int
                                     source.shown_package(), kMostAddresses + 1)};
     co_return co_await fetch_package(*next, into, addresses + 1);
   }
-  if (done.ok()) done = unpack_file(source, archive, into);
+  const Status<std::string> done = co_await unpack_file(source, checksum, archive, into);
   (void)effects_.files.remove(archive);
   co_return done;
 }
 
 Task<Status<std::string>> Installer::fetch_package(ModuleSource source, std::string into, int addresses) {
+  const std::string checksum = percent_decode(take_parameter(source.package, "checksum"));
+  std::string url = source.package;
+  if (!checksum.empty() && (source.kind == ModuleSource::Kind::kGit || archive_kind(url).empty()))
+    co_return Failure{std::string(kChecksumOfDirectory)};
   if (source.kind == ModuleSource::Kind::kGit) co_return co_await clone(source.package, into);
-  if (source.kind == ModuleSource::Kind::kBucket) co_return co_await copy_from_bucket(source, into);
-  if (source.kind == ModuleSource::Kind::kFile) co_return co_await take_local(source, into);
-  co_return co_await unpack(source, into, addresses);
+  if (source.kind == ModuleSource::Kind::kBucket) co_return co_await copy_from_bucket(source, checksum, into);
+  if (source.kind == ModuleSource::Kind::kFile) co_return co_await take_local(source, checksum, into);
+  co_return co_await unpack(source, checksum, into, addresses);
 }
 
 // What lies there stays until the new package is whole. One that was fetched for another call in this run is copied.

@@ -14,6 +14,7 @@
 #include "config/installed_modules.h"
 #include "config/module.h"
 #include "config/module_source.h"
+#include "modules/checksum.h"
 #include "modules/registry.h"
 
 namespace terrace::modules {
@@ -47,14 +48,17 @@ class Installer {
   Task<Status<std::string>> fetch_package(config::ModuleSource source, std::string into, int addresses = 0);
   Task<Status<std::string>> replace(config::ModuleSource source, std::string directory);
   Task<Status<std::string>> clone(std::string url, std::string into);
-  Task<Status<std::string>> unpack(config::ModuleSource source, std::string into, int addresses);
-  Task<Status<std::string>> copy_from_bucket(config::ModuleSource source, std::string into);
+  // `checksum` is the source's parameter of that name; empty if it has none.
+  Task<Status<std::string>> unpack(config::ModuleSource source, std::string checksum, std::string into, int addresses);
+  Task<Status<std::string>> copy_from_bucket(config::ModuleSource source, std::string checksum, std::string into);
   // A directory is linked, so that changes there count at once.
-  Task<Status<std::string>> take_local(config::ModuleSource source, std::string into);
-  // Unpacks the archive of `source` at `path`.
-  Status<std::string> unpack_file(const config::ModuleSource& source, const std::string& path, const std::string& into);
-  // The archive or page at `url`, up to `most` bytes, into a file.
-  Task<Status<std::string>> download(std::string url, std::string path, uint64_t most, Headers* headers);
+  Task<Status<std::string>> take_local(config::ModuleSource source, std::string checksum, std::string into);
+  // Verifies and unpacks the archive of `source` at `path`.
+  Task<Status<std::string>> unpack_file(config::ModuleSource source, std::string checksum, std::string path,
+                                        std::string into);
+  // Returns the checksum that the parameter gives, or that the list has which it names. `scratch` is a free path.
+  Task<Result<Checksum, std::string>> expected_checksum(std::string parameter, std::string archive_url,
+                                                        std::string scratch);
   Task<Status<std::string>> run(std::vector<std::string> arguments);
   // What Terraform would have written: every call, local ones too.
   std::string list_all(const config::Configuration& configuration);

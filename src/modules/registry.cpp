@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "base/url.h"
 #include "config/version_constraints.h"
+#include "modules/cli_file.h"
 
 namespace terrace::modules {
 
@@ -16,17 +17,9 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kMostRedirects = 10;
-constexpr const char* kCredentials = "/.terraform.d/credentials.tfrc.json";
 
 std::string host_of(const std::string& package) {
   return package.substr(0, package.find('/'));
-}
-
-// TF_TOKEN_app_terraform_io for app.terraform.io; a hyphen is written as two underscores.
-std::string token_variable(const std::string& host) {
-  std::string name = "TF_TOKEN_";
-  for (const char c : host) name += c == '.' ? "_" : c == '-' ? "__" : std::string(1, c);
-  return name;
 }
 
 Result<Json, std::string> parsed(const HttpResponse& answer, const std::string& url) {
@@ -38,12 +31,13 @@ Result<Json, std::string> parsed(const HttpResponse& answer, const std::string& 
 }  // namespace
 
 Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, Headers headers, std::string* final_url,
-                                            std::function<void(std::string_view)> on_body) {
+                                            std::function<void(std::string_view)> on_body, uint64_t max_bytes) {
   for (int redirects = 0; redirects <= kMostRedirects; ++redirects) {
     HttpRequest request;
     request.url = url;
     request.headers = headers;
     request.on_body = on_body;
+    request.max_body_bytes = max_bytes;
     HttpResult answer = co_await network.send(std::move(request));
     if (!answer.ok()) co_return Failure{answer.error().message};
     const std::string* location = find_header(answer->headers, "location");
@@ -55,19 +49,16 @@ Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, H
     if (final_url != nullptr) *final_url = url;
     if (answer->status != 200 && answer->status != 204)
       co_return Failure{fmt::format("{} answered {}", url.substr(0, url.find('?')), answer->status)};
+    if (answer->truncated)
+      co_return Failure{
+          fmt::format("{} is too large; the limit is {} MiB", url.substr(0, url.find('?')), max_bytes >> 20)};
     co_return std::move(*answer);
   }
   co_return Failure{url.substr(0, url.find('?')) + " has a redirect loop"};
 }
 
 Headers Registry::authorization(const std::string& host) {
-  std::string token = environment_(token_variable(host));
-  if (token.empty()) {
-    const Result<std::string, FileError> text = files_.read(environment_("HOME") + kCredentials);
-    const Json kept = text ? checked_json(*text) : Json();
-    if (kept.is_object())
-      token = kept.value("credentials", Json::object()).value(host, Json::object()).value("token", "");
-  }
+  const std::string token = token_for(files_, environment_, host);
   if (token.empty()) return {};
   return {{"Authorization", "Bearer " + token}};
 }
@@ -80,7 +71,7 @@ Task<Result<std::string, std::string>> Registry::service(std::string host, std::
   if (!answer) co_return Failure{answer.error()};
   const Result<Json, std::string> services = parsed(*answer, discovery);
   if (!services) co_return Failure{services.error()};
-  const std::string base = services->value(name, "");
+  const std::string base = text_at(*services, name.c_str());
   if (base.empty())
     co_return Failure{host + (name == "modules.v1" ? " has no registry of modules" : " has no registry of providers")};
   co_return resolve_url(url, base);
@@ -104,11 +95,11 @@ Task<Result<std::string, std::string>> Registry::newest(std::string package, std
   }
   std::optional<config::VersionConstraint> best;
   std::string newest;
-  for (const Json& module : document->value("modules", Json::array())) {
-    for (const Json& each : module.value("versions", Json::array())) {
-      const std::string text = each.value("version", "");
+  for (const Json& module : list_at(*document, "modules")) {
+    for (const Json& each : list_at(module, "versions")) {
+      const std::string text = text_at(each, "version");
       const auto version = config::parse_version_constraints(text);
-      if (!version || !config::allow(wanted, version->front())) continue;
+      if (!version || version->empty() || !config::allow(wanted, version->front())) continue;
       if (best && best->version >= version->front().version) continue;
       best = version->front();
       newest = text;
@@ -131,7 +122,7 @@ Task<Result<std::string, std::string>> Registry::location(std::string package, s
   std::string location;
   if (const std::string* header = find_header(answer->headers, "x-terraform-get")) location = *header;
   if (const Json body = checked_json(answer->body); location.empty() && body.is_object())
-    location = body.value("location", "");
+    location = text_at(body, "location");
   if (location.empty()) co_return Failure{url + " does not say where the module is"};
   const bool is_relative = location.starts_with('/') || location.starts_with("./") || location.starts_with("../");
   co_return is_relative ? resolve_url(url, location) : location;

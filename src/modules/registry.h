@@ -13,14 +13,17 @@
 
 namespace terrace::modules {
 
+inline constexpr uint64_t kMaxDocumentBytes = uint64_t{16} << 20;
+
 // GET, following redirects. `headers` go to the first host alone. Any answer but 200 and 204 is an error. `on_body`,
-// where there is one, takes the body as it arrives.
+// where there is one, takes the body as it arrives. A body over `max_bytes` ends the transfer with an error.
 Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, Headers headers, std::string* final_url,
-                                            std::function<void(std::string_view)> on_body = nullptr);
+                                            std::function<void(std::string_view)> on_body = nullptr,
+                                            uint64_t max_bytes = kMaxDocumentBytes);
 
 class Registry {
  public:
-  // `environment` has TF_TOKEN_HOST; `files` the credentials that `terraform login` keeps in the home directory.
+  // `environment` has TF_TOKEN_HOST; `files` the CLI configuration and the credentials of `terraform login`.
   Registry(Network& network, FileSystem& files, std::function<std::string(const std::string&)> environment)
       : network_(network), files_(files), environment_(std::move(environment)) {}
 

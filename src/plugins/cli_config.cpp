@@ -4,9 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "diag/location.h"
-#include "hcl/json.h"
-#include "hcl/parser.h"
 #include "lang/evaluator.h"
 
 namespace terrace::plugins {
@@ -104,16 +103,6 @@ class ConfigReader {
   Checked<CliConfig>& out_;
 };
 
-// Rewrites dev_overrides as an object. The file is HCL 1, whose quoted argument names HCL 2 allows only in objects.
-std::string with_object_of_overrides(std::string text) {
-  const std::string name = "dev_overrides";
-  for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
-    const std::size_t next = text.find_first_not_of(" \t\r\n", at + name.size());
-    if (next != std::string::npos && text[next] == '{') text.replace(at, next - at, name + " = ");
-  }
-  return text;
-}
-
 bool matches(const std::string& pattern, const std::string& source) {
   if (!pattern.ends_with("/*")) return pattern == source;
   std::string prefix = pattern;
@@ -123,7 +112,10 @@ bool matches(const std::string& pattern, const std::string& source) {
 
 }  // namespace
 
-std::string full_source(const std::string& source) {
+std::string full_source(const std::string& written) {
+  std::string source = ascii_lower(written);
+  constexpr std::string_view kDefaultPort = ":443";
+  if (const std::size_t port = source.find(":443/"); port < source.find('/')) source.erase(port, kDefaultPort.size());
   const auto slashes = std::count(source.begin(), source.end(), '/');
   if (slashes == 0) return "registry.terraform.io/hashicorp/" + source;
   return slashes == 1 ? "registry.terraform.io/" + source : source;
@@ -145,20 +137,14 @@ bool InstallMethod::serves(const std::string& source) const {
 
 Checked<CliConfig> read_cli_config(FileSystem& files, const Environment& environment) {
   Checked<CliConfig> config;
-  const std::string named = environment("TF_CLI_CONFIG_FILE");
-  const std::string path = named.empty() ? join_path(environment("HOME"), ".terraformrc") : named;
-  Result<std::string, FileError> text = files.read(path);
-  if (text) {
-    const auto source =
-        std::make_shared<SourceFile>(SourceFile{path, with_object_of_overrides(*std::move(text)), true});
-    Checked<hcl::File> file = path.ends_with(".json") ? hcl::parse_json_file(source) : hcl::parse_file(source);
-    config.diagnostics.append(std::move(file.diagnostics));
-    if (file.value.body != nullptr && !config.diagnostics.has_errors())
-      ConfigReader(environment, config).file(*file.value.body);
-    config.diagnostics = with_inlined_locations(std::move(config.diagnostics));
-  } else if (!named.empty() && !text.error().not_found()) {
-    config.diagnostics.error("Unable to open CLI configuration file", text.error().message + ".");
-  }
+  Checked<hcl::File> file = modules::read_cli_file(files, environment);
+  config.diagnostics = std::move(file.diagnostics);
+  if (file.value.body != nullptr && !config.diagnostics.has_errors())
+    ConfigReader(environment, config).file(*file.value.body);
+  config.diagnostics = with_inlined_locations(std::move(config.diagnostics));
+  std::string user_cache = environment("XDG_CACHE_HOME");
+  if (user_cache.empty()) user_cache = join_path(environment("HOME"), ".cache");
+  if (user_cache.starts_with('/')) config.value.checksum_cache = join_path(user_cache, "terrace/checksums");
   if (const std::string cache = environment("TF_PLUGIN_CACHE_DIR"); !cache.empty())
     config.value.cache_directory = cache;
   std::string selected = environment("TERRACE_EXTERNAL_PROVIDERS");

@@ -2,7 +2,6 @@
 // (https://developer.hashicorp.com/terraform/cli/config/config-file).
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +9,7 @@
 
 #include "base/file_system.h"
 #include "diag/diagnostic.h"
+#include "modules/cli_file.h"
 
 namespace terrace::plugins {
 
@@ -25,16 +25,17 @@ struct InstallMethod {
 
 struct CliConfig {
   std::string cache_directory;                   // plugin_cache_dir
+  std::string checksum_cache;                    // the folder of remembered checksums; empty if there is none
   std::map<std::string, std::string> overrides;  // dev_overrides: the folder of a provider's program
   std::optional<std::vector<InstallMethod>> methods;
   std::vector<std::string> external;  // built-in providers that the user replaces with plugins
   bool allows_external = true;        // false: TERRACE_EXTERNAL_PROVIDERS=none
 };
 
-using Environment = std::function<std::string(const std::string&)>;
+using modules::Environment;
 
-// Expands "aws" or "hashicorp/aws" to "registry.terraform.io/hashicorp/aws".
-std::string full_source(const std::string& source);
+// Expands "aws" or "hashicorp/aws" to "registry.terraform.io/hashicorp/aws", in lower case.
+std::string full_source(const std::string& written);
 
 // Moves the source locations of the diagnostics into their text, so that they can outlive the file.
 Diagnostics with_inlined_locations(Diagnostics diagnostics);

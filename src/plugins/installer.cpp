@@ -77,7 +77,7 @@ void ProviderInstaller::choose_origins(const InstallOptions& options) {
         origin = make_filesystem_mirror(effects_.files, method.location);
         break;
       case Kind::kNetworkMirror:
-        origin = make_network_mirror(effects_.network, method.location);
+        origin = make_network_mirror(origin_effects(), method.location);
         break;
       case Kind::kDirect:
         origin = make_registry_origin(origin_effects(), platform());
@@ -114,7 +114,8 @@ Task<Result<ProviderInstaller::Found, std::string>> ProviderInstaller::choose(Pr
     is_anywhere = is_anywhere || !versions->empty();
     for (const std::string& text : *versions) {
       const auto version = config::parse_version_constraints(text);
-      if (!version || version->size() != 1) continue;
+      // The version becomes a part of paths.
+      if (!version || version->size() != 1 || text.find('/') != std::string::npos) continue;
       if (locked.empty() ? !config::allow(requested, version->front()) : text != locked) continue;
       if (newest && newest->version >= version->front().version) continue;
       newest = version->front();
@@ -141,24 +142,23 @@ Task<Status<std::string>> ProviderInstaller::download(std::string address, std::
   const std::function<void(uint64_t)> report = [&](uint64_t size) {
     progress_(fmt::format("{}: {} MiB", name, size >> 20));
   };
-  const Result<modules::Download, std::string> file =
+  const Result<Headers, std::string> file =
       co_await modules::download(effects_.network, effects_.files, address, archive, kMaxArchiveBytes, report);
   if (!file) co_return Failure{file.error()};
-  if (file->too_large) co_return Failure{fmt::format("the archive is over {} MiB", kMaxArchiveBytes >> 20)};
   co_return Status<std::string>();
 }
 
-Task<Status<std::string>> ProviderInstaller::unpack(Package package, std::string name, std::string folder,
-                                                    LockedProvider* locked) {
+Task<Result<std::string, std::string>> ProviderInstaller::unpack(Package package, std::string name,
+                                                                 std::string folder) {
   std::string archive = package.archive;
   const bool is_address = archive.find("://") != std::string::npos;
   if (is_address) {
     archive = folder + ".zip";
     const Status<std::string> arrived = co_await download(package.archive, name, archive);
-    if (!arrived.ok()) co_return arrived;
+    if (!arrived.ok()) co_return Failure{arrived.error()};
   }
   const Result<std::string, std::string> hash = archive_hash(archive);
-  if (!hash) co_return Failure{hash.error()};
+  if (!hash) co_return hash;
   bool matches = package.hashes.empty();
   bool has_zip_hash = false;
   for (const std::string& each : package.hashes) {
@@ -171,20 +171,41 @@ Task<Status<std::string>> ProviderInstaller::unpack(Package package, std::string
   else
     done = modules::unpack_archive(archive, folder, kUnpackLimits);
   if (is_address) (void)effects_.files.remove(archive);
-  if (!done.ok()) co_return done;
+  if (!done.ok()) co_return Failure{done.error()};
   if (!has_zip_hash && !package.hashes.empty()) {  // a network mirror may know only the unpacked package's hash
-    const Result<std::string, std::string> unpacked = package_hash(folder);
-    if (!unpacked) co_return Failure{unpacked.error()};
+    const Result<std::string, std::string> unpacked = package_hash(folder, config_.checksum_cache);
+    if (!unpacked) co_return unpacked;
     if (std::find(package.hashes.begin(), package.hashes.end(), *unpacked) == package.hashes.end())
       co_return Failure{std::string("the package doesn't match the checksum that was given for it")};
   }
-  if (!locked->has(*hash)) locked->hashes.push_back(*hash);
-  for (const std::string& each : package.others) {
-    if (!locked->has(each)) locked->hashes.push_back(each);
-  }
-  co_return Status<std::string>();
+  co_return hash;
 }
 
+bool ProviderInstaller::has_locked_package(const std::string& folder, const std::string& source,
+                                           const LockedProvider& locked) const {
+  if (locked.hashes.empty() || program_in(effects_.files, folder, source).empty()) return false;
+  const Result<std::string, std::string> hash = package_hash(folder, config_.checksum_cache);
+  return hash && locked.has(*hash);
+}
+
+Status<std::string> ProviderInstaller::admit(const std::string& folder, const std::string& source,
+                                             const std::string& zip_hash, LockedProvider& locked) const {
+  const Result<std::string, std::string> hash = package_hash(folder, config_.checksum_cache);
+  if (!hash) return Failure{hash.error()};
+  if (!locked.hashes.empty() && !locked.has(*hash) && (zip_hash.empty() || !locked.has(zip_hash)))
+    return Failure{
+        fmt::format("the package doesn't match any of the checksums in the lock file. Either it has changed since it "
+                    "was locked, or the lock file is for other platforms only. If you trust the package, remove the "
+                    "provider's block from {} and run \"terrace init\" again",
+                    kLockFile)};
+  if (program_in(effects_.files, folder, source).empty())
+    return Failure{"the package has no program terraform-provider-" + source.substr(source.rfind('/') + 1)};
+  locked.add(*hash);
+  if (!zip_hash.empty()) locked.add(zip_hash);
+  return {};
+}
+
+// The package is checked under a temporary name. What is in `folder` stays until it has passed.
 Task<Result<std::string, std::string>> ProviderInstaller::fetch(std::string source, Found found, std::string folder,
                                                                 LockedProvider* locked) {
   const std::string name = fmt::format("{} v{}", shown_source(source), found.version);
@@ -192,27 +213,29 @@ Task<Result<std::string, std::string>> ProviderInstaller::fetch(std::string sour
   const Result<Package, std::string> package =
       co_await read_safely(found.origin->package(std::move(requested), std::move(version)));
   if (!package) co_return Failure{package.error()};
-  std::error_code error;
-  std::filesystem::remove_all(folder, error);
-  Status<FileError> made = effects_.files.make_directories(directory_of(folder));
-  if (!made.ok()) co_return Failure{made.error().message};
-  if (!package->folder.empty()) {
-    std::filesystem::create_directory_symlink(std::filesystem::absolute(package->folder), folder, error);
-    if (error) co_return Failure{folder + ": " + error.message()};
-    co_return std::string("unauthenticated");
-  }
-  // The folder gets its final name only when the package is complete.
   const std::string part = folder + ".part";
+  const bool is_linked = !package->folder.empty();
+  std::error_code error;
   std::filesystem::remove_all(part, error);
-  made = effects_.files.make_directories(part);
+  const Status<FileError> made = effects_.files.make_directories(is_linked ? directory_of(part) : part);
   if (!made.ok()) co_return Failure{made.error().message};
-  const Status<std::string> done = co_await unpack(*package, name, part, locked);
-  if (done.ok()) std::filesystem::rename(part, folder, error);
-  if (!done.ok() || error) {
-    std::error_code ignored;
-    std::filesystem::remove_all(part, ignored);
-    co_return Failure{done.ok() ? folder + ": " + error.message() : done.error()};
+  Result<std::string, std::string> zip_hash = std::string();
+  if (is_linked) {
+    std::filesystem::create_directory_symlink(std::filesystem::absolute(package->folder), part, error);
+    if (error) zip_hash = Failure{part + ": " + error.message()};
+  } else {
+    zip_hash = co_await unpack(*package, name, part);
   }
+  Status<std::string> done = zip_hash ? admit(part, source, *zip_hash, *locked) : Failure{zip_hash.error()};
+  // The mirror may be the cache folder itself.
+  if (done.ok() && !std::filesystem::equivalent(part, folder, error)) {
+    std::filesystem::remove_all(folder, error);
+    std::filesystem::rename(part, folder, error);
+    if (error) done = Failure{folder + ": " + error.message()};
+  }
+  std::filesystem::remove_all(part, error);
+  if (!done.ok()) co_return Failure{done.error()};
+  for (const std::string& each : package->others) locked->add(each);
   co_return package->signer.empty() ? std::string("unauthenticated") : package->signer;
 }
 
@@ -221,7 +244,8 @@ Result<LockedProvider, std::string> ProviderInstaller::locked_for(const Provider
   if (known == locked_.end()) return LockedProvider();
   const auto constraints = config::parse_version_constraints(need.constraints);
   const auto version = config::parse_version_constraints(known->second.version);
-  if (need.constraints.empty() || !constraints || !version || config::allow(*constraints, version->front()))
+  if (need.constraints.empty() || !constraints || !version || version->empty() ||
+      config::allow(*constraints, version->front()))
     return known->second;
   return Failure{
       fmt::format("The lock file has {} {}, which does not match the version constraints {}. To choose another "
@@ -240,13 +264,9 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
   LockedProvider locked = *chosen;
   const std::string before = locked.version;
   // An installed package needs no request.
-  std::string folder = installed_folder(data_directory_, need.source, before);
-  if (!before.empty() && !program_in(effects_.files, folder, need.source).empty()) {
-    const Result<std::string, std::string> hash = package_hash(folder);
-    if (hash && locked.has(*hash)) {
-      print_(fmt::format("- Using previously-installed {} v{}", name, before));
-      co_return Status<std::string>();
-    }
+  if (has_locked_package(installed_folder(data_directory_, need.source, before), need.source, locked)) {
+    print_(fmt::format("- Using previously-installed {} v{}", name, before));
+    co_return Status<std::string>();
   }
   print_(before.empty() ? fmt::format("- Finding {}{}...", name,
                                       need.constraints.empty() ? " latest version"
@@ -254,31 +274,29 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
                         : fmt::format("- Reusing previous version of {} from the lock file", name));
   const Result<Found, std::string> found = co_await choose(need, before);
   if (!found) co_return Failure{found.error()};
-  if (found->version != before) {
-    const auto known = locked_.find(need.source);
-    locked = known != locked_.end() && known->second.version == found->version ? known->second : LockedProvider();
-  }
+  // The lock file's checksums count for as long as the version stays, also in an upgrade.
+  const auto known = locked_.find(need.source);
+  locked = known != locked_.end() && known->second.version == found->version ? known->second : LockedProvider();
   locked.version = found->version;
   locked.constraints = need.constraints;
-  folder = installed_folder(data_directory_, need.source, found->version);
+  const std::string folder = installed_folder(data_directory_, need.source, found->version);
   const std::string cached = config_.cache_directory.empty()
                                  ? std::string()
                                  : package_folder(config_.cache_directory, need.source, found->version);
-  const std::string destination = cached.empty() ? folder : cached;
-  std::string signer;
-  bool is_there = false;
-  if (!cached.empty() && !program_in(effects_.files, cached, need.source).empty()) {
-    const Result<std::string, std::string> hash = package_hash(cached);
-    is_there = hash && locked.has(*hash);
-  }
-  LockedProvider offered;  // the hash of the archive first, then those of the other platforms
-  if (!is_there) {
+  std::string outcome;
+  const bool is_installed = options.upgrade && has_locked_package(folder, need.source, locked);
+  if (is_installed) {
+    outcome = fmt::format("- Using previously-installed {} v{}", name, found->version);
+  } else if (!cached.empty() && has_locked_package(cached, need.source, locked)) {
+    outcome = fmt::format("- Using {} v{} from the shared cache directory", name, found->version);
+  } else {
     print_(fmt::format("- Installing {} v{}...", name, found->version));
-    const Result<std::string, std::string> fetched = co_await fetch(need.source, *found, destination, &offered);
-    if (!fetched) co_return Failure{fmt::format("Could not install {} v{}: {}", name, found->version, fetched.error())};
-    signer = *fetched;
+    const std::string destination = cached.empty() ? folder : cached;
+    const Result<std::string, std::string> signer = co_await fetch(need.source, *found, destination, &locked);
+    if (!signer) co_return Failure{fmt::format("Could not install {} v{}: {}", name, found->version, signer.error())};
+    outcome = fmt::format("- Installed {} v{} ({})", name, found->version, *signer);
   }
-  if (!cached.empty()) {
+  if (!cached.empty() && !is_installed) {
     std::error_code error;
     std::filesystem::remove_all(folder, error);
     const Status<FileError> made = effects_.files.make_directories(directory_of(folder));
@@ -286,24 +304,7 @@ Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, Inst
     std::filesystem::create_directory_symlink(std::filesystem::absolute(cached), folder, error);
     if (error) co_return Failure{folder + ": " + error.message()};
   }
-  if (is_there) {
-    print_(fmt::format("- Using {} v{} from the shared cache directory", name, found->version));
-    locked_[need.source] = std::move(locked);
-    co_return Status<std::string>();
-  }
-  const Result<std::string, std::string> hash = package_hash(folder);
-  if (!hash) co_return Failure{hash.error()};
-  const bool is_locked = locked.has(*hash) || (!offered.hashes.empty() && locked.has(offered.hashes.front()));
-  if (!locked.hashes.empty() && before == found->version && !is_locked)
-    co_return Failure{
-        fmt::format("Could not install {} v{}: the package doesn't match any of the checksums in the lock file. If "
-                    "that is expected, run \"terrace init -upgrade\"",
-                    name, found->version)};
-  offered.hashes.push_back(*hash);
-  for (const std::string& each : offered.hashes) {
-    if (!locked.has(each)) locked.hashes.push_back(each);
-  }
-  print_(fmt::format("- Installed {} v{} ({})", name, found->version, signer));
+  print_(outcome);
   locked_[need.source] = std::move(locked);
   co_return Status<std::string>();
 }
@@ -321,17 +322,7 @@ Task<Diagnostics> ProviderInstaller::install(std::vector<ProviderNeed> needs, Cl
     const Status<std::string> done = co_await install_one(need, options);
     if (!done.ok()) diagnostics.error("Failed to install provider", done.error() + ".", need.range);
   }
-  const std::string after = to_text(locked_);
-  if (after == before) co_return diagnostics;
-  if (options.lock_readonly) {
-    diagnostics.error("Provider dependency changes detected",
-                      "Changes to the required provider dependencies were detected, but the lock file is read-only. "
-                      "To use and record these requirements, run \"terrace init\" without the \"-lockfile=readonly\" "
-                      "flag.");
-    co_return diagnostics;
-  }
-  const Status<FileError> written = effects_.files.write_atomic(kLockFile, after);
-  if (!written.ok()) diagnostics.error("Failed to write the lock file", written.error().message + ".");
+  if (to_text(locked_) != before) diagnostics.append(write_lock_file(effects_.files, locked_, options.lock_readonly));
   co_return diagnostics;
 }
 
@@ -352,13 +343,14 @@ Result<PluginProgram, std::string> installed_program(FileSystem& files, const st
   const std::string folder = installed_folder(data_directory, source, program.version);
   program.path = program_in(files, folder, source);
   if (program.path.empty()) return program;
-  const Result<std::string, std::string> hash = package_hash(folder);
+  const Result<std::string, std::string> hash = package_hash(folder, config.checksum_cache);
   if (!hash) return Failure{hash.error()};
   if (!chosen->second.has(*hash))
     return Failure{
         fmt::format("{} v{} in {} doesn't match the checksums in {}. Run \"terrace init\" to install it "
                     "again",
                     name, program.version, folder, kLockFile)};
+  program.checksum = *hash;
   return program;
 }
 

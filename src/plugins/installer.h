@@ -66,10 +66,16 @@ class ProviderInstaller {
   void choose_origins(const InstallOptions& options);
   Task<Status<std::string>> install_one(ProviderNeed need, InstallOptions options);
   Task<Result<Found, std::string>> choose(ProviderNeed need, std::string locked);
-  // Installs the package into `folder`, and returns its signer.
+  // Installs the package into `folder` if it matches `locked`, adds its hashes to `locked`, and returns its signer.
   Task<Result<std::string, std::string>> fetch(std::string source, Found found, std::string folder,
                                                LockedProvider* locked);
-  Task<Status<std::string>> unpack(Package package, std::string name, std::string folder, LockedProvider* locked);
+  // Checks the archive against the hashes of its origin, unpacks it, and returns its hash.
+  Task<Result<std::string, std::string>> unpack(Package package, std::string name, std::string folder);
+  // Returns true if `folder` has a package of `source` that the lock file allows.
+  bool has_locked_package(const std::string& folder, const std::string& source, const LockedProvider& locked) const;
+  // Checks an unpacked package against the lock file, and adds its hashes. `zip_hash` is empty without an archive.
+  Status<std::string> admit(const std::string& folder, const std::string& source, const std::string& zip_hash,
+                            LockedProvider& locked) const;
   Task<Status<std::string>> download(std::string address, std::string name, std::string archive);
   Task<Status<std::string>> mirror_one(ProviderNeed need, MirrorOptions options);
   Task<Status<std::string>> mirror_package(std::string source, std::string version, std::string system,

@@ -15,6 +15,10 @@ bool LockedProvider::has(const std::string& hash) const {
   return std::find(hashes.begin(), hashes.end(), hash) != hashes.end();
 }
 
+void LockedProvider::add(const std::string& hash) {
+  if (!has(hash)) hashes.push_back(hash);
+}
+
 Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path) {
   Checked<LockFile> locked;
   Result<std::string, FileError> text = files.read(path);
@@ -46,7 +50,7 @@ Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path) {
         locked.diagnostics.error("Invalid lock file", fmt::format("Invalid value for \"{}\".", each.name), each.range);
       }
     }
-    locked.value[block.labels[0]] = std::move(provider);
+    locked.value[full_source(block.labels[0])] = std::move(provider);
   }
   locked.diagnostics = with_inlined_locations(std::move(locked.diagnostics));
   return locked;
@@ -71,6 +75,19 @@ std::string to_text(const LockFile& locked) {
     text += "}\n";
   }
   return text;
+}
+
+Diagnostics write_lock_file(FileSystem& files, const LockFile& locked, bool is_readonly) {
+  Diagnostics diagnostics;
+  if (is_readonly) {
+    diagnostics.error("Provider dependency changes detected",
+                      "Changes to the required provider dependencies were detected, but the lock file is read-only. "
+                      "To use and record these requirements, run \"terrace init\" without the \"-lockfile=readonly\" "
+                      "flag.");
+  } else if (const Status<FileError> written = files.write_atomic(kLockFile, to_text(locked)); !written.ok()) {
+    diagnostics.error("Failed to write the lock file", written.error().message + ".");
+  }
+  return diagnostics;
 }
 
 }  // namespace terrace::plugins

@@ -19,6 +19,7 @@ struct LockedProvider {
   std::vector<std::string> hashes;  // "h1:..." of the unpacked package, "zh:..." of an archive
 
   bool has(const std::string& hash) const;
+  void add(const std::string& hash);
 };
 
 using LockFile = std::map<std::string, LockedProvider>;  // by source
@@ -27,5 +28,7 @@ using LockFile = std::map<std::string, LockedProvider>;  // by source
 Checked<LockFile> read_lock_file(FileSystem& files, const std::string& path);
 // Formats the lock file as Terraform does.
 std::string to_text(const LockFile& locked);
+// Writes the working directory's lock file, which has changed. That is an error if `is_readonly`.
+Diagnostics write_lock_file(FileSystem& files, const LockFile& locked, bool is_readonly);
 
 }  // namespace terrace::plugins

@@ -62,9 +62,11 @@ Task<Status<std::string>> ProviderInstaller::mirror_package(std::string source, 
   if (!made.ok()) co_return Failure{made.error().message};
   const std::string address = std::exchange(package->archive, part);
   Status<std::string> done = co_await download(address, name, part);
-  LockedProvider unused;
-  if (done.ok()) done = co_await unpack(*package, name, unpacked, &unused);
-  const Result<std::string, std::string> hash = package_hash(unpacked);
+  if (done.ok()) {
+    const Result<std::string, std::string> checked = co_await unpack(*package, name, unpacked);
+    if (!checked) done = Failure{checked.error()};
+  }
+  const Result<std::string, std::string> hash = package_hash(unpacked, "");
   if (done.ok() && !hash) done = Failure{hash.error()};
   if (done.ok()) {
     std::filesystem::rename(part, join_path(folder, name), error);

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "plugins/origins.h"
 #include "plugins/package.h"
@@ -22,7 +23,7 @@ class FilesystemMirror final : public Origin {
 
   Task<Result<std::vector<std::string>, std::string>> versions(std::string source) override {
     std::vector<std::string> found;
-    const std::string folder = join_path(folder_, source);
+    const std::string folder = folder_of(source);
     const Result<std::vector<DirectoryEntry>, FileError> entries = files_.list(folder);
     if (!entries && !entries.error().not_found()) co_return Failure{entries.error().message};
     const std::string prefix = archive_prefix(source), suffix = "_" + platform() + ".zip";
@@ -37,7 +38,7 @@ class FilesystemMirror final : public Origin {
   }
 
   Task<Result<Package, std::string>> package(std::string source, std::string version) override {
-    const std::string folder = join_path(folder_, source);
+    const std::string folder = folder_of(source);
     Package found;
     const std::string unpacked = join_path(folder, version + "/" + platform());
     if (files_.exists(unpacked))
@@ -48,6 +49,19 @@ class FilesystemMirror final : public Origin {
   }
 
  private:
+  // The mirror's folders may be written in any case.
+  std::string folder_of(const std::string& source) const {
+    std::string folder = folder_;
+    for (std::string part : split(source, '/')) {
+      const Result<std::vector<DirectoryEntry>, FileError> entries = files_.list(folder);
+      if (entries && !files_.exists(join_path(folder, part))) {
+        for (const DirectoryEntry& entry : *entries) part = equal_ignoring_case(entry.name, part) ? entry.name : part;
+      }
+      folder = join_path(folder, part);
+    }
+    return folder;
+  }
+
   static std::string archive_prefix(const std::string& source) {
     return "terraform-provider-" + source.substr(source.rfind('/') + 1) + "_";
   }
@@ -58,7 +72,7 @@ class FilesystemMirror final : public Origin {
 
 class NetworkMirror final : public Origin {
  public:
-  NetworkMirror(Network& network, std::string address) : network_(network), address_(std::move(address)) {}
+  NetworkMirror(const OriginEffects& effects, std::string address) : effects_(effects), address_(std::move(address)) {}
 
   Task<Result<std::vector<std::string>, std::string>> versions(std::string source) override {
     const Result<Json, std::string> index = co_await read(source + "/index.json");
@@ -77,7 +91,7 @@ class NetworkMirror final : public Origin {
     const std::string url = archive.value("url", "");
     if (url.empty()) co_return Failure{fmt::format("{}{} has no archive for {}", address_, path, platform())};
     Package found;
-    found.archive = resolve_url(address_ + path, url);
+    found.archive = resolve_url(url_, url);
     found.hashes = archive.value("hashes", std::vector<std::string>());
     co_return found;
   }
@@ -85,16 +99,20 @@ class NetworkMirror final : public Origin {
  private:
   Task<Result<Json, std::string>> read(std::string path) {
     const std::string url = address_ + path;
-    Headers none;
-    const Result<HttpResponse, std::string> response = co_await modules::get(network_, url, none, nullptr);
+    // As in Terraform, the token is for the mirror's documents and not for its archives.
+    const std::size_t host = address_.find("://") + 3;
+    Headers headers = effects_.registry.authorization(address_.substr(host, address_.find('/', host) - host));
+    const Result<HttpResponse, std::string> response =
+        co_await modules::get(effects_.network, url, std::move(headers), &url_);
     if (!response) co_return Failure{response.error()};
     Json document = checked_json(response->body);
     if (!document.is_object()) co_return Failure{url + " did not return JSON"};
     co_return document;
   }
 
-  Network& network_;
+  OriginEffects effects_;
   std::string address_;
+  std::string url_;  // the last response's URL, the base of relative URLs in it
 };
 
 }  // namespace
@@ -103,8 +121,8 @@ std::unique_ptr<Origin> make_filesystem_mirror(FileSystem& files, std::string fo
   return std::make_unique<FilesystemMirror>(files, std::move(folder));
 }
 
-std::unique_ptr<Origin> make_network_mirror(Network& network, std::string address) {
-  return std::make_unique<NetworkMirror>(network, std::move(address));
+std::unique_ptr<Origin> make_network_mirror(const OriginEffects& effects, std::string address) {
+  return std::make_unique<NetworkMirror>(effects, std::move(address));
 }
 
 }  // namespace terrace::plugins

@@ -41,7 +41,7 @@ struct OriginEffects {
 };
 
 std::unique_ptr<Origin> make_filesystem_mirror(FileSystem& files, std::string folder);
-std::unique_ptr<Origin> make_network_mirror(Network& network, std::string address);
+std::unique_ptr<Origin> make_network_mirror(const OriginEffects& effects, std::string address);
 // `system` is the platform to fetch packages for.
 std::unique_ptr<Origin> make_registry_origin(const OriginEffects& effects, std::string system);
 

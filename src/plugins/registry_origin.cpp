@@ -8,6 +8,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "lang/hash.h"
 #include "plugins/origins.h"
@@ -18,7 +19,16 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kHashiCorpKey = "34365D9472D7468F";
+constexpr std::string_view kHashiCorpFingerprint = "C874011F0AB405110D02105534365D9472D7468F";
+constexpr std::size_t kKeyIdDigits = 16;
+
+// Returns the fingerprint of the primary key that signed, from gpgv's status lines. It is empty if none did.
+std::string signer_fingerprint(const std::string& status) {
+  for (const std::string& line : split(status, '\n')) {
+    if (line.starts_with("[GNUPG:] VALIDSIG ")) return line.substr(line.rfind(' ') + 1);
+  }
+  return {};
+}
 
 bool is_spoken(const Json& protocols) {
   // Old registries omit the protocols.
@@ -116,19 +126,22 @@ class RegistryOrigin final : public Origin {
       const Status<FileError> written = effects_.files.write_atomic(*path, *content);
       if (!written.ok()) co_return Failure{written.error().message};
     }
-    const std::function<void(std::string_view)> discard = [](std::string_view) {};
     for (const Json& key : keys) {
       const Status<FileError> written = effects_.files.write_atomic(ring, without_armor(key.value("ascii_armor", "")));
       if (!written.ok()) co_return Failure{written.error().message};
+      std::string report, messages;
+      const std::function<void(std::string_view)> keep = [&report](std::string_view bytes) { report += bytes; };
       Command command;
-      command.arguments = {"gpgv", "--quiet", "--keyring", ring, signature_path, list_path};
-      const Result<ExitStatus, std::string> status = co_await effects_.processes.execute(std::move(command), discard);
+      command.errors = &messages;  // they quote the key's names, which must not pass for status lines
+      command.arguments = {"gpgv", "--quiet", "--status-fd", "1", "--keyring", ring, signature_path, list_path};
+      const Result<ExitStatus, std::string> status = co_await effects_.processes.execute(std::move(command), keep);
       if (!status || status->signal != 0)
         co_return Failure{"signatures are checked with gpgv, which can't be run: " +
                           (status ? status->text() : status.error()) + ". Install the package gpgv"};
-      if (!status->success()) continue;
-      const std::string id = key.value("key_id", "");
-      co_return id == kHashiCorpKey ? std::string("signed by HashiCorp") : "self-signed, key ID " + id;
+      const std::string fingerprint = signer_fingerprint(report);
+      if (!status->success() || fingerprint.size() < kKeyIdDigits) continue;
+      if (fingerprint == kHashiCorpFingerprint) co_return std::string("signed by HashiCorp");
+      co_return "self-signed, key ID " + fingerprint.substr(fingerprint.size() - kKeyIdDigits);
     }
     co_return Failure{std::string("the checksums are not signed by a key of this provider")};
   }

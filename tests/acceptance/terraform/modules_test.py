@@ -3,6 +3,8 @@ for the same configuration (MANIFEST is its own), so that either goes on from th
 
 usage: modules_test.py [ModulesTest.test_NAME...]"""
 import contextlib
+import functools
+import hashlib
 import http.server
 import io
 import json
@@ -23,6 +25,7 @@ FILES = {
 }
 
 
+@functools.cache
 def archive_of(kind):
     data = io.BytesIO()
     if kind == "zip":
@@ -59,6 +62,12 @@ class Registry(http.server.BaseHTTPRequestHandler):
             status, headers = 302, {"Location": "/greeting.zip"}
         elif path in ("/greeting.zip", "/greeting.tar.gz"):
             body = archive_of(path.split(".", 1)[1])
+        elif path == "/SUMS":
+            body = f"{'0' * 64}  greeting.tar.gz\n{hashlib.sha256(archive_of('zip')).hexdigest()}  greeting.zip\n".encode()
+        elif path == "/api/modules/ours/odd/aws/versions":
+            body = json.dumps({"modules": [1, {"versions": [None, {"version": 1}, {"version": ""}]}]}).encode()
+        elif path == "/api/modules/ours/large/aws/versions":
+            body = b" " * (17 << 20)
         elif path == "/circle":
             headers = {"X-Terraform-Get": "https://127.0.0.1:%d/circle" % self.server.server_port}
         elif path == "/endless":
@@ -74,7 +83,8 @@ class Registry(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(0 if status == 204 else len(body)))
         self.end_headers()
         if status != 204:
-            self.wfile.write(body)
+            with contextlib.suppress(OSError):  # terrace hangs up at its limit
+                self.wfile.write(body)
 
     def log_message(self, *_):
         pass
@@ -182,6 +192,34 @@ class ModulesTest(unittest.TestCase):
         self.terrace("get")
         self.assertIn(".terraform/modules/named/sub", self.terrace("plan"))
 
+    def test_a_checksum_pins_an_archive(self):
+        digits = {name: hashlib.new(name, archive_of("zip")).hexdigest() for name in ("md5", "sha1", "sha256", "sha512")}
+        local = self.directory / "greeting.zip"
+        local.write_bytes(archive_of("zip"))
+        self.write(f"SHA1 (greeting.zip) = {digits['sha1']}\n", "SUMS")
+        right = [f"{name}:{each}" for name, each in digits.items()]
+        right += [digits["md5"], f"sha1%3A{digits['sha1']}", "file:https://HOST/SUMS", f"file:{self.directory}/SUMS"]
+        sources = [f"{place}//sub?checksum={each}" for place in ("https://HOST/greeting.zip", local) for each in right]
+        self.write("".join(f'module "m{i}" {{ source = "{source}" }}\n' for i, source in enumerate(sources)))
+        self.terrace("init")
+        zeros = "sha256:" + "0" * 64
+        for source, words in (
+            (f"https://HOST/greeting.zip?checksum={zeros}", "checksums did not match"),
+            (f"https://HOST/moved.zip?archive=zip&checksum={zeros}&checksum=", "checksums did not match"),
+            (f"{local}?checksum={zeros}", "checksums did not match"),
+            ("https://HOST/greeting.tar.gz?checksum=file:https://HOST/SUMS", "checksums did not match"),
+            ("https://HOST/moved.zip?checksum=file:https://HOST/SUMS", "no checksum for moved.zip"),
+            ("https://HOST/greeting.zip?checksum=file:https://HOST/none", "none answered 404"),
+            ("https://HOST/greeting.zip?checksum=crc32:00000000", "invalid checksum"),
+            (f"https://HOST/named?checksum={zeros}", "only be given for an archive"),
+            (f"git::REPOSITORY?checksum={zeros}", "only be given for an archive"),
+            (f"{self.repository}?checksum={zeros}", "only be given for an archive"),
+        ):
+            with self.subTest(source):
+                self.write(f'module "refused" {{ source = "{source}" }}')
+                self.assertIn(words, " ".join(self.terrace("init", expect=1).replace("│", " ").split()))
+                self.assertEqual(list(self.directory.glob(".terraform/modules/refused*")), [])
+
     def test_from_absolute_paths(self):
         there = pathlib.Path(tempfile.mkdtemp(dir=self.folder.name))
         (there / "main.tf").write_text('output "said" { value = "first" }')
@@ -217,7 +255,7 @@ class ModulesTest(unittest.TestCase):
         aws = f"s3::https://s3.{world.REGION}.amazonaws.com/modules"
         self.write(f"""
             module "packed" {{ source = "modules.s3-{world.REGION}.amazonaws.com/a/b.tar.gz//sub" }}
-            module "old" {{ source = "{aws}/old.zip?version={version}" }}
+            module "old" {{ source = "{aws}/old.zip?version={version}&checksum=md5:{hashlib.md5(archive_of("zip")).hexdigest()}" }}
             module "files" {{ source = "s3::{moto.endpoint}/modules/files?region={world.REGION}" }}
             output "said" {{ value = [module.packed.where, module.old.said, module.files.said] }}
         """)
@@ -227,7 +265,8 @@ class ModulesTest(unittest.TestCase):
         self.assertEqual(json.loads(self.terrace("output", "-json", "said")),
                          [".terraform/modules/packed/sub", "whole, .terraform/modules/old/sub", "whole, .terraform/modules/files/sub"])
         for key, words in (("none.zip", "has no object none.zip"), ("none", "has no objects under none/"), ("old.zip", "old.zip: "),
-                           ("out", "outside of the module's directory"), ("a/b.tar.gz?aws_profile=nobody", "nobody")):
+                           ("out", "outside of the module's directory"), ("a/b.tar.gz?aws_profile=nobody", "nobody"),
+                           ("a/b.tar.gz?checksum=" + "0" * 64, "checksums"), ("files?checksum=" + "0" * 64, "checksum")):
             self.write(f'module "a" {{ source = "{aws}/{key}" }}')
             self.assertIn(words, " ".join(self.terrace("init", expect=1).split()).partition("Could not download")[2].partition("): ")[2])
 
@@ -253,13 +292,16 @@ class ModulesTest(unittest.TestCase):
             module "d" { source = "https://HOST/none.zip" }
             module "d2" { source = "https://HOST/circle" }
             module "d3" { source = "https://HOST/endless" }
+            module "d4" { source = "HOST/ours/odd/aws" }
+            module "d5" { source = "HOST/ours/large/aws" }
             module "e" {
               source = "git::https://me:hunter2@127.0.0.1:1/a.git"
             }
         """)
         said = self.terrace("init", expect=1)
         for part in ("pathspec 'v9' did not match", "has no version that >= 3.0 allows", "newest: This string does not use correct version constraint syntax",
-                     "there is no directory nowhere in", "none.zip answered 404", "too many redirects", "the limit is 1 MiB"):
+                     "there is no directory nowhere in", "none.zip answered 404", "too many redirects", "the limit is 1 MiB",
+                     "odd/aws has no released version", "the limit is 16 MiB"):
             self.assertIn(part, " ".join(said.replace("│", " ").split()))
         self.assertNotIn("hunter2", said)
         self.write('module "a" { source = "nope" }')

@@ -16,6 +16,7 @@ import zipfile
 import world
 
 PROGRAM = (world.ROOT / "tests/harness/plugins_provider.py").read_bytes()
+HASHICORP_KEY_ID = "34365D9472D7468F"  # the registry claims it for a key of its own
 PLATFORM = {"x86_64": "linux_amd64", "aarch64": "linux_arm64"}[platform.machine()]
 
 
@@ -76,10 +77,14 @@ class Registry(http.server.BaseHTTPRequestHandler):
                     "shasum": hashlib.sha256(package(version)).hexdigest(),
                     "shasums_url": f"/files/{version}.sums",
                     "shasums_signature_url": f"/files/{version}.sig",
-                    "signing_keys": {"gpg_public_keys": [{"key_id": "0123456789ABCDEF", "ascii_armor": self.key()}]},
+                    "signing_keys": {"gpg_public_keys": [{"key_id": HASHICORP_KEY_ID, "ascii_armor": self.key()}]},
                 }
             ).encode()
-        if words[0] == "files":
+        is_known = self.headers.get("Authorization") == "Bearer of-the-mirror"
+        if words[0] == "mirror" and is_known:
+            archives = {PLATFORM: {"url": "/files/1.0.0.zip"}}
+            return json.dumps({"versions": {"1.0.0": {}}, "archives": archives}).encode()
+        if words[0] == "files" and not is_known:
             version, kind = words[1].rsplit(".", 1)
             if kind == "zip":
                 return package("0.0.1" if self.wrong == "archive" else version)
@@ -130,6 +135,10 @@ class ProviderInstallTest(unittest.TestCase):
             check=True,
             stderr=subprocess.DEVNULL,
         )
+        keys = subprocess.check_output(
+            ["gpg", "--homedir", Registry.gnupg, "--with-colons", "--list-keys"], stderr=subprocess.DEVNULL, text=True
+        )
+        cls.key_id = next(line.split(":")[4] for line in keys.splitlines() if line.startswith("pub:"))
         cls.server, certificate = world.tls_server(Registry, home)
         cls.source = f"127.0.0.1:{cls.server.server_port}/test/example"
         cls.environment = {
@@ -182,7 +191,7 @@ resource "example_thing" "a" {{
         shown = self.terrace("plan", expect=1)
         self.assertIn("terrace init", shown)
         shown = self.terrace("init")
-        self.assertIn(f"Installed {self.source} v1.2.0 (self-signed, key ID 0123456789ABCDEF)", shown)
+        self.assertIn(f"Installed {self.source} v1.2.0 (self-signed, key ID {self.key_id})", shown)
         locked = self.lock_file()
         self.assertIn('version     = "1.2.0"\n  constraints = "~> 1.0"\n', locked)
         self.assertIn("zh:" + hashlib.sha256(package("1.2.0")).hexdigest(), locked)
@@ -229,6 +238,31 @@ resource "example_thing" "a" {{
                 (self.directory / ".terraform.lock.hcl").write_text(f"{head}hashes = {json.dumps(hashes)}\n}}\n")
                 self.terrace("init", expect=code)
                 self.terrace("plan", expect=code)
+
+    def test_an_upgrade_refuses_a_changed_package_of_the_locked_version(self):
+        archive = self.directory / "mirror" / self.source.replace("test", "Test") / archive_name("1.0.0")
+        archive.parent.mkdir(parents=True)
+        archive.write_bytes(package("1.0.0"))
+        self.terrace("init", "-plugin-dir=mirror")
+        locked = self.lock_file()
+        archive.write_bytes(package("1.0.1"))
+        self.assertIn("previously-installed", self.terrace("init", "-upgrade", "-plugin-dir=mirror"))
+        subprocess.run(["rm", "-r", self.directory / ".terraform"], check=True)
+        for flags in ([], ["-upgrade"]):
+            for cache in ("", str(self.directory / "cache")):
+                shown = self.terrace("init", "-plugin-dir=mirror", *flags, expect=1, TF_PLUGIN_CACHE_DIR=cache)
+                self.assertIn("doesn't match any of the checksums", shown)
+                self.assertNotIn("-upgrade", shown)
+                self.assertEqual(list(self.directory.rglob("terraform-provider-example_v*")), [])
+                self.assertEqual(self.lock_file(), locked)
+
+    def test_a_network_mirror_gets_its_token(self):
+        host = self.source.split("/")[0]
+        settings = self.directory / "settings.tfrc"
+        mirror = f'provider_installation {{\n  network_mirror {{\n    url = "https://{host}/mirror/"\n  }}\n}}\n'
+        for owner, code in (("other.example", 1), (host, 0)):
+            settings.write_text(mirror + f'credentials "{owner}" {{\n  token = "of-the-mirror"\n}}\n')
+            self.terrace("init", TF_CLI_CONFIG_FILE=str(settings), expect=code)
 
     def test_a_changed_program_is_not_started(self):
         self.terrace("init")

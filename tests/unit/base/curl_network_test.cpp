@@ -171,6 +171,18 @@ TEST_F(CurlTest, TruncatesABodyAtTheLimit) {
   }
 }
 
+TEST_F(CurlTest, LimitsHeadersAndTheErrorBodyOfAStream) {
+  std::string headers;
+  while (headers.size() <= 1U << 20U) headers += "X-More: " + std::string(1000, 'x') + "\r\n";
+  TinyServer server({"HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n" + std::string((1U << 20U) + 1, 'x'),
+                     "HTTP/1.1 200 OK\r\n" + headers + "\r\n"});
+  HttpRequest request;
+  request.url = server.url();
+  request.on_body = [](std::string_view) {};
+  EXPECT_EQ(send(request)->body.size(), 1U << 20U);
+  EXPECT_FALSE(send(request).ok());
+}
+
 TEST_F(CurlTest, StreamsFromAFileAndToItsReaderForAsLongAsBytesArrive) {
   const std::string path = testing::TempDir() + "curl_network_test_body";
   const std::string body(100'000, 'b');

@@ -16,11 +16,11 @@ struct DownloadTest : testing::Test {
   test::MemoryFileSystem files;
   std::vector<uint64_t> progress;
 
-  Result<Download, std::string> fetch(uint64_t max_bytes) {
+  Result<Headers, std::string> fetch(uint64_t max_bytes) {
     network.otherwise([](const HttpRequest& request) -> HttpResult {
       request.on_body("abc");
       request.on_body("def");
-      return HttpResponse{200, {{"X-Given", "yes"}}, ""};
+      return HttpResponse{200, {{"X-Given", "yes"}}, "", request.max_body_bytes < 6};
     });
     return loop.run(download(network, files, "https://example.test/a.zip?token=secret", "a.zip", max_bytes,
                              [this](uint64_t size) { progress.push_back(size); }));
@@ -29,18 +29,15 @@ struct DownloadTest : testing::Test {
 
 TEST_F(DownloadTest, ReplacesTheFileAndReportsProgress) {
   ASSERT_TRUE(files.write_atomic("a.zip", "stale", 0600).ok());
-  const Download result = fetch(6).value();
-  EXPECT_FALSE(result.too_large);
-  EXPECT_EQ(result.headers, (Headers{{"X-Given", "yes"}}));
+  EXPECT_EQ(fetch(6).value(), (Headers{{"X-Given", "yes"}}));
   EXPECT_EQ(*files.read("a.zip"), "abcdef");
   EXPECT_EQ(progress, (std::vector<uint64_t>{3, 6}));
 }
 
-TEST_F(DownloadTest, WritesNoMoreThanTheLimit) {
-  const Download result = fetch(5).value();
-  EXPECT_TRUE(result.too_large);
-  EXPECT_EQ(result.size, 6U);
-  EXPECT_EQ(*files.read("a.zip"), "abc");
+TEST_F(DownloadTest, TheLimitEndsTheTransferAndLeavesNoFile) {
+  EXPECT_EQ(fetch(5).error(), "https://example.test/a.zip is too large; the limit is 0 MiB");
+  EXPECT_EQ(network.requests().at(0).max_body_bytes, 5U);
+  EXPECT_FALSE(files.exists("a.zip"));
 }
 
 TEST_F(DownloadTest, AnErrorOmitsTheQuery) {
