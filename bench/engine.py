@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times plan, apply, no-op plan and destroy plan of terraform_data resources, next to Terraform and OpenTofu as tools/agree installs them.
 
-usage: engine.py TERRACE [--sizes 1000,10000] [--shapes separate,chains,count,for_each,chain] [--steps plan,apply,...] [--stock-limit SECONDS] [--alone]
+usage: engine.py TERRACE [--sizes 1000,10000] [--shapes separate,chains,count,for_each,chain,module_key,element] [--steps plan,apply,...] [--stock-limit SECONDS] [--alone]
 
 Each figure is one whole process: processor seconds and peak resident MiB, as GNU time reports them. A rival that runs longer than the limit is
 stopped, and what it had used by then is shown after ">". Rivals plan on the state that terrace wrote. A plan of terrace is too short to even out
@@ -47,6 +47,22 @@ def for_each(number):
             'resource "terraform_data" "r" {\n  for_each = local.all\n  input    = "value ${each.value}"\n}\n')
 
 
+def module_key(number):
+    """Each instance of one module reads an instance of another."""
+    return (for_each(number).partition("resource")[0] +
+            'module "a" {\n  source   = "./part"\n  for_each = local.all\n  in       = each.key\n}\n\n'
+            'module "b" {\n  source   = "./part"\n  for_each = local.all\n  in       = module.a[each.key].x\n}\n')
+
+
+def element(number):
+    return count(number) + (f'\nresource "terraform_data" "s" {{\n  count = {number}\n'
+                            '  input = element(terraform_data.r[*].id, count.index)\n}\n')
+
+
+PART = ('variable "in" {}\n\nresource "terraform_data" "r" {\n  input = var.in\n}\n\n'
+        'output "x" {\n  value = terraform_data.r.id\n}\n')
+# These show how time grows with references between instances. They are measured only if --shapes names them.
+REFERENCES = {"module_key": module_key, "element": element}
 SHAPES = {"separate": separate, "chains": chains, "count": count, "for_each": for_each, "chain": lambda count: chains(count, 1)}
 STEPS = [
     ("plan", ["plan", "-input=false", "-no-color"]),
@@ -92,8 +108,9 @@ def cell(figure, ours=None):
 def run(terrace, rivals, shape, size, options):
     with tempfile.TemporaryDirectory() as folder:
         own = pathlib.Path(folder, "terrace")
-        own.mkdir()
-        (own / "main.tf").write_text(SHAPES[shape](size))
+        (own / "part").mkdir(parents=True)
+        (own / "part/main.tf").write_text(PART)
+        (own / "main.tf").write_text((SHAPES | REFERENCES)[shape](size))
         for step, arguments in STEPS:
             wanted = step in options.steps.split(",")
             ours = functools.partial(measure, [terrace, *arguments], own, 0)
