@@ -258,8 +258,6 @@ Task<Diagnostics> Operation::open(std::string operation) {
   lang::FunctionContext context = functions();
   if (settings_.plan_time == Duration::zero()) settings_.plan_time = effects_.loop.clock().wall();
   context.plan_time = settings_.plan_time;
-  desired_ = std::make_unique<plan::Configured>(*configuration_, *graph_, std::move(values), std::move(context),
-                                                settings_.workspace, effects_.providers);
   session_ = std::make_unique<state::StateSession>(*store_, files_, effects_.loop, effects_.random, "errored.tfstate",
                                                    effects_.print_state);
   if (!settings_.lock && operation == "OperationTypePlan") session_->only_read();
@@ -271,6 +269,9 @@ Task<Diagnostics> Operation::open(std::string operation) {
   Task<Diagnostics> opening = session_->open();
   diagnostics.append(co_await opening);
   if (effects_.prepare_providers) diagnostics.append(effects_.prepare_providers(plan::uses_of(session_->state())));
+  // Only now are the schemas final: the state has a say in which provider serves a type.
+  desired_ = std::make_unique<plan::Configured>(*configuration_, *graph_, std::move(values), std::move(context),
+                                                settings_.workspace, effects_.providers);
   if (effects_.prepare_files && !diagnostics.has_errors()) {
     Task<Diagnostics> preparing = effects_.prepare_files(*configuration_, variables_, session_->state());
     diagnostics.append(co_await preparing);

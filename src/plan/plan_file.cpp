@@ -168,7 +168,7 @@ class In {
       else if (key == "sources")
         saved_.sources = string_map();
       else if (key == "settings")
-        saved_.settings = string_map();
+        settings();
       else if (key == "variables")
         variables();
       else if (key == "state")
@@ -206,6 +206,13 @@ class In {
     cursor_.begin_object();
     while (cursor_.next_key(key)) out[key] = cursor_.string();
     return out;
+  }
+  void settings() {
+    saved_.settings = string_map();
+    schema::TypeUse use;
+    use.kind = schema::TypeUse::Kind::kSavedPlan;
+    if (saved_.settings.contains(schema::kProvidersSetting)) use.text = saved_.settings.at(schema::kProvidersSetting);
+    if (prepare_ && !cursor_.failed()) diagnostics.append(prepare_({use}));
   }
   Value whole(const Type& type) {
     Result<Value, std::string> value = state::decode_whole(cursor_.raw(), type);
@@ -271,7 +278,8 @@ class In {
     }
     made.provider = plan_.prior_state.pool->intern(provider);
     const std::string source = provider_source(provider);
-    if (prepare_ && !cursor_.failed() && prepared_.insert({source, made.address.type, made.address.mode}).second)
+    if (prepare_ && !cursor_.failed() && !diagnostics.has_errors() &&
+        prepared_.insert({source, made.address.type, made.address.mode}).second)
       diagnostics.append(prepare_({{source, made.address.type, made.address.mode, {}}}));
     const schema::TypeSchema* type = type_schema(providers_, made);
     if (!type && !cursor_.failed()) cursor_.fail(fmt::format("there is no type {} in {}", made.address.type, source));

@@ -1,5 +1,6 @@
 #include "plan/uses.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <tuple>
@@ -15,11 +16,45 @@ namespace terrace::plan {
 
 namespace {
 
-using Found = std::map<std::tuple<std::string, std::string, state::Mode>, SourceRange>;  // source, type, mode
+using schema::TypeUse;
+using Found = std::map<std::tuple<std::string, std::string, state::Mode>, TypeUse>;  // source, type, mode
 
-std::vector<schema::TypeUse> listed(const Found& found) {
-  std::vector<schema::TypeUse> uses;
-  for (const auto& [key, range] : found) uses.push_back({std::get<0>(key), std::get<1>(key), std::get<2>(key), range});
+TypeUse& use_in(Found& found, const std::string& source, const std::string& type, state::Mode mode,
+                const SourceRange& range) {
+  const auto [entry, is_new] = found.try_emplace({source, type, mode});
+  if (is_new) entry->second = {source, type, mode, range};
+  return entry->second;
+}
+
+std::vector<TypeUse> listed(Found found, std::vector<TypeUse> uses = {}) {
+  for (auto& [key, use] : found) uses.push_back(std::move(use));
+  return uses;
+}
+
+// Returns the entries of required_providers and the provider blocks of all modules.
+std::vector<TypeUse> declarations(const config::ObjectGraph& graph) {
+  std::vector<TypeUse> uses;
+  std::set<const config::Module*> seen;
+  for (const config::ModulePath& path : graph.paths()) {
+    if (!seen.insert(path.module).second) continue;
+    const auto declare = [&](const std::string& name, const SourceRange& range, const std::string& version) {
+      uses.push_back(
+          {path.module->provider_source(name), "", state::Mode::kManaged, range, TypeUse::Kind::kDeclared, version});
+    };
+    for (const auto& [name, required] : path.module->required_providers)
+      declare(name, required.range, required.version);
+    for (const config::ProviderConfig& block : path.module->providers) {
+      const hcl::BodyContent content = block.body->partial_content({{{"version", false, true}}, {}}).value;
+      const hcl::Attribute* version = content.find("version");
+      const std::string* text = version == nullptr ? nullptr : hcl::as_literal_string(*version->expression);
+      if (version != nullptr && version->expression->kind == hcl::ExpressionKind::kLiteral) {
+        const auto& literal = static_cast<const hcl::Literal&>(*version->expression);
+        if (literal.literal == hcl::Literal::Kind::kNumber) text = &literal.text;
+      }
+      declare(block.name, text == nullptr ? block.range : version->range, text == nullptr ? "" : *text);
+      uses.back().bodies.push_back(block.body);
+    }
+  }
   return uses;
 }
 
@@ -32,7 +67,7 @@ Found external_functions(const config::ObjectGraph& graph) {
       if (words.size() != 5 || words[0] != "provider" || !path.module->required_providers.contains(words[2])) return;
       const std::string source = path.module->provider_source(words[2]);
       if (lang::find_provider_function(source, words[4]) == nullptr)
-        found.try_emplace({source, words[4] + "()", state::Mode::kManaged}, call.range);
+        use_in(found, source, words[4] + "()", state::Mode::kManaged, call.range);
     };
     for (const hcl::File& file : path.module->files) {
       if (file.source->text.find("provider::") == std::string::npos) continue;
@@ -47,19 +82,34 @@ Found external_functions(const config::ObjectGraph& graph) {
 
 std::vector<schema::TypeUse> uses_of(const config::ObjectGraph& graph) {
   Found found = external_functions(graph);
+  std::vector<TypeUse*> of_type;
   for (const config::ResourceType& type : graph.resource_types())
-    found.try_emplace({graph.provider_source(type.module_path, type.provider), type.first->type, type.first->mode},
-                      type.first->range);
-  return listed(found);
+    of_type.push_back(&use_in(found, graph.provider_source(type.module_path, type.provider), type.first->type,
+                              type.first->mode, type.first->range));
+  for (const config::Object& object : graph.objects()) {
+    if (object.kind == config::ObjectKind::kResource)
+      of_type[object.resource_type]->bodies.push_back(object.resource().body);
+  }
+  return listed(std::move(found), declarations(graph));
 }
 
 std::vector<schema::TypeUse> uses_of(const state::State& state) {
   Found found;
-  std::set<std::tuple<std::string_view, std::string_view, state::Mode>> used;
-  for (const auto& [address, resource] : state.resources) used.insert({resource.provider, address.type, address.mode});
-  for (const auto& [provider, type, mode] : used)
-    found.try_emplace({provider_source(std::string(provider)), std::string(type), mode});
-  return listed(found);
+  std::map<std::tuple<std::string_view, std::string_view, state::Mode>, TypeUse*> seen;
+  for (const auto& [address, resource] : state.resources) {
+    TypeUse*& use = seen[{resource.provider, address.type, address.mode}];
+    if (use == nullptr) use = &use_in(found, provider_source(resource.provider), address.type, address.mode, {});
+    use->kind = TypeUse::Kind::kStored;
+    const auto add = [use](const state::Object& object) {
+      use->objects.emplace_back(object.attributes);
+      use->schema_version = std::max(use->schema_version, object.schema_version);
+    };
+    for (const auto& [key, instance] : resource.instances) {
+      if (instance.current) add(*instance.current);
+      for (const auto& [deposed, object] : instance.deposed) add(*object);
+    }
+  }
+  return listed(std::move(found));
 }
 
 std::vector<schema::TypeUse> needed_uses(const config::Configuration& configuration, const config::ObjectGraph& graph,
@@ -75,9 +125,16 @@ std::vector<schema::TypeUse> needed_uses(const config::Configuration& configurat
     bool unknown = false;
     const Checked<Expansion> expansion = desired.expand_known(unit, unknown);
     if (!unknown && expansion.value.instances.empty()) continue;
-    found.try_emplace({desired.providers()[resource.provider].source, resource.type, resource.mode}, resource.range);
+    const std::string& source = desired.providers()[resource.provider].source;
+    TypeUse& use = use_in(found, source, resource.type, resource.mode, resource.range);
+    if (const int64_t object = graph.find_resource(resource.config_address); object >= 0)
+      use.bodies.push_back(graph.objects()[static_cast<std::size_t>(object)].resource().body);
+    if (registry.type(source, resource.mode, resource.type) == nullptr) continue;
+    if (unknown) use.instances.push_back(lang::Value::dynamic());
+    for (const DesiredInstance& instance : expansion.value.instances)
+      use.instances.push_back(desired.evaluate(unit, instance).value);
   }
-  return listed(found);
+  return listed(std::move(found), declarations(graph));
 }
 
 }  // namespace terrace::plan

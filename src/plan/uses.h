@@ -11,14 +11,14 @@
 
 namespace terrace::plan {
 
-// Returns every type that the configuration names, once each.
+// Returns every type that the configuration names, once each, and its declarations of providers.
 std::vector<schema::TypeUse> uses_of(const config::ObjectGraph& graph);
 
 // Returns every type that has objects in the state. The configuration may no longer name it.
 std::vector<schema::TypeUse> uses_of(const state::State& state);
 
 // Returns the configuration's types, except those that have no instances for any values of the variables. A module may
-// have blocks for providers that its callers do not use.
+// have blocks for providers that its callers do not use. The instances of the types in `registry` are evaluated.
 std::vector<schema::TypeUse> needed_uses(const config::Configuration& configuration, const config::ObjectGraph& graph,
                                          lang::FunctionContext functions, schema::ProviderRegistry& registry);
 

@@ -1,7 +1,10 @@
-// Combines a built-in provider and an external one of the same source.
+#include "plugins/combined.h"
+
+#include <algorithm>
+
 #include <fmt/format.h>
 #include "lang/convert.h"
-#include "plugins/program.h"
+#include "schema/former.h"
 #include "schema/sameness.h"
 
 namespace terrace::plugins {
@@ -10,7 +13,7 @@ namespace {
 
 using lang::Value;
 
-// Converts the provider block from the built-in schema to the external provider's. A setting that cannot be passed on
+// Converts a block from the built-in schema to the external provider's. A setting that cannot be passed on
 // is an error: without a role or an endpoint, the provider would work in another account.
 Value in_terms_of(const schema::Block& block, const Value& written, Diagnostics& diagnostics) {
   Value config = schema::empty_value(block);
@@ -32,18 +35,41 @@ Value in_terms_of(const schema::Block& block, const Value& written, Diagnostics&
     }
     if (!schema::is_empty(written.attribute(member.name)))
       diagnostics.error("Unsupported provider argument",
-                        fmt::format("The installed provider, which serves the types that are not built in, does not "
+                        fmt::format("The installed provider, which serves what is not built in, does not "
                                     "accept \"{}\". Allow a newer version and run \"terrace init -upgrade\".",
                                     member.name));
   }
   return config;
 }
 
+Value without_unknowns(const Value& planned) {
+  Value object = planned;
+  for (const lang::Type::Attribute& member : planned.type().attributes()) {
+    if (!object.attribute(member.name).is_wholly_known())
+      object = object.with_attribute(member.name, Value::null(member.type));
+  }
+  return object;
+}
+
 class CombinedProvider final : public schema::Provider {
  public:
-  CombinedProvider(std::unique_ptr<schema::Provider> built_in, std::unique_ptr<schema::Provider> external)
-      : built_in_(std::move(built_in)), external_(std::move(external)), schema_(built_in_->schema()) {
+  CombinedProvider(std::unique_ptr<schema::Provider> built_in, std::unique_ptr<schema::Provider> external,
+                   Division division)
+      : built_in_(std::move(built_in)),
+        external_(std::move(external)),
+        division_(std::move(division)),
+        schema_(built_in_->schema()) {
     const schema::ProviderSchema& more = external_->schema();
+    for (const auto& [mode, type] : division_.types) {
+      const bool is_data = mode == lang::ResourceMode::kData;
+      if (const schema::TypeSchema* theirs = more.find(mode, type)) {
+        schema::TypeSchemas& types = is_data ? schema_.data_sources : schema_.resources;
+        schema::TypeSchemas changed;
+        changed.add(type, *theirs);
+        changed.add_missing(types);
+        types = std::move(changed);
+      }
+    }
     schema_.resources.add_missing(more.resources);
     schema_.data_sources.add_missing(more.data_sources);
     schema_.ephemerals.add_missing(more.ephemerals);
@@ -54,7 +80,10 @@ class CombinedProvider final : public schema::Provider {
 
   Diagnostics validate_provider(const Value& config) override { return built_in_->validate_provider(config); }
   Diagnostics validate_resource(std::string_view type, const Value& config) override {
-    return of_resource(type).validate_resource(type, config);
+    if (!is_delegated(type, config)) return of_resource(type).validate_resource(type, config);
+    Diagnostics diagnostics;
+    const Value theirs = in_terms_of(external_->schema().resources.at(type).block, config, diagnostics);
+    return diagnostics.has_errors() ? diagnostics : external_->validate_resource(type, theirs);
   }
   Diagnostics validate_data(std::string_view type, const Value& config) override {
     return of_data(type).validate_data(type, config);
@@ -78,19 +107,26 @@ class CombinedProvider final : public schema::Provider {
     return once_prepared(of_resource(request.type), &Provider::read_resource, request);
   }
   Task<schema::PlanResponse> plan_resource(schema::PlanRequest request) override {
+    if (is_delegated(request.type, request.config)) return plan_delegated(std::move(request));
     return once_prepared(of_resource(request.type), &Provider::plan_resource, request);
   }
 
   Task<schema::ApplyResponse> apply_resource(schema::ApplyRequest request) override {
     schema::ApplyResponse response;
-    schema::Provider& provider = of_resource(request.type);
+    const bool delegates = is_delegated(request.type, request.planned);
+    schema::Provider& provider = delegates ? *external_ : of_resource(request.type);
     Task<bool> preparing = prepare(provider, response.diagnostics);
     if (!co_await preparing) {
       response.new_state = request.prior;
       co_return response;
     }
+    const std::string type = request.type;
+    const Value planned = request.planned;
+    if (delegates) to_external(type, {&request.prior, &request.planned, &request.config});
     Task<schema::ApplyResponse> applying = provider.apply_resource(std::move(request));
-    co_return co_await applying;
+    response = co_await applying;
+    if (delegates) response.new_state = from_external(type, response.new_state, without_unknowns(planned));
+    co_return response;
   }
 
   Task<schema::ImportResponse> import_resource(std::string type, std::string id) override {
@@ -124,17 +160,55 @@ class CombinedProvider final : public schema::Provider {
     return (has_resource(type) ? built_in_ : external_)->needs_intent(type);
   }
   Task<schema::ReadResponse> recover_create(schema::RecoverRequest request) override {
-    schema::Provider& provider = of_resource(request.type);
+    const bool delegates = is_delegated(request.type, request.planned);
+    schema::Provider& provider = delegates ? *external_ : of_resource(request.type);
+    if (delegates) to_external(request.type, {&request.planned});
     Task<schema::ReadResponse> recovering = provider.recover_create(std::move(request));
     co_return co_await recovering;
   }
   Task<Diagnostics> remove_marks() override { return built_in_->remove_marks(); }
 
  private:
-  bool has_resource(std::string_view type) const { return built_in_->schema().resources.contains(type); }
+  bool has_resource(std::string_view type) const {
+    return built_in_->schema().resources.contains(type) &&
+           !division_.types.contains({lang::ResourceMode::kManaged, std::string(type)});
+  }
   schema::Provider& of_resource(std::string_view type) { return has_resource(type) ? *built_in_ : *external_; }
   schema::Provider& of_data(std::string_view type) {
-    return built_in_->schema().data_sources.contains(type) ? *built_in_ : *external_;
+    const bool is_built_in = built_in_->schema().data_sources.contains(type) &&
+                             !division_.types.contains({lang::ResourceMode::kData, std::string(type)});
+    return is_built_in ? *built_in_ : *external_;
+  }
+
+  // Returns true if `object`, of a built-in type, sets an argument that only the external provider implements. Both
+  // providers must store the type in the same form, because the built-in one reads and deletes the object.
+  bool is_delegated(std::string_view type, const Value& object) const {
+    return object.has_content() && std::ranges::any_of(division_.arguments, [&](const ExternalArgument& argument) {
+             if (argument.type != type || !has_resource(type)) return false;
+             const schema::TypeSchema* theirs = external_->schema().resources.find(type);
+             return theirs != nullptr && theirs->version == schema_.resources.at(type).version &&
+                    may_be_set(object.attribute(argument.name));
+           });
+  }
+
+  void to_external(const std::string& type, std::initializer_list<Value*> values) const {
+    const schema::TypeSchema& theirs = external_->schema().resources.at(type);
+    for (Value* value : values)
+      *value = schema::reshaped(*value, theirs.implied_type, schema::empty_value(theirs.block));
+  }
+
+  // Takes the attributes that the external provider lacks from `rest`.
+  Value from_external(const std::string& type, const Value& value, const Value& rest) const {
+    return schema::reshaped(value, schema_.resources.at(type).implied_type, rest);
+  }
+
+  Task<schema::PlanResponse> plan_delegated(schema::PlanRequest request) {
+    const Value proposed = request.proposed;
+    to_external(request.type, {&request.prior, &request.proposed, &request.config});
+    Task<schema::PlanResponse> planning = once_prepared(*external_, &Provider::plan_resource, request);
+    schema::PlanResponse response = co_await planning;
+    response.planned = from_external(request.type, response.planned, proposed);
+    co_return response;
   }
 
   schema::Provider& of_ephemeral(std::string_view type) {
@@ -166,6 +240,7 @@ class CombinedProvider final : public schema::Provider {
 
   std::unique_ptr<schema::Provider> built_in_;
   std::unique_ptr<schema::Provider> external_;
+  Division division_;
   schema::ProviderSchema schema_;
   Value configuration_;
   bool is_configured_ = false;
@@ -173,9 +248,14 @@ class CombinedProvider final : public schema::Provider {
 
 }  // namespace
 
+bool may_be_set(const Value& value) {
+  if (!value.has_content() || value.type().is_primitive()) return !schema::is_empty(value);
+  return std::ranges::any_of(value.elements(), may_be_set);
+}
+
 std::unique_ptr<schema::Provider> combine(std::unique_ptr<schema::Provider> built_in,
-                                          std::unique_ptr<schema::Provider> external) {
-  return std::make_unique<CombinedProvider>(std::move(built_in), std::move(external));
+                                          std::unique_ptr<schema::Provider> external, Division division) {
+  return std::make_unique<CombinedProvider>(std::move(built_in), std::move(external), std::move(division));
 }
 
 }  // namespace terrace::plugins

@@ -27,9 +27,4 @@ Diagnostics load_schemas(const std::vector<PluginProgram>& programs, PluginHost&
 // provider.
 std::unique_ptr<schema::Provider> make_plugin_provider(const PluginProgram& program, PluginHost& host);
 
-// Combines two providers: the types of `built_in`, plus those that only `external` has. `external` is configured when
-// one of its types is first used.
-std::unique_ptr<schema::Provider> combine(std::unique_ptr<schema::Provider> built_in,
-                                          std::unique_ptr<schema::Provider> external);
-
 }  // namespace terrace::plugins

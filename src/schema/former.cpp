@@ -29,7 +29,7 @@ Result<Value, std::string> put_at(const Block& block, const Value& object, const
       lang::convert(type.is_collection() && value.is_known() ? Value::tuple({value}) : value, type);
   if (!converted) return Failure<std::string>{converted.error().message};
   const Value& present = object.attribute(path);
-  if (present.has_content() && converted->is_known() && !present.identical(*converted))
+  if (present.has_content() && !is_empty(present) && converted->is_known() && !present.identical(*converted))
     return Failure<std::string>{fmt::format("\"{}\" is set to another value", path)};
   return object.with_attribute(path, *std::move(converted));
 }
@@ -56,6 +56,29 @@ Value with_former_argument(const Block& block, Value object, const FormerArgumen
   diagnostics.error(fmt::format("Invalid value for \"{}\"", former.name),
                     fmt::format("The value can't be used: {}. {}", changed.error(), former.advice), written.range);
   return object;
+}
+
+Value reshaped(const Value& value, const lang::Type& type, const Value& rest) {
+  if (value.type() == type) return value;
+  if (!value.has_content())
+    return (value.is_null() ? Value::null(type) : Value::unknown(type)).with_marks(value.marks());
+  std::vector<Value> parts;
+  if (type.is_object() && value.type().is_object()) {
+    for (const lang::Type::Attribute& attribute : type.attributes()) {
+      const Value* part = value.find_attribute(attribute.name);
+      if (part == nullptr && rest.has_content()) part = rest.find_attribute(attribute.name);
+      parts.push_back(reshaped(part == nullptr ? Value() : *part, attribute.type));
+    }
+    return Value::object(type, std::move(parts)).with_marks(value.marks());
+  }
+  const bool is_set = type.kind() == lang::TypeKind::kSet;
+  if ((is_set || type.kind() == lang::TypeKind::kList) && value.type().is_collection()) {
+    for (const Value& element : value.elements()) parts.push_back(reshaped(element, type.element()));
+    return (is_set ? Value::set(type.element(), std::move(parts)) : Value::list(type.element(), std::move(parts)))
+        .with_marks(value.marks());
+  }
+  Result<Value, lang::ConvertError> converted = lang::convert(value, type);
+  return converted ? *std::move(converted) : Value::null(type);
 }
 
 }  // namespace terrace::schema

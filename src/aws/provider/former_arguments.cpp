@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "base/json_fields.h"
+
 namespace terrace::aws {
 
 namespace {
@@ -56,6 +58,20 @@ const std::vector<FormerArgument>* former_arguments(std::string_view type) {
   };
   const auto found = kFormer.find(type);
   return found == kFormer.end() ? nullptr : &found->second;
+}
+
+void upgrade_attributes(std::string_view type, nlohmann::json& attributes) {
+  // The id of a trail was its name.
+  if (type == "aws_cloudtrail" && !text_at(attributes, "arn").empty()) attributes["id"] = attributes["arn"];
+  if (type != "aws_s3_bucket_lifecycle_configuration" || !attributes["rule"].is_array()) return;
+  for (nlohmann::json& rule : attributes["rule"]) {
+    for (const char* name : {"expiration", "transition"}) {
+      if (list_at(rule, name).empty()) continue;
+      for (nlohmann::json& step : rule[name]) {
+        if (step.is_object() && text_at(step, "date").empty()) step["date"] = nullptr;
+      }
+    }
+  }
 }
 
 }  // namespace terrace::aws

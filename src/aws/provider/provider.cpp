@@ -102,6 +102,18 @@ void fill_left_out(const std::vector<Row>& rows, Json& object) {
   }
 }
 
+// Returns true for an object that hashicorp/aws stored before version 6.
+bool lacks_region(const ResourceType& type, const Json& object) {
+  return type.regional && object.is_object() && text_at(object, "region").empty();
+}
+
+// An object has the defaults of the arguments that its provider did not have yet.
+void fill_defaults(const std::vector<Row>& rows, Json& object) {
+  for (const Row& row : rows) {
+    if (row.default_value && object[row.name].is_null()) object[row.name] = *row.default_value;
+  }
+}
+
 Json with_defaults(const std::vector<Row>& rows) {
   Json state = Json::object();
   for (const Row& row : rows)
@@ -128,10 +140,14 @@ class AwsProvider final : public schema::Provider {
       if (json[argument] == Json(value))
         diagnostics.error(fmt::format("Unsupported argument value: {} = \"{}\"", argument, value), why);
     };
-    const char* tag_policies = "terrace does not check tag policies. Remove the argument. AWS still enforces them.";
+    const char* tag_policies =
+        "Only the external provider checks tag policies. To install it, run \"terrace init\". Or remove the "
+        "argument: AWS still enforces the policies.";
     reject("tag_policy_compliance", "error", tag_policies);
     reject("tag_policy_compliance", "warning", tag_policies);
-    reject("retry_mode", "adaptive", "terrace supports only the retry mode \"standard\". Remove the argument.");
+    reject("retry_mode", "adaptive",
+           "The built-in provider supports only the retry mode \"standard\". Remove the argument, or run "
+           "\"terrace init\" to install the external provider.");
     for (const char* block : {"assume_role", "assume_role_with_web_identity"}) {
       for (const Json& role : json.value(block, Json::array())) {
         if (!role.is_object() || !role["duration"].is_string()) continue;
@@ -182,6 +198,9 @@ class AwsProvider final : public schema::Provider {
                                fmt::format("The stored attributes of {} are not a JSON object.", type));
       return result;
     }
+    upgrade_attributes(type, json);
+    if (lacks_region(*tables().types.find(type)->second.type, json))
+      fill_defaults(tables().types.find(type)->second.rows(), json);
     result.value = from_json(json, schema.implied_type);
     return result;
   }
@@ -190,6 +209,7 @@ class AwsProvider final : public schema::Provider {
     schema::ReadResponse response;
     Json current = to_json(request.current);
     Context context = make_context(request.type, current);
+    if (lacks_region(context.type, current)) fill_defaults(context.rows, current);
     context.state = std::move(current);
     bool ok = co_await read_object(context);
     response.diagnostics = std::move(context.diagnostics);
@@ -401,8 +421,7 @@ class AwsProvider final : public schema::Provider {
     }
     if (ok && context.state.is_object()) fill_prefixes(context.rows, context.state);
     // States of older providers have no region, which means the provider's region.
-    if (ok && context.type.regional && context.state.is_object() && text_at(context.state, "region").empty())
-      context.state["region"] = context.region;
+    if (ok && lacks_region(context.type, context.state)) context.state["region"] = context.region;
     co_return ok;
   }
 

@@ -46,6 +46,7 @@ bool install_modules(Context& context, const RunFlags& run, bool again,
 
 struct InitOptions {
   bool backend = true, upgrade = false, get = true, json = false;
+  std::string test_directory = "tests";
   plugins::InstallOptions plugins;
   BackendFlags setup;
   RunFlags run;
@@ -125,6 +126,8 @@ int init_here(Context& context, const InitOptions& options) {
   bool is_external = false;
   ProviderSetup provider_setup{options.plugins, options.backend};
   provider_setup.prints_heading = !json;
+  provider_setup.is_init = true;
+  provider_setup.test_directory = options.test_directory;
   provider_setup.install.upgrade = options.upgrade;
   if (!diagnostics.has_errors())
     diagnostics.append(install_providers(context, operation, providers.registry(working_directory()), provider_setup,
@@ -205,7 +208,7 @@ bool copy_module(Context& context, const std::string& source) {
 int init_command(Context& context, const Arguments& arguments) {
   InitOptions options;
   BackendFlags& setup = options.setup;
-  std::string lockfile, plugin_directory, tests, from_module;
+  std::string lockfile, plugin_directory, from_module;
   bool ignored = false;
   Flags flags(
       "init [options]",
@@ -227,7 +230,8 @@ int init_command(Context& context, const Arguments& arguments) {
              "Copy this module into the directory first. The directory must be empty.");
   flags.text("lockfile", &lockfile, "MODE", "With -lockfile=readonly, don't change .terraform.lock.hcl.");
   flags.text("plugin-dir", &plugin_directory, "DIR", "Install providers only from this directory.");
-  flags.text("test-directory", &tests, "DIR", "For compatibility with Terraform. Has no effect.");
+  flags.text("test-directory", &options.test_directory, "DIR",
+             "Also install the providers that the tests in this directory need. Defaults to tests.");
   flags.boolean("ignore-remote-version", &ignored, "For compatibility with Terraform. Has no effect.");
   options.run.add_variables_to(flags);
   flags.boolean("json", &options.json, "Print the progress as JSON lines.");

@@ -215,6 +215,7 @@ class RootRun {
 
   bool write_plan() {
     plan::SavedPlan saved = operation_->saved();
+    saved.settings[schema::kProvidersSetting] = providers_.selection(working_directory());
     std::string bytes = plan::encode_plan(saved, registry_);
     Status<FileError> written = context_.files.write_atomic(flags_.out, bytes, 0600);
     if (!written) fail("Failed to write plan file", written.error().message);

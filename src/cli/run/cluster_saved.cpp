@@ -89,8 +89,12 @@ bool ClusterRun::save(const Arguments& names) {
     std::erase_if(saved.inputs.kinds, is_state);
     std::erase_if(saved.inputs.contents, is_state);
   }
-  for (const std::string& name : selected_)
-    saved.stacks.push_back({name, plan::encode_plan(runs_.at(name)->operation->saved(), registry(name))});
+  for (const std::string& name : selected_) {
+    plan::SavedPlan stack = runs_.at(name)->operation->saved();
+    stack.settings[schema::kProvidersSetting] =
+        providers_.selection(join_path(working_directory(), access_.stacks().at(name).directory));
+    saved.stacks.push_back({name, plan::encode_plan(stack, registry(name))});
+  }
   const Status<FileError> written = context_.files.write_atomic(flags_.out, encode_cluster_plan(saved), 0600);
   if (!written) {
     tell_error(first_stack(), "Failed to write plan file", written.error().message + ". The plan was not saved.");

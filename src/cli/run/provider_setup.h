@@ -17,6 +17,8 @@ struct ProviderSetup {
   bool reads_state = true;                            // also install the providers that only the state needs
   std::optional<plugins::MirrorOptions> mirror = {};  // if set, mirror the providers instead of installing them
   bool prints_heading = true;                         // `init -json` has a message of its own instead
+  bool is_init = false;  // a provider that the built-in one can stand in for may fail to install
+  std::string test_directory = "tests";
 };
 
 // Calls `print` with a line for each step. Sets `is_external` if the configuration needs an external provider.

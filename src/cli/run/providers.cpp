@@ -3,6 +3,7 @@
 #include "base/processes.h"
 #include "cli/activity.h"
 #include "cli/run/stack_files.h"
+#include "cli/run/stand_ins.h"
 #include "plan/uses.h"
 #include "plugins/external.h"
 #include "plugins/host.h"
@@ -69,6 +70,10 @@ state::Backends& Providers::backends() {
   return impl_->aws.backends;
 }
 
+std::string Providers::selection(const std::string& directory) const {
+  return impl_->external.at(directory).selection();
+}
+
 apply::Effects Providers::effects(const std::string& directory, plan::PlanObserver* observer) {
   Context& context = impl_->context;
   schema::ProviderRegistry& built_in = registry(directory);
@@ -78,7 +83,8 @@ apply::Effects Providers::effects(const std::string& directory, plan::PlanObserv
         context.files, [&context](const std::string& name) { return context.environment.get(name); });
   plugins::ExternalProviders& external =
       impl_->external
-          .try_emplace(directory, context.files, *impl_->cli_config, directory, data_directory(context.environment),
+          .try_emplace(directory, context.files, *impl_->cli_config, stand_ins(), directory,
+                       data_directory(context.environment),
                        [impl = impl_.get()]() -> plugins::PluginHost& { return impl->plugin_host(); })
           .first->second;
   apply::Effects effects{

@@ -26,6 +26,8 @@ class Providers {
   schema::ProviderRegistry& registry(const std::string& directory);
   // Also starts the external providers that the objects in `state` need, and prints any errors.
   schema::ProviderRegistry& registry(const std::string& directory, const state::State& state);
+  // Returns which providers have served the root module in `directory`, as a saved plan records it.
+  std::string selection(const std::string& directory) const;
   state::Backends& backends();
   // Returns the effects for a run on the root module in `directory`. `observer` may be null.
   apply::Effects effects(const std::string& directory, plan::PlanObserver* observer = nullptr);

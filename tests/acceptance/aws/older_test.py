@@ -1,5 +1,6 @@
 """Existing configurations: written for older versions of hashicorp/aws, or naming objects that do not exist."""
 
+import hashlib
 import json
 import pathlib
 import signal
@@ -10,6 +11,7 @@ import unittest
 import world
 
 BUCKET = pathlib.Path(__file__).resolve().parents[2] / "fixtures/older/bucket.tf"
+NAMES = BUCKET.with_name("names.tf")
 PROVIDER = f"""provider "aws" {{
   region = "{world.REGION}"
   s3_force_path_style = true
@@ -76,7 +78,7 @@ class Older(unittest.TestCase):
             )
             + block("db_instance", 'name = "shop"', 'instance_class = "db.t3.micro"')
         )
-        self.assertIn("older version of hashicorp/aws", self.run_with(text, "init"))
+        self.assertIn("older version of hashicorp/aws", self.run_with(text, "init", "-plugin-dir=."))
         shown = self.run_with(text, "plan")
         for line in 'domain = "vpc"', "core_count = 1", "threads_per_core = 2", 'db_name = "shop"':
             self.assertIn(line, shown)
@@ -105,6 +107,67 @@ class Older(unittest.TestCase):
         del stored["attributes"]["region"]
         path.write_text(json.dumps(state))
         self.assertIn("Warning: The id of a database changes", self.run_with(text, "plan", "-detailed-exitcode"))
+
+    def test_old_names_everywhere(self):
+        client = world.session(self.moto.endpoint)
+        image = "-var=image=" + client("ec2").describe_images()["Images"][0]["ImageId"]
+        for stage, summary in ("one", "0 changed, 0 destroyed"), ("two", "1 added, 3 changed, 1 destroyed"):
+            options = image, f"-var=stage={stage}"
+            self.assertIn(summary, self.run_with(NAMES.read_text(), "apply", "-auto-approve", *options))
+            self.terrace("plan", "-detailed-exitcode", *options)
+            instance = json.loads(self.terrace("state", "show", "-json", f'aws_instance.nat["{stage}"]'))["resource"]
+            routes = [
+                each for table in client("ec2").describe_route_tables()["RouteTables"] for each in table["Routes"]
+            ]
+            self.assertEqual(
+                [each["InstanceId"] for each in routes if "InstanceId" in each], [instance["values"]["id"]] * 2
+            )
+            self.assertEqual([each["Value"] for each in client("autoscaling").describe_tags()["Tags"]], [stage])
+        self.assertEqual(client("ec2").describe_flow_logs()["FlowLogs"][0]["LogGroupName"], "flows")
+        self.assertEqual(
+            json.loads(self.terrace("output", "-json", "all")), ["orders", "one", True, "flows", "code.zip", False, []]
+        )
+
+    def test_objects_that_older_versions_stored(self):
+        image = world.session(self.moto.endpoint)("ec2").describe_images()["Images"][0]["ImageId"]
+        machine = f'ami = "{image}"', 'instance_type = "t3.micro"', "user_data_replace_on_change = true"
+        data = {"it": b"#!/bin/sh\n", "binary": b"\x1f\x8b\xff"}
+        text = (
+            block("instance", *machine, 'user_data = base64encode("#!/bin/sh\\n")')
+            + block("instance", *machine, 'user_data = "H4v/"').replace('"it"', '"binary"')
+            + (BUCKET.parents[1] / "types/aws_cloudtrail/1-minimal.tf").read_text()
+        )
+        self.run_with(text, "apply", "-auto-approve")
+        path = self.folder / "terraform.tfstate"
+        state = json.loads(path.read_text())
+        for resource in state["resources"]:
+            stored = resource["instances"][0]
+            if resource["type"] == "aws_instance":
+                stored["attributes"]["user_data"] = hashlib.sha1(data[resource["name"]]).hexdigest()
+            if resource["type"] == "aws_cloudtrail":
+                stored["attributes"]["id"] = "trail"
+            stored["schema_version"] = 0
+            del stored["attributes"]["region"]
+        path.write_text(json.dumps(state))
+        self.terrace("plan", "-detailed-exitcode", "-refresh=false")
+        self.assertIn("0 added, 0 changed, 0 destroyed", self.terrace("apply", "-auto-approve"))
+        self.terrace("plan", "-detailed-exitcode")
+
+    def test_an_older_engine_version(self):
+        for engine, running, changes in [
+            ("postgres", "16.3", {"16.1": False, "16": False, "15.7": True, "15": True}),
+            ("postgres", "9.6.24", {"9.6.1": False, "9.5.2": True}),
+            ("mysql", "8.4.3", {"8.4.0": False, "8.0.39": True, "5.7": True}),
+        ]:
+            known = {"engine": engine, "instance_class": "db.t3.micro", "engine_version": running}
+            resource = {"mode": "managed", "type": "aws_db_instance", "name": "it"}
+            resource["provider"] = 'provider["registry.terraform.io/hashicorp/aws"]'
+            resource["instances"] = [{"attributes": {"id": "db-A", "engine_version_actual": running, **known}}]
+            state = {"version": 4, "serial": 1, "lineage": "l", "resources": [resource]}
+            (self.folder / "terraform.tfstate").write_text(json.dumps(state))
+            for asked, is_change in changes.items():
+                text = block("db_instance", *(f'{k} = "{v}"' for k, v in (known | {"engine_version": asked}).items()))
+                self.assertEqual(f'-> "{asked}"' in self.run_with(text, "plan", "-refresh=false"), is_change, asked)
 
     def test_a_missing_parent_is_not_waited_for(self):
         text = (

@@ -72,6 +72,11 @@ Task<bool> create(Context& c) {
     // A transit gateway's log has all traffic.
     if (id.starts_with("tgw-")) params.erase("TrafficType");
   }
+  // older_provider.cpp passes the log_group_name of version 5 as the destination.
+  if (params.contains("LogDestination") && !text_at(params, "LogDestination").starts_with("arn:")) {
+    params["LogGroupName"] = params["LogDestination"];
+    params.erase("LogDestination");
+  }
   if (params.contains("LogDestination"))
     params["LogDestination"] = without_streams(text_at(c.planned, "log_destination"));
   Json tags = tag_specifications(c, "vpc-flow-log", true);

@@ -8,6 +8,7 @@
 #include "aws/provider/table.h"
 #include "aws/types/found.h"
 #include "base/encoding.h"
+#include "diag/utf8.h"
 
 namespace terrace::aws::types {
 
@@ -291,7 +292,9 @@ Task<bool> read_attributes(Context& c, bool every) {
   if (encoded) {
     if (base64_decode(now) != base64_decode(text_at(c.state, "user_data_base64"))) c.state["user_data_base64"] = now;
   } else if (!now.empty() || c.state["user_data"].is_string()) {
-    c.state["user_data"] = base64_decode(now).value_or(now);
+    // Bytes that are not text, or that would be decoded a second time, stay in base64.
+    const std::string text = base64_decode(now).value_or(now);
+    c.state["user_data"] = find_bad_utf8(text) == std::string::npos && encoded_data(text) == now ? text : now;
   }
   co_return true;
 }
@@ -465,6 +468,13 @@ bool keep_devices(const Json& before, Json& after) {
   return true;
 }
 
+// Returns true if the instance gets the same bytes from both values of user_data. Before version 6, hashicorp/aws
+// stored their SHA-1.
+bool is_same_user_data(const std::string& stored, const std::string& written) {
+  const std::string bytes = base64_decode(written).value_or(written);
+  return base64_decode(stored).value_or(stored) == bytes || stored == hex_encode(sha1(bytes));
+}
+
 void plan(const Json& config, const Json& prior, Json& planned, std::vector<std::string>& unknown,
           std::vector<std::string>& replace) {
   const std::string type = text_at(planned, "instance_type");
@@ -479,6 +489,8 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
   if (prior["ipv6_address_count"] != planned["ipv6_address_count"]) unknown.push_back("ipv6_addresses");
   if (has_own_interfaces(config)) planned["source_dest_check"] = prior["source_dest_check"];
   if (config["user_data"].is_string() && prior["user_data_base64"].is_string()) planned["user_data_base64"] = nullptr;
+  if (config["user_data"].is_string() && is_same_user_data(text_at(prior, "user_data"), text_at(planned, "user_data")))
+    planned["user_data"] = prior["user_data"];
   bool data = prior["user_data"] != planned["user_data"] || prior["user_data_base64"] != planned["user_data_base64"];
   if (data && flag_at(planned, "user_data_replace_on_change")) {
     for (const char* name : {"user_data", "user_data_base64"}) {

@@ -191,6 +191,11 @@ Task<bool> put_route(Context& context, const char* operation, std::string table,
   for (const auto& [name, member] : kTargets) {
     if (!text_at(route, name).empty()) params[member] = route[name];
   }
+  // older_provider.cpp passes the instance_id of version 4 as an interface.
+  if (text_at(params, "NetworkInterfaceId").starts_with("i-")) {
+    params["InstanceId"] = params["NetworkInterfaceId"];
+    params.erase("NetworkInterfaceId");
+  }
   if (params.value("GatewayId", "") == "local") {
     params.erase("GatewayId");
     params["LocalTarget"] = true;

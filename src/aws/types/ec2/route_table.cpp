@@ -69,6 +69,12 @@ Json inline_routes(const Json& table, const Json& wanted) {
     const bool of_endpoint = gateway.starts_with("vpce-") && !text_at(route, "DestinationPrefixListId").empty();
     if (origin == "EnableVgwRoutePropagation" || of_endpoint) continue;
     Json attributes = route_attributes(route);
+    // A route that was given an instance keeps naming it.
+    for (const Json& known : wanted) {
+      if (route.contains("InstanceId") && text_at(known, "network_interface_id") == text_at(route, "InstanceId") &&
+          route_destination(known) == route_destination(attributes))
+        attributes["network_interface_id"] = route["InstanceId"];
+    }
     bool born = gateway == "local" || (!origin.empty() && origin != "CreateRoute");
     if (!born || has_destination(wanted, route_destination(attributes))) routes.push_back(std::move(attributes));
   }

@@ -310,7 +310,7 @@ Task<bool> import_key(Context& c) {
 std::string pgp_problem(const Json& config) {
   return text_at(config, "pgp_key").empty()
              ? ""
-             : "pgp_key is not supported: terrace stores the secret in the state, marked as sensitive. Remove pgp_key.";
+             : "pgp_key needs the external provider hashicorp/aws. To install it, run \"terrace init\".";
 }
 
 }  // namespace

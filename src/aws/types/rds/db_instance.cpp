@@ -530,6 +530,16 @@ Task<bool> import(Context& c) {
   co_return true;
 }
 
+// Returns true if `asked` begins with the major version of `actual`, or is a beginning of it. A major version is one
+// number for Oracle and for PostgreSQL since 10, and two for the other engines.
+bool has_major_version(const std::string& engine, const std::string& actual, const std::string& asked) {
+  const bool is_one_number = engine.find("oracle") != std::string::npos ||
+                             (engine.find("postgres") != std::string::npos && !actual.starts_with("9."));
+  const std::vector<std::string> running = split(actual, '.'), wanted = split(asked, '.');
+  const std::size_t parts = std::min({running.size(), wanted.size(), std::size_t{is_one_number ? 1U : 2U}});
+  return std::equal(running.begin(), running.begin() + static_cast<std::ptrdiff_t>(parts), wanted.begin());
+}
+
 // What RDS changes by itself stays as it is.
 void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string>&, std::vector<std::string>&) {
   if (!prior.is_object()) return;
@@ -538,7 +548,8 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
     planned["allocated_storage"] = prior["allocated_storage"];
   std::string asked = text_at(planned, "engine_version"), runs = text_at(prior, "engine_version_actual");
   bool upgrades = flag_at(planned, "auto_minor_version_upgrade");
-  if (upgrades && !asked.empty() && !runs.empty() && ::strverscmp(asked.c_str(), runs.c_str()) <= 0)
+  if (upgrades && !asked.empty() && !runs.empty() && ::strverscmp(asked.c_str(), runs.c_str()) <= 0 &&
+      has_major_version(text_at(prior, "engine"), runs, asked))
     planned["engine_version"] = prior["engine_version"];
   std::string source = text_at(planned, "replicate_source_db"), known = text_at(prior, "replicate_source_db");
   if (!source.empty() && !known.empty() && is_same_source(source, known)) planned["replicate_source_db"] = known;
@@ -546,7 +557,8 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 
 std::string update_problem(const Json& block) {
   return flag_at(block, "enabled")
-             ? "blue_green_update is not supported: terrace changes databases in place. Remove the block."
+             ? "blue_green_update needs the external provider hashicorp/aws, version 5 or newer. To install it, run "
+               "\"terrace init\"."
              : "";
 }
 
