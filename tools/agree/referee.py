@@ -10,6 +10,7 @@ import subprocess
 from typing import NamedTuple
 
 AWS, TERRAFORM, TOFU = "6.46.0", "1.15.5", "1.11.5"
+OLDER_AWS = ("4.67.0", "5.100.0")
 DOWNLOADS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace-dev")
 CACHE = DOWNLOADS / f"referee-{AWS}-{TERRAFORM}-{TOFU}"
 
@@ -31,16 +32,22 @@ def install_packages(prefix: pathlib.Path, *packages: str) -> bool:
     return subprocess.run([*command, *packages], check=False).returncode == 0
 
 
+def write_settings(settings: pathlib.Path, executable: pathlib.Path) -> None:
+    """Writes a CLI configuration in which `executable` is hashicorp/aws."""
+    draft = settings.with_suffix(".new")
+    draft.write_text(
+        f'provider_installation {{\n  dev_overrides {{\n    "hashicorp/aws" = "{executable.parent}"\n  }}\n}}\n'
+    )
+    draft.rename(settings)
+
+
 def install(settings: pathlib.Path) -> bool:
     """Installs the three programs. Writes `settings` last, so that an interrupted installation starts over."""
     print(f"Installing Terraform, OpenTofu and hashicorp/aws into {CACHE}", flush=True)
     packages = [f"terraform={TERRAFORM}", f"opentofu={TOFU}", f"terraform-provider-aws={AWS}"]
     if not install_packages(CACHE / "env", *packages):
         return False
-    folder = provider().parent
-    draft = settings.with_suffix(".new")
-    draft.write_text(f'provider_installation {{\n  dev_overrides {{\n    "hashicorp/aws" = "{folder}"\n  }}\n}}\n')
-    draft.rename(settings)
+    write_settings(settings, provider())
     return True
 
 
@@ -56,3 +63,26 @@ def find() -> Installation | str:
             if not settings.exists() and not install(settings):
                 return "micromamba could not install Terraform and hashicorp/aws"
     return Installation(CACHE / "env/bin/terraform", CACHE / "env/bin/tofu", settings)
+
+
+class OlderProvider(NamedTuple):
+    mirror: pathlib.Path  # for `init -plugin-dir`
+    settings: pathlib.Path  # as in Installation
+
+
+def find_older(version: str) -> OlderProvider | str:
+    """Returns one of OLDER_AWS, after installing it if necessary, or the reason why it is missing."""
+    prefix = DOWNLOADS / f"aws-{version}"
+    found = OlderProvider(prefix / "plugins", prefix / "cli.tfrc")
+    if found.settings.exists():
+        return found
+    if shutil.which("micromamba") is None:
+        return "micromamba, which installs hashicorp/aws, is not on PATH"
+    DOWNLOADS.mkdir(parents=True, exist_ok=True)
+    with open(DOWNLOADS / f"aws-{version}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not found.settings.exists():
+            if not install_packages(prefix, f"terraform-provider-aws={version}"):
+                return f"micromamba could not install hashicorp/aws {version}"
+            write_settings(found.settings, next(found.mirror.glob("*/hashicorp/aws/*/*/terraform-provider-aws*")))
+    return found

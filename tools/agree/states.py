@@ -90,11 +90,11 @@ class Root:
     def apply(self, program: Program, *options: str) -> list[Difference]:
         return self.run(program.name, program, "apply", "-auto-approve", *options)[1]
 
-    def plan(self, writer: Program, program: Program) -> Iterator[Difference]:
+    def plan(self, writer: Program, program: Program, *options: str) -> Iterator[Difference]:
         way = f"{writer.name}>{program.name}"
         saved = self.folder / "both.tfplan"
         saved.unlink(missing_ok=True)
-        output, errors = self.run(way, program, "plan", f"-out={saved}")
+        output, errors = self.run(way, program, "plan", f"-out={saved}", *options)
         yield from errors
         if not saved.exists() or not any(f'"type":"{each}"' in output for each in ("planned_change", "resource_drift")):
             return
