@@ -17,6 +17,7 @@
 #include "cli/run/provider_setup.h"
 #include "cli/run/providers.h"
 #include "cli/run/run_flags.h"
+#include "cli/run/unused_providers.h"
 #include "cli/views/run_view.h"
 #include "lang/quote.h"
 #include "modules/installer.h"
@@ -132,6 +133,8 @@ int init_here(Context& context, const InitOptions& options) {
   if (!diagnostics.has_errors())
     diagnostics.append(install_providers(context, operation, providers.registry(working_directory()), provider_setup,
                                          print, &is_external));
+  if (options.backend && !diagnostics.has_errors())
+    diagnostics.append(remove_unused_providers(context, operation, options.plugins.lock_readonly, print));
   view->diagnostics(diagnostics);
   if (diagnostics.has_errors()) return 1;
   if (json) {

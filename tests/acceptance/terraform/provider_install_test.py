@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import platform
+import re
 import subprocess
 import tempfile
 import unittest
@@ -263,6 +264,24 @@ resource "example_thing" "a" {{
         for owner, code in (("other.example", 1), (host, 0)):
             settings.write_text(mirror + f'credentials "{owner}" {{\n  token = "of-the-mirror"\n}}\n')
             self.terrace("init", TF_CLI_CONFIG_FILE=str(settings), expect=code)
+
+    def test_the_lock_file_loses_only_providers_that_nothing_uses(self):
+        (self.directory / "main.tf").write_text('resource "null_resource" "in_the_state" {}\n')
+        self.terrace("apply", "-auto-approve")
+        (self.directory / "main.tf").write_text(
+            'terraform {\n  required_providers {\n    tls = {}\n  }\n}\nprovider "time" {}\n'
+            'resource "random_id" "none" {\n  count = 0\n  byte_length = 1\n}\n'
+        )
+        kept = [f"registry.terraform.io/hashicorp/{name}" for name in ("null", "random", "time", "tls")]
+        kept.insert(0, "registry.opentofu.org/hashicorp/random")
+        unused = [self.source, "registry.terraform.io/hashicorp/local"]
+        locked = "".join(f'provider "{source}" {{\n  version = "3.0.0"\n}}\n' for source in kept + unused)
+        (self.directory / ".terraform.lock.hcl").write_text(locked)
+        self.assertIn("read-only", self.terrace("init", "-lockfile=readonly", expect=1))
+        self.terrace("init", "-backend=false")
+        self.assertEqual(self.lock_file(), locked)
+        self.assertIn(f"Removed {self.source} from the lock file", self.terrace("init"))
+        self.assertEqual(re.findall('provider "(.*)"', self.lock_file()), kept)
 
     def test_a_changed_program_is_not_started(self):
         self.terrace("init")
