@@ -34,7 +34,7 @@ VALUES = {
     "null": lambda _: of_value(None),
     "absent": lambda _: b"",
     "empty": lambda _: of_value({}),
-    "torn": lambda value: write((1, msgpack.packb(value)[:-1])),
+    "torn": lambda value: write((1, msgpack.packb(value)[:-1] or b"\x91")),
     "cut": lambda value: of_value(value)[:-1],
     "endless": lambda _: write((1, b"\xdf\xff\xff\xff\xff")),
     "deep": lambda _: write((1, b"\x81\xa1x" + DEEP)),
