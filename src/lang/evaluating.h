@@ -41,7 +41,7 @@ class Evaluator {
 
   // For an expression that may fail without harm: its errors go to `diagnostics`.
   Evaluator(Scope& scope, Diagnostics& diagnostics, const Evaluator& around)
-      : scope_(scope), diagnostics_(diagnostics), symbols_(around.symbols_), depth_(around.depth_) {}
+      : scope_(scope), diagnostics_(diagnostics), symbols_(around.symbols_) {}
 
   [[gnu::cold]] Value fail(std::string summary, std::string detail, const SourceRange& subject,
                            const SourceRange& context = {});
@@ -61,6 +61,8 @@ class Evaluator {
   }
 
   Value dispatch(const Expression& expression, const LocalNames* names);
+  // Like dispatch(), but reuses the last result while the values that the expression refers to stay the same.
+  Value cached(const Expression& expression, const LocalNames* names);
   Value literal(const hcl::Literal& literal);
   Value traversal_value(const hcl::Traversal& traversal, const LocalNames* names);
   Value steps(Value value, const std::vector<hcl::TraversalStep>& all, std::size_t from, SourceRange context);
@@ -109,7 +111,6 @@ class Evaluator {
   Scope& scope_;
   Diagnostics& diagnostics_;
   std::vector<SymbolValue> symbols_;
-  int depth_ = 0;
 };
 
 }  // namespace terrace::lang

@@ -1,14 +1,41 @@
 #include "lang/evaluator.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <cstdint>
+
 #include <fmt/format.h>
 
 #include "lang/evaluating.h"
+#include "lang/result_cache.h"
 
 namespace terrace::lang {
 
 namespace {
 
-constexpr int kDeepestEvaluation = 2000;
+constexpr int kDeepestValue = 1000;
+
+// An expression evaluates the local values that it refers to, so the parser's limit does not bound the recursion.
+// Returns true if the stack has no room for another level.
+bool is_stack_full() {
+  static const uintptr_t kRoom = [] {
+    constexpr rlim_t kReserve = 8 << 20, kLargest = 128 << 20;
+    rlimit limit{kReserve, kReserve};
+    getrlimit(RLIMIT_STACK, &limit);
+    const rlim_t size = std::min(limit.rlim_cur, kLargest);
+    return size - std::min(size / 2, kReserve);
+  }();
+  const auto here = reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
+  thread_local uintptr_t top = 0;  // the stack grows downwards
+  top = std::max(top, here);
+  return top - here > kRoom;
+}
+
+bool can_be_expensive(ExpressionKind kind) {
+  return kind == ExpressionKind::kSplat || kind == ExpressionKind::kFor || kind == ExpressionKind::kFunctionCall ||
+         kind == ExpressionKind::kConditional;
+}
 
 class ConstantScope final : public Scope {
  public:
@@ -26,12 +53,38 @@ class ConstantScope final : public Scope {
 }  // namespace
 
 Value Evaluator::run(const Expression& expression, const LocalNames* names) {
-  if (++depth_ > kDeepestEvaluation) {
-    --depth_;
-    return fail("Expression too deep", "This expression is nested too deeply to be evaluated.", expression.range);
+  if (is_stack_full()) {
+    return fail("Expression too deep",
+                "This expression ends a chain of references whose expressions, taken together, are nested too deeply. "
+                "Refer to the value more directly.",
+                expression.range);
   }
+  Value value = can_be_expensive(expression.kind) ? cached(expression, names) : dispatch(expression, names);
+  if (value.type().depth() <= kDeepestValue) return value;
+  return fail(
+      "Value nested too deeply",
+      fmt::format("This value has too many collections within each other. The limit is {} levels.", kDeepestValue),
+      expression.range);
+}
+
+Value Evaluator::cached(const Expression& expression, const LocalNames* names) {
+  // The item of a splat is no reference, and an earlier error makes results unknown.
+  ResultCache* cache = symbols_.empty() && diagnostics_.empty() ? scope_.result_cache() : nullptr;
+  ResultCache::Entry* entry = cache == nullptr ? nullptr : cache->find(expression);
+  if (entry == nullptr) return dispatch(expression, names);
+  // A reference that fails here may stand in try() or in a branch that is not taken.
+  Diagnostics failed;
+  Evaluator probe(scope_, failed);
+  std::vector<Value> inputs;
+  inputs.reserve(entry->references.size());
+  for (const hcl::Traversal* reference : entry->references) inputs.push_back(probe.traversal_value(*reference, names));
+  if (!failed.empty()) return dispatch(expression, names);
+  if (entry->result && std::ranges::equal(inputs, entry->inputs, &Value::is_copy_of)) return *entry->result;
   Value value = dispatch(expression, names);
-  --depth_;
+  if (diagnostics_.empty()) {
+    entry->inputs = std::move(inputs);
+    entry->result = value;
+  }
   return value;
 }
 

@@ -14,6 +14,8 @@
 
 namespace terrace::lang {
 
+class ResultCache;
+
 // What names mean. One for each place that expressions stand in; it must outlive the evaluation.
 class Scope {
  public:
@@ -25,6 +27,8 @@ class Scope {
   virtual bool allows_calls() const { return true; }
   // The source address of the provider that functions are called of by `name`; empty where none is required by it.
   virtual std::string required_provider(const std::string& /*name*/) const { return {}; }
+  // Returns a cache if the scope's expressions are evaluated for many instances.
+  virtual ResultCache* result_cache() { return nullptr; }
 };
 
 // A scope that knows a few names by value: templatefile's variables, the console of a test.

@@ -20,6 +20,9 @@ const std::vector<Function>& network_functions();
 const std::vector<Function>& type_functions();
 const std::vector<Function>& crypto_functions();
 
+const std::vector<Function>& local_provider_functions();
+const std::vector<Function>& time_provider_functions();
+
 // The functions of the provider with this source address.
 const std::vector<Function>& provider_functions(std::string_view source);
 // A function of the provider with this source address, which a module calls as provider::LOCAL_NAME::name; nullptr

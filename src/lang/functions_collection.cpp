@@ -111,9 +111,13 @@ FunctionResult contains(const Call& call) {
   const Value& list = call.arguments[0];
   if (!is_sequence(list)) return call_error("argument must be list, tuple, or set");
   if (!list.is_known()) return Value::unknown(Type::boolean());
+  const Value& wanted = call.arguments[1];
+  if (is_set(list) && list.is_wholly_known() && wanted.is_known() && wanted.type().is_primitive() &&
+      wanted.type() == list.type().element())
+    return Value::boolean(list.set_has(wanted));
   bool unknown = false;
   for (const Value& each : list.elements()) {
-    Value same = each.equals(call.arguments[1]);
+    Value same = each.equals(wanted);
     if (!same.is_known()) {
       unknown = true;
     } else if (same.as_bool()) {

@@ -201,7 +201,22 @@ FunctionResult templatestring(const Call& call) {
   return rendered(call, "<templatestring argument>", call.text(0));
 }
 
+FunctionResult direxists(const Call& call) {
+  if (call.context.files == nullptr) return call_error("no files can be read here");
+  const Result<FileInfo, FileError> info = call.context.files->info(resolved(call, call.text(0)));
+  if (!info && info.error().not_found()) return Value::boolean(false);
+  if (!info) return call_error(info.error().message, 0);
+  if (!info->is_directory) return call_error(fmt::format("\"{}\" is not a directory", call.text(0)), 0);
+  return Value::boolean(true);
+}
+
 }  // namespace
+
+const std::vector<Function>& local_provider_functions() {
+  static const std::vector<Function> kTable = {
+      {"direxists", {{"path", Type::string()}}, std::nullopt, Type::boolean(), direxists}};
+  return kTable;
+}
 
 const std::vector<Function>& file_functions() {
   static const Parameter kPath{"path", Type::string()};

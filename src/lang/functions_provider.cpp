@@ -162,6 +162,8 @@ const std::vector<Function>& provider_functions(std::string_view source) {
     };
   }();
   if (source == "terraform.io/builtin/terraform") return kTerraform;
+  if (source == "registry.terraform.io/hashicorp/local") return local_provider_functions();
+  if (source == "registry.terraform.io/hashicorp/time") return time_provider_functions();
   return source == "registry.terraform.io/hashicorp/aws" ? kAws : kNone;
 }
 

@@ -236,7 +236,74 @@ FunctionResult uuid(const Call& call) {
   return Value::string(call.context.random->uuid());
 }
 
+// --- the functions of hashicorp/time
+
+std::vector<Value::Member> calendar_of(const Stamp& stamp) {
+  using namespace std::chrono;
+  const sys_days day = stamp.days();
+  const auto day_of_year = [](sys_days date) {
+    return (date - sys_days(year_month_day(date).year() / January / 1)).count() + 1;
+  };
+  // An ISO week belongs to the year of its Thursday.
+  const sys_days thursday = day + days(4 - static_cast<int>(weekday(day).iso_encoding()));
+  const int64_t day_of_week = weekday(day).c_encoding();
+  return {{"day", Value::number(stamp.day)},
+          {"hour", Value::number(stamp.hour)},
+          {"iso_week", Value::number((day_of_year(thursday) + 6) / 7)},
+          {"iso_year", Value::number(static_cast<int>(year_month_day(thursday).year()))},
+          {"minute", Value::number(stamp.minute)},
+          {"month", Value::number(stamp.month)},
+          {"month_name", Value::string(kMonths[stamp.month - 1])},
+          {"second", Value::number(stamp.second)},
+          {"weekday", Value::number(day_of_week)},
+          {"weekday_name", Value::string(kDays[day_of_week])},
+          {"year", Value::number(stamp.year)},
+          {"year_day", Value::number(day_of_year(day))}};
+}
+
+FunctionResult rfc3339_parse(const Call& call) {
+  std::string problem;
+  const std::optional<Stamp> stamp = parse(call.text(0), problem);
+  if (!stamp) return call_error(problem, 0);
+  std::vector<Value::Member> members = calendar_of(*stamp);
+  members.emplace_back("unix", Value::number(stamp->seconds()));
+  return Value::object(std::move(members));
+}
+
+FunctionResult unix_timestamp_parse(const Call& call) {
+  constexpr int64_t kFirst = -62'167'219'200, kLast = 253'402'300'799;
+  const std::optional<int64_t> seconds = call.arguments[0].as_number().to_int64();
+  if (!seconds || *seconds < kFirst || *seconds > kLast)
+    return call_error("must be a whole number of seconds in the years 0 to 9999", 0);
+  const Stamp stamp = from_seconds(*seconds, 0);
+  std::vector<Value::Member> members = calendar_of(stamp);
+  members.emplace_back("rfc3339", Value::string(rfc3339_text(stamp)));
+  return Value::object(std::move(members));
+}
+
+FunctionResult duration_parse(const Call& call) {
+  const Result<Duration, std::string> duration = parse_duration(call.text(0));
+  if (!duration) return call_error(duration.error(), 0);
+  const int64_t nanoseconds = std::chrono::nanoseconds(*duration).count();
+  const auto fraction = [nanoseconds](int64_t unit) { return Value::number(Number(nanoseconds) / Number(unit)); };
+  return Value::object({{"hours", fraction(3'600'000'000'000)},
+                        {"minutes", fraction(60'000'000'000)},
+                        {"seconds", fraction(1'000'000'000)},
+                        {"milliseconds", Value::number(nanoseconds / 1'000'000)},
+                        {"microseconds", Value::number(nanoseconds / 1'000)},
+                        {"nanoseconds", Value::number(nanoseconds)}});
+}
+
 }  // namespace
+
+const std::vector<Function>& time_provider_functions() {
+  static const Type kAny = Type::dynamic();
+  static const std::vector<Function> kTable = {
+      {"duration_parse", {{"duration", Type::string()}}, std::nullopt, kAny, duration_parse},
+      {"rfc3339_parse", {{"timestamp", Type::string()}}, std::nullopt, kAny, rfc3339_parse},
+      {"unix_timestamp_parse", {{"unix_timestamp", Type::number()}}, std::nullopt, kAny, unix_timestamp_parse}};
+  return kTable;
+}
 
 const std::vector<Function>& time_functions() {
   static const std::vector<Function> kTable = {

@@ -67,10 +67,26 @@ FunctionResult issensitive(const Call& call) {
   return Value::boolean(false);
 }
 
-FunctionResult ephemeralasnull(const Call& call) {
-  const Value& value = call.arguments[0];
+Value without_ephemeral(const Value& value) {
   if (value.has(Marks::kEphemeral)) return Value::null(value.type()).with_marks(value.marks() & ~Marks::kEphemeral);
-  return value;
+  if (!any(value.marks_deep() & Marks::kEphemeral)) return value;
+  // The marks of a set's elements are on the set itself.
+  const Type& type = value.type();
+  if (type.kind() == TypeKind::kMap) {
+    std::vector<Value::Member> members;
+    for (std::size_t i = 0; i < value.length(); ++i)
+      members.emplace_back(value.keys()[i], without_ephemeral(value.elements()[i]));
+    return Value::map(type.element(), std::move(members)).with_marks(value.marks());
+  }
+  std::vector<Value> elements;
+  for (const Value& element : value.elements()) elements.push_back(without_ephemeral(element));
+  if (type.is_object()) return Value::object(type, std::move(elements)).with_marks(value.marks());
+  if (type.is_tuple()) return Value::tuple(std::move(elements)).with_marks(value.marks());
+  return Value::list(type.element(), std::move(elements)).with_marks(value.marks());
+}
+
+FunctionResult ephemeralasnull(const Call& call) {
+  return without_ephemeral(call.arguments[0]);
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ bool in_class(std::string_view pattern, char c, std::size_t& length) {
 }  // namespace
 
 bool glob_valid(std::string_view pattern) {
+  constexpr std::size_t kLongestPattern = 4096;  // matching is recursive
+  if (pattern.size() > kLongestPattern) return false;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
     if (pattern[i] == '\\') {
       if (++i == pattern.size()) return false;

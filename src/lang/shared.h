@@ -2,7 +2,7 @@
 // std::shared_ptr, and its count is not atomic, because values belong to the loop's thread.
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <utility>
 
 namespace terrace::lang {
@@ -16,7 +16,7 @@ class Content {
 
  private:
   friend class Shared;
-  mutable std::size_t owners_ = 1;
+  mutable uint32_t owners_ = 1;  // derived classes use the padding after it
 };
 
 class Shared {

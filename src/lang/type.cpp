@@ -11,11 +11,16 @@ struct Type::Node final : Content {
       : element(std::move(of)),
         attributes(std::move(named)),
         elements(std::move(listed)),
-        has_dynamic(is_dynamic_inside) {}
+        has_dynamic(is_dynamic_inside),
+        depth(element.depth() + 1) {
+    for (const Attribute& each : attributes) depth = std::max(depth, each.type.depth() + 1);
+    for (const Type& each : elements) depth = std::max(depth, each.depth() + 1);
+  }
   Type element;
   std::vector<Attribute> attributes;
   std::vector<Type> elements;
   bool has_dynamic;
+  int depth;
 };
 
 namespace {
@@ -124,6 +129,10 @@ const Type::Attribute* Type::find_attribute(std::string_view name) const {
 
 bool Type::has_dynamic() const {
   return node_ ? node().has_dynamic : is_dynamic();
+}
+
+int Type::depth() const {
+  return node_ ? node().depth : 0;
 }
 
 bool operator==(const Type& a, const Type& b) {

@@ -64,6 +64,8 @@ class Type {
   const std::vector<Type>& elements() const;
   // Is dynamic anywhere inside?
   bool has_dynamic() const;
+  // Returns the levels of nesting: 0 for a string, 1 for a list of strings.
+  int depth() const;
 
   friend bool operator==(const Type& a, const Type& b);
 

@@ -23,6 +23,20 @@ struct Holder : Content {
 using Elements = std::vector<Value>;
 using Keys = std::vector<std::string>;
 
+// Records what the elements contain, so that no function call has to search a large argument.
+template <>
+struct Holder<Elements> : Content {
+  explicit Holder(Elements given) : held(std::move(given)) {
+    for (const Value& element : held) {
+      marks = marks | element.marks_deep();
+      is_wholly_known = is_wholly_known && element.is_wholly_known();
+    }
+  }
+  Marks marks = Marks::kNone;
+  bool is_wholly_known = true;
+  Elements held;
+};
+
 struct MapHolder final : Holder<Elements> {
   MapHolder(Elements elements, Keys sorted) : Holder(std::move(elements)), keys(std::move(sorted)) {}
   Keys keys;
@@ -300,7 +314,7 @@ const Refinement& Value::refinement() const {
 bool Value::is_wholly_known() const {
   if (!is_known()) return false;
   if (!has_content() || type_.is_primitive()) return true;
-  return std::ranges::all_of(elements(), &Value::is_wholly_known);
+  return data_.as<Holder<Elements>>().is_wholly_known;
 }
 
 Value Value::with_marks(Marks marks) const {
@@ -316,11 +330,7 @@ Value Value::without_marks() const {
 }
 
 Marks Value::marks_deep() const {
-  Marks marks = marks_;
-  if (has_content() && !type_.is_primitive()) {
-    for (const Value& element : elements()) marks = marks | element.marks_deep();
-  }
-  return marks;
+  return has_content() && !type_.is_primitive() ? marks_ | data_.as<Holder<Elements>>().marks : marks_;
 }
 
 Value Value::without_marks_deep() const {
@@ -404,6 +414,10 @@ bool Value::identical(const Value& other) const {
   if (type_.kind() == TypeKind::kNumber) return held<Number>(data_) == held<Number>(other.data_);
   return (type_.kind() != TypeKind::kMap || held_keys(data_) == held_keys(other.data_)) &&
          std::ranges::equal(elements(), other.elements(), &Value::identical);
+}
+
+bool Value::is_copy_of(const Value& other) const {
+  return (data_ == other.data_ || (has_content() && type_.is_primitive())) && identical(other);
 }
 
 Value Value::equals(const Value& other) const {

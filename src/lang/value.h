@@ -118,6 +118,8 @@ class Value {
 
   // The same in everything: type, content, unknowns, refinements aside, and marks.
   bool identical(const Value& other) const;
+  // Like identical(), but in constant time: collections must be copies of one value.
+  bool is_copy_of(const Value& other) const;
   // As the language's ==: unknown where an unknown part decides; marks of both. Null equals null.
   Value equals(const Value& other) const;
   std::size_t hash() const;

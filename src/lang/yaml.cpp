@@ -41,11 +41,43 @@ std::optional<std::string> timestamp(const std::string& text) {
   return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}", year, month, day, hour, minute, second, zone);
 }
 
-Value scalar(const YAML::Node& node) {
-  const std::string& text = node.Scalar();
-  std::string tag = node.Tag();
+constexpr std::string_view kYamlSpace = " \t\r\n";
+
+// Returns the document from the "|" or ">" of a block scalar on, or nothing for any other scalar.
+std::string_view block_scalar_at(std::string_view document, const YAML::Node& node) {
+  auto at = static_cast<std::size_t>(node.Mark().pos);
+  while (at < document.size() && (document[at] == '&' || document[at] == '!' || document[at] == '#'))
+    at = document.find_first_not_of(kYamlSpace, document.find_first_of(document[at] == '#' ? "\n" : kYamlSpace, at));
+  return at < document.size() && (document[at] == '|' || document[at] == '>') ? document.substr(at) : "";
+}
+
+// yaml-cpp folds the line break after the last line of a ">+" scalar, too. Restores it from the `block` as written.
+std::string with_kept_breaks(std::string text, std::string_view block) {
+  const std::string_view header = block.substr(0, block.find_first_of(kYamlSpace));
+  const std::size_t last = text.find_last_not_of(kYamlSpace);
+  if (!header.starts_with('>') || header.find('+') == std::string_view::npos || last == std::string::npos) return text;
+  const std::size_t breaks = text.find('\n', last);
+  if (breaks == std::string::npos || text.find_first_not_of('\n', breaks) != std::string::npos) return text;
+  // Folding changes only white space, so the other characters lead to the end of the last line.
+  std::size_t at = block.find('\n');
+  for (const char c : text) {
+    if (kYamlSpace.find(c) == std::string_view::npos) at = block.find_first_not_of(kYamlSpace, at + 1);
+    if (at == std::string_view::npos) return text;
+  }
+  std::string_view after = block.substr(at + 1);
+  after = after.substr(0, after.find_first_not_of(kYamlSpace));
+  text.resize(breaks);
+  text.append(static_cast<std::size_t>(std::ranges::count(after, '\n')), '\n');
+  return text;
+}
+
+Value scalar(const YAML::Node& node, std::string_view document) {
+  const std::string_view block = block_scalar_at(document, node);
+  const std::string text = with_kept_breaks(node.Scalar(), block);
+  const std::string& tag = node.Tag();
   constexpr std::string_view kCore = "tag:yaml.org,2002:";
-  if (tag == "!") return Value::string(text);
+  // To Terraform, an empty block scalar is null.
+  if (tag == "!") return text.empty() && !block.empty() ? Value::null(Type::dynamic()) : Value::string(text);
   if (tag.starts_with(kCore)) {
     std::string kind = tag.substr(kCore.size());
     if (kind == "str" || kind == "binary") return Value::string(text);
@@ -94,7 +126,7 @@ constexpr int kDeepestNesting = 500;
 constexpr std::size_t kLargestValue = std::size_t{128} << 20;
 constexpr std::size_t kSizeOfNode = 64;
 
-Value convert_node(const YAML::Node& node, int depth, std::size_t& size) {
+Value convert_node(const YAML::Node& node, std::string_view document, int depth, std::size_t& size) {
   if (depth > kDeepestNesting)
     throw YAML::Exception(node.Mark(), fmt::format("values may be nested {} levels deep", kDeepestNesting));
   size += kSizeOfNode + (node.IsScalar() ? node.Scalar().size() : 0);
@@ -103,10 +135,10 @@ Value convert_node(const YAML::Node& node, int depth, std::size_t& size) {
                                                    kLargestValue >> 20));
   switch (node.Type()) {
     case YAML::NodeType::Scalar:
-      return scalar(node);
+      return scalar(node, document);
     case YAML::NodeType::Sequence: {
       std::vector<Value> elements;
-      for (const YAML::Node& element : node) elements.push_back(convert_node(element, depth + 1, size));
+      for (const YAML::Node& element : node) elements.push_back(convert_node(element, document, depth + 1, size));
       return Value::tuple(std::move(elements));
     }
     case YAML::NodeType::Map: {
@@ -114,7 +146,7 @@ Value convert_node(const YAML::Node& node, int depth, std::size_t& size) {
       for (const auto& pair : node) {
         if (pair.first.IsScalar() && pair.first.Scalar() == "<<" && pair.first.Tag() != "!") {
           auto merge = [&](const YAML::Node& from) {
-            Value value = convert_node(from, depth + 1, size);
+            Value value = convert_node(from, document, depth + 1, size);
             if (!value.has_content() || !value.type().is_object())
               throw YAML::Exception(from.Mark(), "cannot merge a value that is not a mapping");
             for (std::size_t i = 0; i < value.length(); ++i)
@@ -127,13 +159,13 @@ Value convert_node(const YAML::Node& node, int depth, std::size_t& size) {
           }
           continue;
         }
-        if (pair.first.IsNull() || (pair.first.IsScalar() && scalar(pair.first).is_null()))
+        if (pair.first.IsNull() || (pair.first.IsScalar() && scalar(pair.first, document).is_null()))
           throw YAML::Exception(pair.first.Mark(), "mapping key cannot be null");
         if (!pair.first.IsScalar())
           throw YAML::Exception(pair.first.Mark(), "only strings are allowed as mapping keys");
         // A key is the text of what it reads as: "on" is "true", "0x10" is "16".
-        members.emplace_back(convert(scalar(pair.first), Type::string())->as_string(),
-                             convert_node(pair.second, depth + 1, size));
+        members.emplace_back(convert(scalar(pair.first, document), Type::string())->as_string(),
+                             convert_node(pair.second, document, depth + 1, size));
       }
       merged.insert(merged.end(), std::make_move_iterator(members.begin()), std::make_move_iterator(members.end()));
       return Value::object(std::move(merged));
@@ -157,7 +189,9 @@ Result<Value, std::string> decode_yaml(const std::string& text) {
     if (parser.HandleNextDocument(ignored))
       return Failure<std::string>{"on line 1, column 1: unexpected extra content after value"};
     std::size_t size = 0;
-    return convert_node(YAML::Load(text), 0, size);
+    // Positions start after the byte order mark.
+    const std::string_view document = std::string_view(text).substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+    return convert_node(YAML::Load(text), document, 0, size);
   } catch (const YAML::DeepRecursion&) {
     return Failure{fmt::format("the document is nested more than {} levels deep", kDeepestNesting)};
   } catch (const YAML::Exception& error) {
