@@ -8,7 +8,8 @@
 
 namespace terrace {
 
-Result<std::string, std::string> CurlTlsPeer::certificates(const std::string& host, int port, bool verify) {
+Result<std::string, std::string> CurlTlsPeer::certificates(const std::string& host, int port, bool verify,
+                                                           const TlsProxy& proxy) {
   std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> handle(curl_easy_init(), curl_easy_cleanup);
   CURL* easy = handle.get();
   std::string url = "https://" + host + ":" + std::to_string(port) + "/";
@@ -20,6 +21,14 @@ Result<std::string, std::string> CurlTlsPeer::certificates(const std::string& ho
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, 30L);
   curl_easy_setopt(easy, CURLOPT_TIMEOUT, 30L);
   curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error.data());
+  if (!proxy.url.empty() || !proxy.from_environment) {
+    curl_easy_setopt(easy, CURLOPT_PROXY, proxy.url.c_str());
+    curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
+  }
+  if (!proxy.username.empty()) {
+    curl_easy_setopt(easy, CURLOPT_PROXYUSERNAME, proxy.username.c_str());
+    curl_easy_setopt(easy, CURLOPT_PROXYPASSWORD, proxy.password.c_str());
+  }
   if (!verify) {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);

@@ -7,18 +7,25 @@
 
 namespace terrace {
 
+struct TlsProxy {
+  bool from_environment = true;  // without a URL, use HTTPS_PROXY and NO_PROXY
+  std::string url, username, password;
+};
+
 class TlsPeer {
  public:
   virtual ~TlsPeer() = default;
   // The chain of https://HOST:PORT as PEM, the server's own first. With `verify` it must lead to a CA that this machine
   // trusts and name the host. Waits for the answer, 30 seconds at most.
-  virtual Result<std::string, std::string> certificates(const std::string& host, int port, bool verify) = 0;
+  virtual Result<std::string, std::string> certificates(const std::string& host, int port, bool verify,
+                                                        const TlsProxy& proxy) = 0;
 };
 
-// Over libcurl: through the proxies of the environment, with the CAs of the machine.
+// Over libcurl, with the CAs of the machine.
 class CurlTlsPeer final : public TlsPeer {
  public:
-  Result<std::string, std::string> certificates(const std::string& host, int port, bool verify) override;
+  Result<std::string, std::string> certificates(const std::string& host, int port, bool verify,
+                                                const TlsProxy& proxy) override;
 };
 
 }  // namespace terrace

@@ -29,6 +29,7 @@ struct Subject {
   std::string country;  // two letters
   std::string postal_code;
   std::string serial_number;
+  std::string email_address;
 };
 
 // What the certificate stands for (subjectAltName).

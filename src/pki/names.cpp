@@ -25,6 +25,7 @@ constexpr SubjectField kFields[] = {
     {NID_postalCode, "postal code", &Subject::postal_code},
     {NID_commonName, "common name", &Subject::common_name},
     {NID_serialNumber, "serial number", &Subject::serial_number},
+    {NID_pkcs9_emailAddress, "email address", &Subject::email_address},
 };
 
 std::string utf8_of(const ASN1_STRING* text) {

@@ -187,15 +187,59 @@ TableData file_data(const Disk& disk, bool sensitive) {
   return data;
 }
 
+Task<Checked<Value>> run_local_command(Processes& processes, std::string directory, Value config) {
+  const std::string program = text_of(config, "command");
+  Command command;
+  command.arguments = {program};
+  if (const Value& arguments = config.attribute("arguments"); arguments.has_content()) {
+    for (const Value& each : arguments.elements()) {
+      if (each.has_content()) command.arguments.push_back(each.as_string());
+    }
+  }
+  command.directory = std::move(directory);
+  command.input = text_of(config, "stdin");
+  std::string output, errors;
+  command.errors = &errors;
+  const std::function<void(std::string_view)> keep = [&output](std::string_view text) { output += text; };
+  const Result<ExitStatus, std::string> status = co_await processes.execute(std::move(command), keep);
+  if (!status)
+    co_return refusal("Command Execution Failed", fmt::format("{} did not start: {}.", program, status.error()));
+  if (!status->success() && !truth_of(config, "allow_non_zero_exit_code"))
+    co_return refusal("Command Execution Failed",
+                      fmt::format("{} failed with {}.\n\n{}", program, status->text(), errors));
+  const auto text = [](const std::string& bytes) {
+    return bytes.empty() ? Value::null(Type::string()) : Value::string(bytes);
+  };
+  const Value code = Value::number(status->signal != 0 ? -1 : status->code);
+  Value object = with(std::move(config), {{"exit_code", code}, {"stderr", text(errors)}, {"stdout", text(output)}});
+  co_return Checked<Value>{std::move(object), {}};
+}
+
+TableData command_data(const Disk& disk, Processes& processes) {
+  TableData data;
+  data.fields = {{"allow_non_zero_exit_code", Type::boolean()}, {"arguments", Type::list(Type::string())},
+                 {"command", Type::string(), Mode::kRequired},  {"exit_code", Type::number(), Mode::kComputed},
+                 {"stderr", Type::string(), Mode::kComputed},   {"stdin", Type::string()},
+                 {"stdout", Type::string(), Mode::kComputed},   {"working_directory", Type::string()}};
+  data.read = [disk, &processes](Value config) {
+    std::string directory = disk.path(text_of(config, "working_directory"));
+    return run_local_command(processes, std::move(directory), std::move(config));
+  };
+  return data;
+}
+
 }  // namespace
 
-std::unique_ptr<schema::Provider> make_local_provider(FileSystem& files, std::string working_directory) {
+std::unique_ptr<schema::Provider> make_local_provider(FileSystem& files, Processes& processes,
+                                                      std::string working_directory) {
   Disk disk{&files, std::move(working_directory), std::make_shared<std::set<std::string>>()};
   Tables tables;
   tables.resources["local_file"] = file_type(disk, false);
   tables.resources["local_sensitive_file"] = file_type(disk, true);
   tables.data_sources["local_file"] = file_data(disk, false);
   tables.data_sources["local_sensitive_file"] = file_data(disk, true);
+  tables.data_sources["local_command"] = command_data(disk, processes);
+  tables.ephemerals = {"local_command"};
   return make_table_provider(std::move(tables));
 }
 

@@ -240,6 +240,18 @@ TableType random_uuid(Random& random) {
   return type;
 }
 
+// A UUID of version 7 starts with the time in milliseconds.
+TableType random_uuid7(Clock& clock, Random& random) {
+  TableType type = random_uuid(random);
+  type.create = [&clock, &random](Value planned) {
+    const int64_t now = std::chrono::duration_cast<std::chrono::milliseconds>(clock.wall()).count();
+    const Value uuid =
+        Value::string(fmt::format("{:08x}-{:04x}-7{}", now >> 16, now & 0xffff, random.uuid().substr(15)));
+    return done({with(std::move(planned), {{"id", uuid}, {"result", uuid}}), {}});
+  };
+  return type;
+}
+
 // random_shuffle
 
 Task<Checked<Value>> create_shuffle(Random& random, Value planned) {
@@ -436,7 +448,7 @@ TableType random_text_type(Random& random, bool password) {
 
 }  // namespace
 
-std::unique_ptr<schema::Provider> make_random_provider(Random& random) {
+std::unique_ptr<schema::Provider> make_random_provider(Clock& clock, Random& random) {
   Tables tables;
   tables.resources["random_bytes"] = random_bytes_type(random);
   tables.resources["random_id"] = random_id(random);
@@ -446,6 +458,8 @@ std::unique_ptr<schema::Provider> make_random_provider(Random& random) {
   tables.resources["random_shuffle"] = random_shuffle(random);
   tables.resources["random_string"] = random_text_type(random, false);
   tables.resources["random_uuid"] = random_uuid(random);
+  tables.resources["random_uuid4"] = random_uuid(random);
+  tables.resources["random_uuid7"] = random_uuid7(clock, random);
   tables.ephemerals = {"random_bytes", "random_password"};
   return make_table_provider(std::move(tables));
 }

@@ -54,14 +54,20 @@ class TableProvider final : public schema::Provider {
     for (const auto& [name, type] : tables_.resources) {
       schema_.resources.add(name, schema::TypeSchema(type.version, block_of(type.fields, type.blocks)));
     }
-    for (const std::string& name : tables_.ephemerals) schema_.ephemerals.add(name, schema_.resources.at(name));
     for (const auto& [name, type] : tables_.data_sources) {
       schema_.data_sources.add(name, schema::TypeSchema(0, block_of(type.fields, type.blocks)));
     }
+    for (const std::string& name : tables_.ephemerals)
+      schema_.ephemerals.add(name,
+                             (tables_.resources.contains(name) ? schema_.resources : schema_.data_sources).at(name));
   }
 
   const schema::ProviderSchema& schema() const override { return schema_; }
-  Diagnostics validate_provider(const Value&) override { return {}; }
+  Diagnostics validate_provider(const Value& config) override {
+    Diagnostics diagnostics;
+    if (tables_.validate) tables_.validate(config, diagnostics);
+    return diagnostics;
+  }
 
   Diagnostics validate_resource(std::string_view type, const Value& config) override {
     Diagnostics diagnostics;
@@ -77,7 +83,10 @@ class TableProvider final : public schema::Provider {
     return diagnostics;
   }
 
-  Task<Diagnostics> configure(Value) override { co_return Diagnostics{}; }
+  Task<Diagnostics> configure(Value config) override {
+    if (tables_.configure) tables_.configure(config);
+    co_return Diagnostics{};
+  }
 
   Checked<Value> upgrade_state(std::string_view type, int64_t version, const std::string& raw_json) override {
     const TableType& table = resource(type);
@@ -187,15 +196,21 @@ class TableProvider final : public schema::Provider {
   }
 
   Diagnostics validate_ephemeral(std::string_view type, const Value& config) override {
-    return validate_resource(type, config);
+    return tables_.resources.contains(std::string(type)) ? validate_resource(type, config)
+                                                         : validate_data(type, config);
   }
 
   Task<schema::OpenResponse> open_ephemeral(schema::DataRequest request) override {
-    const schema::PlanRequest wanted{request.type, Value::null(request.config.type()), request.config, request.config,
-                                     ""};
-    Task<schema::PlanResponse> planning = plan_resource(wanted);
-    const schema::PlanResponse plan = co_await planning;
-    Task<Checked<Value>> making = resource(request.type).create(plan.planned);
+    const bool is_resource = tables_.resources.contains(request.type);
+    Value input = request.config;
+    if (is_resource) {
+      const schema::PlanRequest wanted{request.type, Value::null(input.type()), input, input, ""};
+      Task<schema::PlanResponse> planning = plan_resource(wanted);
+      const schema::PlanResponse plan = co_await planning;
+      input = plan.planned;
+    }
+    const auto& make = is_resource ? resource(request.type).create : tables_.data_sources.at(request.type).read;
+    Task<Checked<Value>> making = make(std::move(input));
     Checked<Value> made = co_await making;
     schema::OpenResponse response;
     response.value = std::move(made.value);

@@ -60,9 +60,11 @@ struct TableData {
 
 struct Tables {
   schema::Block provider;
+  std::function<void(const lang::Value& config, Diagnostics&)> validate;  // of the provider block
+  std::function<void(const lang::Value& config)> configure;
   std::map<std::string, TableType> resources;
   std::map<std::string, TableData> data_sources;
-  std::vector<std::string> ephemerals;  // resource types that can also be made for one run alone
+  std::vector<std::string> ephemerals;  // resource types and data sources that are ephemeral resources, too
 };
 
 std::unique_ptr<schema::Provider> make_table_provider(Tables tables);

@@ -156,20 +156,63 @@ std::optional<Endpoint> endpoint_of(std::string_view url) {
   return Endpoint{std::string(url.substr(0, colon)), std::stoi(port)};
 }
 
+schema::NestedBlock proxy_block() {
+  schema::NestedBlock proxy;
+  proxy.name = "proxy";
+  proxy.max_items = 1;
+  for (const std::string name : {"from_env", "password", "url", "username"}) {
+    schema::Attribute attribute;
+    attribute.name = name;
+    attribute.type = name == "from_env" ? Type::boolean() : Type::string();
+    attribute.optional = true;
+    attribute.sensitive = name == "password";
+    proxy.block.attributes.push_back(std::move(attribute));
+  }
+  return proxy;
+}
+
+// Returns the `proxy` block of the provider's configuration, or nullptr.
+const Value* proxy_of(const Value& config) {
+  const Value& blocks = config.attribute("proxy");
+  return blocks.has_content() && blocks.length() > 0 ? &blocks.elements()[0] : nullptr;
+}
+
+void validate_proxy(const Value& config, Diagnostics& diagnostics) {
+  const Value* proxy = proxy_of(config);
+  if (proxy == nullptr || !proxy->is_wholly_known()) return;
+  const auto has = [proxy](const char* name) { return !proxy->attribute(name).is_null(); };
+  const std::string url = text_of(*proxy, "url");
+  if (has("url") && !url.starts_with("http://") && !url.starts_with("https://") && !url.starts_with("socks5://"))
+    diagnostics.error("Invalid URL", "The url of the proxy must start with http://, https:// or socks5://.");
+  if (has("url") && has("from_env"))
+    diagnostics.error("Invalid Attribute Combination", "A proxy can have \"url\" or \"from_env\", but not both.");
+  if ((has("username") && !has("url")) || (has("password") && !has("username")))
+    diagnostics.error("Invalid Attribute Combination",
+                      "The \"password\" of a proxy needs a \"username\", and the \"username\" needs a \"url\".");
+}
+
+TlsProxy configured_proxy(const Value& config) {
+  const Value* proxy = proxy_of(config);
+  if (proxy == nullptr) return {};
+  const bool from_environment = !proxy->attribute("from_env").has_content() || truth_of(*proxy, "from_env");
+  return {from_environment, text_of(*proxy, "url"), text_of(*proxy, "username"), text_of(*proxy, "password")};
+}
+
 // The certificates of `config`, the root first where a server showed them.
-Result<std::vector<pki::Certificate>, std::string> certificates_of(const Value& config, TlsPeer& peer) {
+Result<std::vector<pki::Certificate>, std::string> certificates_of(const Value& config, TlsPeer& peer,
+                                                                   const TlsProxy& proxy) {
   if (!config.attribute("content").is_null()) return pki::read_certificates(text_of(config, "content"));
   std::optional<Endpoint> endpoint = endpoint_of(text_of(config, "url"));
   if (!endpoint) return Failure<std::string>{"the URL is https://HOST[:PORT] or tls://HOST:PORT"};
   bool verify = config.attribute("verify_chain").is_null() || truth_of(config, "verify_chain");
-  Result<std::string, std::string> pem = peer.certificates(endpoint->host, endpoint->port, verify);
+  Result<std::string, std::string> pem = peer.certificates(endpoint->host, endpoint->port, verify, proxy);
   if (!pem) return Failure<std::string>{pem.error()};
   Result<std::vector<pki::Certificate>, std::string> chain = pki::read_certificates(*pem);
   if (chain) std::reverse(chain->begin(), chain->end());
   return chain;
 }
 
-TableData certificate(TlsPeer& peer) {
+TableData certificate(TlsPeer& peer, const std::shared_ptr<const TlsProxy>& proxy) {
   TableData data;
   data.fields = {{"certificates", Type::list(certificates_entry()), Mode::kComputed},
                  {"content", Type::string(), Mode::kOptional},
@@ -191,8 +234,8 @@ TableData certificate(TlsPeer& peer) {
           fmt::format("Attribute url must be https://HOST[:PORT] or tls://HOST:PORT, got: {}", url.as_string()));
     }
   };
-  data.read = [&peer](Value config) {
-    Result<std::vector<pki::Certificate>, std::string> found = certificates_of(config, peer);
+  data.read = [&peer, proxy](Value config) {
+    Result<std::vector<pki::Certificate>, std::string> found = certificates_of(config, peer, *proxy);
     if (!found) return done(refusal("Failed to read certificates", found.error()));
     std::vector<Value> objects;
     std::string fingerprints;
@@ -211,13 +254,17 @@ TableData certificate(TlsPeer& peer) {
 }  // namespace
 
 std::unique_ptr<schema::Provider> make_tls_provider(Clock& clock, Random& random, TlsPeer& peer) {
+  const auto proxy = std::make_shared<TlsProxy>();
   Tables tables;
+  tables.provider.blocks = {proxy_block()};
+  tables.validate = validate_proxy;
+  tables.configure = [proxy](const Value& config) { *proxy = configured_proxy(config); };
   tables.resources = {{"tls_cert_request", tls_cert_request()},
                       {"tls_locally_signed_cert", tls_locally_signed_cert(clock, random)},
                       {"tls_private_key", private_key(random)},
                       {"tls_self_signed_cert", tls_self_signed_cert(clock, random)}};
-  tables.data_sources = {{"tls_certificate", certificate(peer)}, {"tls_public_key", public_key()}};
-  tables.ephemerals = {"tls_private_key"};
+  tables.data_sources = {{"tls_certificate", certificate(peer, proxy)}, {"tls_public_key", public_key()}};
+  tables.ephemerals = {"tls_private_key", "tls_public_key"};
   return make_table_provider(std::move(tables));
 }
 

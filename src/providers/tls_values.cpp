@@ -16,8 +16,9 @@ namespace {
 using lang::Type;
 using lang::Value;
 
-constexpr const char* kSubjectTexts[] = {"common_name",         "country",     "locality", "organization",
-                                         "organizational_unit", "postal_code", "province", "serial_number"};
+constexpr const char* kSubjectTexts[] = {"common_name", "country",      "email_address",
+                                         "locality",    "organization", "organizational_unit",
+                                         "postal_code", "province",     "serial_number"};
 
 }  // namespace
 
@@ -88,6 +89,7 @@ pki::Subject subject_of(const Value& object) {
   const Value& given = blocks.elements()[0];
   subject.common_name = text_of(given, "common_name");
   subject.country = text_of(given, "country");
+  subject.email_address = text_of(given, "email_address");
   subject.locality = text_of(given, "locality");
   subject.organization = text_of(given, "organization");
   subject.organizational_unit = text_of(given, "organizational_unit");

@@ -106,12 +106,13 @@ schema::ProviderRegistry& Providers::registry(const std::string& directory) {
   Impl* impl = impl_.get();
   registry.add(std::string(aws::kAwsSource),
                [impl, directory] { return aws::make_aws_provider(impl->aws.pool, directory); });
-  registry.add(std::string(providers::kLocalSource),
-               [impl, directory] { return providers::make_local_provider(impl->context.files, directory); });
+  registry.add(std::string(providers::kLocalSource), [impl, directory] {
+    return providers::make_local_provider(impl->context.files, impl->processes, directory);
+  });
   registry.add(std::string(providers::kNullSource),
                [impl] { return providers::make_null_provider(impl->context.random); });
   registry.add(std::string(providers::kRandomSource),
-               [impl] { return providers::make_random_provider(impl->context.random); });
+               [impl] { return providers::make_random_provider(impl->context.clock, impl->context.random); });
   registry.add(std::string(providers::kTimeSource), [impl] {
     return providers::make_time_provider(impl->context.clock, impl->context.loop, impl->aws.pool.is_interrupted);
   });

@@ -9,9 +9,20 @@ namespace {
 using lang::Type;
 using lang::Value;
 
+// Prints its arguments and its input, and exits with 3.
+struct FailingProgram final : Processes {
+  Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                std::function<void(std::string_view)> output) override {
+    for (const std::string& each : command.arguments) output(each + " ");
+    output(command.input);
+    co_return ExitStatus{3};
+  }
+};
+
 struct LocalWorld : ProviderWorld {
+  FailingProgram program;
   LocalWorld() { next_run(); }
-  void next_run() { provider = make_local_provider(files, "stack"); }
+  void next_run() { provider = make_local_provider(files, program, "stack"); }
 };
 
 TEST(LocalFile, IsWrittenNoticedAndRemoved) {

@@ -43,7 +43,7 @@ Value random_id(Value prefix) {
 TEST(RandomId, GivesItsBytesInEveryForm) {
   World world;
   FixedRandom random;
-  std::unique_ptr<schema::Provider> provider = make_random_provider(random);
+  std::unique_ptr<schema::Provider> provider = make_random_provider(world.clock, random);
   Type type = provider->schema().resources.at("random_id").implied_type;
   schema::PlanRequest plan{"random_id", Value::null(type), random_id(Value::string("p-")),
                            random_id(Value::string("p-")), ""};
@@ -119,7 +119,7 @@ TEST(RemoteState, ReadsTheOutputsOfAFileAndOfSiblings) {
 TEST(Registry, SaysWhatItHas) {
   World world;
   Registry registry;
-  registry.add(std::string(kRandomSource), [&world] { return make_random_provider(world.random); });
+  registry.add(std::string(kRandomSource), [&world] { return make_random_provider(world.clock, world.random); });
   EXPECT_EQ(registry.make("registry.terraform.io/hashicorp/google"), nullptr);
   EXPECT_EQ(registry.schema("registry.terraform.io/hashicorp/google"), nullptr);
   EXPECT_EQ(registry.sources(), std::vector<std::string>{"registry.terraform.io/hashicorp/random"});

@@ -11,7 +11,7 @@ using lang::Type;
 using lang::Value;
 
 struct RandomWorld : ProviderWorld {
-  RandomWorld() { provider = make_random_provider(random); }
+  RandomWorld() { provider = make_random_provider(clock, random); }
 };
 
 Value keepers(const char* value) {

@@ -19,7 +19,10 @@ using testing::StartsWith;
 struct FixedPeer final : TlsPeer {
   std::string pem;
   std::string asked;
-  Result<std::string, std::string> certificates(const std::string& host, int port, bool verify) override {
+  TlsProxy proxy;
+  Result<std::string, std::string> certificates(const std::string& host, int port, bool verify,
+                                                const TlsProxy& given) override {
+    proxy = given;
     asked = host + ":" + std::to_string(port) + (verify ? " verified" : "");
     return pem;
   }
@@ -202,6 +205,22 @@ TEST(TlsCertificateData, ReadsAFileAndAServer) {
   world.data("tls_certificate",
              {{"url", Value::string("https://example.com/")}, {"verify_chain", Value::boolean(false)}});
   EXPECT_EQ(world.peer.asked, "example.com:443");
+}
+
+TEST(TlsCertificateData, UsesTheProxyOfTheProviderBlock) {
+  TlsWorld world;
+  const schema::Block& block = world.provider->schema().provider;
+  const Value proxy =
+      schema::empty_value(block.blocks[0].block).with_attribute("url", Value::string("http://proxy:3128"));
+  const auto config = [&](const Value& one) {
+    return schema::empty_value(block).with_attribute("proxy", Value::list(one.type(), {one}));
+  };
+  EXPECT_TRUE(world.provider->validate_provider(config(proxy)).empty());
+  EXPECT_TRUE(
+      world.provider->validate_provider(config(proxy.with_attribute("password", Value::string("p")))).has_errors());
+  EXPECT_TRUE(world.loop.run(world.provider->configure(config(proxy))).empty());
+  world.data("tls_certificate", {{"url", Value::string("https://example.com/")}});
+  EXPECT_EQ(world.peer.proxy.url, "http://proxy:3128");
 }
 
 }  // namespace
