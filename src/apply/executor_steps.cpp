@@ -40,7 +40,8 @@ Task<schema::Provider*> Executor::provider_of(const ResourceChange& change) {
   Task<schema::Provider*> getting = run_.providers().get(*resource_of(change).provider, diagnostics);
   schema::Provider* provider = co_await getting;
   add_diagnostics(std::move(diagnostics), change);
-  co_return provider;
+  const PlannedResource& resource = resource_of(change);
+  co_return run_.providers().for_instance(provider, *resource.provider, resource.address, change.key);
 }
 
 // Prints a provider's progress lines like a provisioner's, under the provider's name.

@@ -1,9 +1,13 @@
 #include "config/block_parts.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "config/provider_names.h"
 #include "diag/location.h"
 #include "hcl/parser.h"
+#include "hcl/scanner.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
 
@@ -107,6 +111,25 @@ std::vector<hcl::Traversal> static_references(const Attribute& attribute, Diagno
   return found;
 }
 
+void reject_reserved(const Block& block, const BodySchema& reserved, Diagnostics& diagnostics) {
+  const BodyContent content = block.body->partial_content(reserved).value;
+  for (const Attribute& attribute : content.attributes) {
+    diagnostics.error(fmt::format("Reserved argument name in {} block", block.type),
+                      fmt::format("The name \"{}\" is reserved in {} blocks. {}", attribute.name, block.type,
+                                  attribute.name == "for_each"
+                                      ? "terrace does not support OpenTofu's for_each here. Write a block with an "
+                                        "alias for each configuration."
+                                      : "Remove this argument."),
+                      attribute.name_range);
+  }
+  for (const Block& inner : content.blocks) {
+    diagnostics.error(
+        fmt::format("Reserved block type name in {} block", block.type),
+        fmt::format("The name \"{}\" is reserved in {} blocks. Remove this block.", inner.type, block.type),
+        inner.type_range);
+  }
+}
+
 std::optional<CheckRule> read_rule(const Block& block, Diagnostics& diagnostics) {
   static const BodySchema kSchema = {{{"condition", true}, {"error_message", true}}, {}};
   Checked<BodyContent> content = block.body->content(kSchema);
@@ -132,7 +155,7 @@ namespace {
 
 // null, true and false are names here like any other: hashicorp/null is a provider.
 std::optional<hcl::Traversal> name_with_steps(const hcl::Expression& expression) {
-  if (const hcl::Traversal* traversal = hcl::as_traversal(expression)) return *traversal;
+  if (expression.kind == hcl::ExpressionKind::kScopeTraversal) return *hcl::as_traversal(expression);
   hcl::Traversal named;
   const hcl::Expression* source = &expression;
   if (expression.kind == hcl::ExpressionKind::kRelativeTraversal) {
@@ -149,29 +172,37 @@ std::optional<hcl::Traversal> name_with_steps(const hcl::Expression& expression)
   return named;
 }
 
-}  // namespace
-
-std::optional<ProviderReference> provider_reference(const hcl::Expression& expression, Diagnostics& diagnostics) {
-  ProviderReference reference;
-  reference.range = expression.range;
+// `expression` is the reference itself, or a string that holds it.
+std::optional<ProviderReference> read_provider_reference(const hcl::Expression& expression, Diagnostics& diagnostics) {
+  std::optional<hcl::Traversal> traversal;
   if (const std::string* text = hcl::as_literal_string(expression)) {
-    if (!expression.range.file->path.ends_with(".json")) warn_quoted(expression, diagnostics);
-    std::size_t dot = text->find('.');
-    reference.name = text->substr(0, dot);
-    if (dot != std::string::npos) reference.alias = text->substr(dot + 1);
-    return reference;
+    const std::vector<std::string> names = split(*text, '.');
+    if (!names.empty() && std::ranges::all_of(names, [](const auto& name) { return hcl::is_identifier(name); })) {
+      traversal.emplace().root = names[0];
+      for (std::size_t i = 1; i < names.size(); ++i)
+        traversal->steps.push_back({hcl::TraversalStep::Kind::kAttribute, names[i], {}});
+    }
+  } else {
+    traversal = name_with_steps(expression);
   }
-  const std::optional<hcl::Traversal> traversal = name_with_steps(expression);
-  if (!traversal || traversal->steps.size() > 1) {
+  if (!traversal || traversal->steps.size() > 1 ||
+      (!traversal->steps.empty() && traversal->steps[0].kind != hcl::TraversalStep::Kind::kAttribute)) {
     diagnostics.error("Invalid provider configuration reference",
                       "The provider argument requires a provider type name, optionally followed by a period and "
                       "then a configuration alias.",
                       expression.range);
     return std::nullopt;
   }
-  reference.name = traversal->root;
-  if (!traversal->steps.empty()) reference.alias = traversal->steps[0].text;
-  return reference;
+  if (!check_provider_name(traversal->root, expression.range, diagnostics)) return std::nullopt;
+  return ProviderReference{traversal->root, traversal->steps.empty() ? "" : traversal->steps[0].text, expression.range};
+}
+
+}  // namespace
+
+std::optional<ProviderReference> provider_reference(const hcl::Expression& expression, Diagnostics& diagnostics) {
+  if (hcl::as_literal_string(expression) != nullptr && !expression.range.file->path.ends_with(".json"))
+    warn_quoted(expression, diagnostics);
+  return read_provider_reference(expression, diagnostics);
 }
 
 std::map<std::string, ProviderReference> provider_map(const Attribute& attribute, Diagnostics& diagnostics,
@@ -182,14 +213,10 @@ std::map<std::string, ProviderReference> provider_map(const Attribute& attribute
     return found;
   }
   for (const hcl::ObjectItem& item : static_cast<const hcl::Object&>(*attribute.expression).items) {
-    std::string child;
-    if (const std::string* name = hcl::as_literal_string(*item.key)) {
-      child = *name;
-    } else if (const hcl::Traversal* traversal = hcl::as_traversal(*item.key)) {
-      child = lang::traversal_text(*traversal);
-    }
-    std::optional<ProviderReference> parent = provider_reference(*item.value, diagnostics);
-    if (!parent) continue;
+    const std::optional<ProviderReference> key = read_provider_reference(*item.key, diagnostics);
+    const std::optional<ProviderReference> parent = provider_reference(*item.value, diagnostics);
+    if (!key || !parent) continue;
+    std::string child = key->text();
     if (!found.emplace(child, *parent).second) {
       diagnostics.error("Duplicate provider address",
                         fmt::format("A provider configuration was already passed to {} above. Each one can be passed "

@@ -33,6 +33,9 @@ std::optional<ProviderReference> provider_reference(const hcl::Expression& expre
 std::map<std::string, ProviderReference> provider_map(const hcl::Attribute& attribute, Diagnostics& diagnostics,
                                                       std::map<std::string, SourceRange>* ranges = nullptr);
 
+// Reports the arguments and blocks of `reserved` that `block` has.
+void reject_reserved(const hcl::Block& block, const hcl::BodySchema& reserved, Diagnostics& diagnostics);
+
 // A `validation`, `precondition`, `postcondition` or `assert` block.
 std::optional<CheckRule> read_rule(const hcl::Block& block, Diagnostics& diagnostics);
 

@@ -10,11 +10,18 @@
 
 namespace terrace::config {
 
+// What the `terraform` blocks of a module have that the module does not keep.
+struct TerraformSettings {
+  std::vector<hcl::Attribute> required_versions;
+  SourceRange required_providers;
+  std::vector<hcl::Block> provider_metas;
+};
+
 // `overriding`: the block is of an override file, and each of its settings takes the place of what was said before.
-// `required_versions` collects what check_version is for when all files are read.
-void read_terraform(Module& module, const hcl::Block& block, bool overriding,
-                    std::vector<hcl::Attribute>& required_versions, Diagnostics& diagnostics);
-void check_version(const hcl::Attribute& required_version, Diagnostics& diagnostics);
+void read_terraform(Module& module, const hcl::Block& block, bool overriding, TerraformSettings& settings,
+                    Diagnostics& diagnostics);
+// Called when all files of the module are read.
+void check_settings(const Module& module, const TerraformSettings& settings, Diagnostics& diagnostics);
 void read_provider(Module& module, const hcl::Block& block, Diagnostics& diagnostics);
 
 void read_variable(Module& module, const hcl::Block& block, Diagnostics& diagnostics);
@@ -29,6 +36,8 @@ void read_check(Module& module, const hcl::Block& block, Diagnostics& diagnostic
 
 void read_moved(Module& module, const hcl::Block& block, Diagnostics& diagnostics);
 void read_import(Module& module, const hcl::Block& block, Diagnostics& diagnostics);
+// Reports imports that conflict with each other or with their resource, when all files of the module are read.
+void check_imports(const Module& module, Diagnostics& diagnostics);
 void read_removed(Module& module, const hcl::Block& block, Diagnostics& diagnostics);
 
 }  // namespace terrace::config

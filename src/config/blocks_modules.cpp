@@ -38,8 +38,10 @@ void read_module_call(Module& module, const Block& block, Diagnostics& diagnosti
                                       {"count", false},
                                       {"for_each", false},
                                       {"depends_on", false},
-                                      {"providers", false}},
+                                      {"providers", false},
+                                      {"ignore_nested_deprecations", false}},
                                      {}};
+  static const BodySchema kReserved = {{}, {{"lifecycle", {}}, {"locals", {}}, {"provider", {"type"}}}};
   Checked<BodyContent> content = block.body->partial_content(kSchema);
   diagnostics.append(std::move(content.diagnostics));
   ModuleCall call;
@@ -48,9 +50,17 @@ void read_module_call(Module& module, const Block& block, Diagnostics& diagnosti
   if (is_duplicate(module.calls, call.name, {"module call", "declared", "Module names"},
                    fmt::format("A module call named \"{}\"", call.name), block.definition_range, diagnostics))
     return;
-  static const std::set<std::string> kMeta = {"source", "version", "count", "for_each", "depends_on", "providers"};
+  static const std::set<std::string> kMeta = {
+      "source", "version", "count", "for_each", "depends_on", "providers", "ignore_nested_deprecations"};
+  bool ignores_deprecations = false;
+  set_bool(content.value, "ignore_nested_deprecations", ignores_deprecations, diagnostics);
+  reject_reserved(block, kReserved, diagnostics);
   read_early(content.value, "source", call.source, call.source_expression, diagnostics);
-  if (const Attribute* source = content.value.find("source")) call.source_range = source->expression->range;
+  if (const Attribute* source = content.value.find("source")) {
+    call.source_range = source->expression->range;
+    if (const std::string* text = hcl::as_literal_string(*source->expression); text != nullptr && text->empty())
+      diagnostics.error("Invalid module source address", "The source of a module can't be empty.", call.source_range);
+  }
   read_early(content.value, "version", call.version, call.version_expression, diagnostics);
   if (const Attribute* version = content.value.find("version"); version != nullptr && !call.version_expression) {
     const Result<std::vector<VersionConstraint>, std::string> constraints = parse_version_constraints(call.version);
@@ -76,7 +86,7 @@ void read_module_call(Module& module, const Block& block, Diagnostics& diagnosti
   if (const Attribute* providers = content.value.find("providers"))
     call.providers = provider_map(*providers, diagnostics, &call.provider_ranges);
   // Whatever is written as an argument is one; blocks are foreign here.
-  BodySchema written;
+  BodySchema written{{}, kReserved.blocks};
   for (std::string& name : block.body->attribute_names()) written.attributes.push_back({std::move(name), false});
   Checked<BodyContent> arguments = block.body->content(written);
   diagnostics.append(std::move(arguments.diagnostics));

@@ -5,7 +5,9 @@
 
 #include "config/block_parts.h"
 #include "config/blocks.h"
+#include "diag/location.h"
 #include "hcl/native_body.h"
+#include "lang/evaluator.h"
 
 namespace terrace::config {
 
@@ -48,6 +50,18 @@ bool names_module(const hcl::Traversal& address) {
     if (step.kind == hcl::TraversalStep::Kind::kAttribute && !word(step.text)) return false;
   }
   return module;
+}
+
+// Returns the names that follow the modules in an address without keys: "a" and "b" for module.m.a.b.
+std::vector<std::string> names_after_modules(const std::string& address) {
+  std::vector<std::string> names = split(address, '.');
+  while (names.size() > 1 && names[0] == "module") names.erase(names.begin(), names.begin() + 2);
+  if (names.size() == 3 && names[0] == "resource") names.erase(names.begin());
+  return names;
+}
+
+bool names_managed_resource(const std::vector<std::string>& names) {
+  return names.size() == 2 && lang::mode_of(names[0]) == ResourceMode::kManaged;
 }
 
 // What is removed with provisioners is planned as a resource that has no instances any more: its objects go, and the
@@ -121,7 +135,38 @@ void read_import(Module& module, const Block& block, Diagnostics& diagnostics) {
                       import.to->range);
     return;
   }
+  if (!names_managed_resource(names_after_modules(import.resource))) {
+    diagnostics.error("Invalid import address",
+                      "Only managed resources can be imported. Write an address such as aws_s3_bucket.logs.",
+                      import.to->range);
+    return;
+  }
+  if (const Attribute* provider = content.value.find("provider"))
+    import.provider = provider_reference(*provider->expression, diagnostics);
   module.imports.push_back(std::move(import));
+}
+
+void check_imports(const Module& module, Diagnostics& diagnostics) {
+  std::map<std::string, SourceRange> targets;
+  for (const Import& import : module.imports) {
+    if (const hcl::Traversal* to = hcl::as_traversal(*import.to)) {
+      const auto [first, is_new] = targets.try_emplace(lang::traversal_text(*to), import.range);
+      if (!is_new)
+        diagnostics.error(fmt::format("Duplicate import configuration for \"{}\"", import.resource),
+                          fmt::format("{} already has an import block at {}. Remove one of them.", first->first,
+                                      file_and_range(first->second)),
+                          import.range);
+    }
+    if (!import.provider) continue;
+    const auto target = module.resources.find(import.resource);
+    const bool differs = target != module.resources.end() &&
+                         (!target->second.provider || target->second.provider->text() != import.provider->text());
+    if (differs || import.resource.starts_with("module."))
+      diagnostics.error("Invalid import provider argument",
+                        "An import uses the provider of its resource. Choose the provider in the resource block, or in "
+                        "the \"providers\" of its module.",
+                        import.provider->range);
+  }
 }
 
 void read_removed(Module& module, const Block& block, Diagnostics& diagnostics) {
@@ -144,10 +189,17 @@ void read_removed(Module& module, const Block& block, Diagnostics& diagnostics) 
                       place);
     return;
   }
-  if (from->root == "data") {
+  const std::vector<std::string> names = names_after_modules(lang::traversal_text(*from));
+  if (!names.empty() && names[0] == "data") {
     diagnostics.error("Data source address not allowed",
                       "Data sources are never destroyed, so they are not valid targets of removed blocks. To remove "
                       "the data source from state, remove the data source block from configuration.",
+                      place);
+    return;
+  }
+  if (!names.empty() && !names_managed_resource(names)) {
+    diagnostics.error("Invalid address",
+                      "A removed block names a resource or a module, such as aws_s3_bucket.logs or module.network.",
                       place);
     return;
   }
@@ -157,6 +209,10 @@ void read_removed(Module& module, const Block& block, Diagnostics& diagnostics) 
       Checked<BodyContent> inside = inner.body->content(kLifecycle);
       diagnostics.append(std::move(inside.diagnostics));
       set_bool(inside.value, "destroy", removed.destroy, diagnostics);
+    } else if (inner.type == "connection" && names_module(removed.from)) {
+      diagnostics.error("Invalid connection block",
+                        "A connection block is valid only when a removed block targets a managed resource.",
+                        inner.definition_range);
     } else if (inner.type == "provisioner") {
       std::optional<Provisioner> provisioner = read_provisioner(inner, diagnostics);
       if (!provisioner) continue;
@@ -176,6 +232,7 @@ void read_removed(Module& module, const Block& block, Diagnostics& diagnostics) 
       removed.provisioners.push_back(*std::move(provisioner));
     }
   }
+  check_connections(content.value.blocks, {}, diagnostics);
   const bool still_there = removed.from.steps.size() == 1 &&
                            module.resources.count(removed.from.root + "." + removed.from.steps[0].text) != 0;
   if (removed.destroy && !removed.provisioners.empty() && !still_there)

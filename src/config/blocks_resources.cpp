@@ -1,10 +1,12 @@
 // `resource` and `data` blocks with their `lifecycle`, and `check` blocks, which may hold one.
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "config/block_parts.h"
 #include "config/blocks.h"
+#include "config/provider_names.h"
 #include "config/provisioner.h"
 #include "diag/location.h"
 
@@ -17,33 +19,57 @@ using hcl::Block;
 using hcl::BodyContent;
 using hcl::BodySchema;
 
-void check_trigger(const hcl::Expression& trigger, Diagnostics& diagnostics) {
+// Reports a reference that replace_triggered_by does not allow. Returns true if it names a resource.
+bool check_trigger_reference(const hcl::Traversal& reference, Diagnostics& diagnostics) {
   static const std::set<std::string> kForeign = {"var", "local", "module", "path", "terraform", "self"};
-  bool resource = false;
-  bool foreign = false;
-  hcl::for_each_traversal(trigger, [&](const hcl::Traversal& traversal) {
-    foreign = foreign || kForeign.count(traversal.root) != 0;
-    resource = resource || (traversal.root != "count" && traversal.root != "each");
-  });
-  if (foreign) {
-    diagnostics.error("Invalid reference in replace_triggered_by expression",
-                      "Only resources, count.index, and each.key may be used in replace_triggered_by.", trigger.range);
-  } else if (!resource) {
-    diagnostics.error("Invalid replace_triggered_by expression",
-                      "Missing resource reference in replace_triggered_by expression.", trigger.range);
+  const std::string& root = reference.root;
+  const auto is_name = [&](std::size_t i) {
+    return i < reference.steps.size() && reference.steps[i].kind == hcl::TraversalStep::Kind::kAttribute;
+  };
+  constexpr const char* kAllowed = "Only resources, count.index, and each.key may be used in replace_triggered_by.";
+  if (kForeign.contains(root)) {
+    diagnostics.error("Invalid reference in replace_triggered_by expression", kAllowed, reference.range());
+    return false;
   }
+  if (!is_name(0) || ((root == "data" || root == "ephemeral" || root == "resource") && !is_name(1))) {
+    diagnostics.error("Invalid reference", "A reference to a resource needs its type and its name.", reference.range());
+    return true;
+  }
+  if (root != "count" && root != "each") return true;
+  if (reference.steps[0].text != (root == "count" ? "index" : "key"))
+    diagnostics.error(fmt::format("Invalid {} reference in replace_triggered_by expression", root), kAllowed,
+                      reference.range());
+  return false;
+}
+
+void check_trigger(const hcl::Expression& trigger, Diagnostics& diagnostics) {
+  int resources = 0;
+  hcl::for_each_traversal(trigger, [&](const hcl::Traversal& reference) {
+    if (check_trigger_reference(reference, diagnostics)) ++resources;
+  });
+  if (resources == 1) return;
+  diagnostics.error("Invalid replace_triggered_by expression",
+                    resources == 0 ? "Missing resource reference in replace_triggered_by expression."
+                                   : "This expression refers to several resources. Write one element for each.",
+                    trigger.range);
 }
 
 void read_lifecycle(Module& module, Resource& resource, const Block& block, Diagnostics& diagnostics) {
   static const BodySchema kManaged = {{{"create_before_destroy", false},
                                        {"prevent_destroy", false},
                                        {"destroy", false},
+                                       {"enabled", false},
                                        {"ignore_changes", false},
                                        {"replace_triggered_by", false}},
                                       {{"precondition", {}}, {"postcondition", {}}}};
   static const BodySchema kData = {{}, {{"precondition", {}}, {"postcondition", {}}}};
   Checked<BodyContent> content = block.body->content(resource.mode == ResourceMode::kManaged ? kManaged : kData);
   diagnostics.append(std::move(content.diagnostics));
+  if (const Attribute* enabled = content.value.find("enabled")) {
+    diagnostics.error("Unsupported argument",
+                      "terrace does not support OpenTofu's \"enabled\". Use count = CONDITION ? 1 : 0 instead.",
+                      enabled->name_range);
+  }
   Lifecycle& lifecycle = resource.lifecycle.edit();
   lifecycle.create_before_destroy_set =
       set_bool(content.value, "create_before_destroy", lifecycle.create_before_destroy, diagnostics);
@@ -96,6 +122,8 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
       {{"lifecycle", {}}, {"connection", {}}, {"provisioner", {"type"}}}};
   Checked<BodyContent> content = block.body->partial_content(kSchema);
   diagnostics.append(std::move(content.diagnostics));
+  static const BodySchema kReserved = {{}, {{"locals", {}}}};
+  reject_reserved(block, kReserved, diagnostics);
   Resource resource;
   resource.mode = lang::mode_of(block.type);
   resource.type = block.labels[0];
@@ -128,6 +156,8 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
   if (const Attribute* provider = content.value.find("provider")) {
     if (std::optional<ProviderReference> named = provider_reference(*provider->expression, diagnostics))
       resource.provider = std::make_shared<ProviderReference>(*std::move(named));
+  } else {
+    check_provider_name(ascii_lower(resource.provider_reference().name), resource.range, diagnostics);
   }
   if (const Attribute* depends_on = content.value.find("depends_on"))
     resource.depends_on.edit() = static_references(*depends_on, diagnostics);
@@ -147,6 +177,7 @@ void read_resource(Module& module, const Block& block, Diagnostics& diagnostics)
         resource.provisioners.edit().push_back(*std::move(provisioner));
     }
   }
+  check_connections(content.value.blocks, *resource.provisioners, diagnostics);
   module.resources.emplace_hint(found, std::move(address), std::move(resource));
 }
 
@@ -167,11 +198,15 @@ void read_check(Module& module, const Block& block, Diagnostics& diagnostics) {
                       check.range);
     return;
   }
+  bool has_data = false;
   for (const Block& inner : content.value.blocks) {
     if (inner.type == "assert") {
       if (std::optional<CheckRule> rule = read_rule(inner, diagnostics)) check.asserts.push_back(*rule);
       continue;
     }
+    if (std::exchange(has_data, true))
+      diagnostics.error("Multiple data resource blocks", "A check block may have only one data block.",
+                        inner.definition_range);
     Checked<BodyContent> outside = inner.body->partial_content(kOutside);
     for (const Attribute& attribute : outside.value.attributes) {
       diagnostics.error(fmt::format("Invalid \"{}\" attribute", attribute.name),

@@ -6,6 +6,7 @@
 #include "config/block_parts.h"
 #include "config/blocks.h"
 #include "hcl/parser.h"
+#include "hcl/scanner.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
 
@@ -82,6 +83,13 @@ void read_locals(Module& module, const Block& block, bool overriding, Diagnostic
   Checked<std::vector<Attribute>> attributes = block.body->just_attributes();
   diagnostics.append(std::move(attributes.diagnostics));
   for (const Attribute& attribute : attributes.value) {
+    if (!hcl::is_identifier(attribute.name)) {
+      diagnostics.error("Invalid local value name",
+                        "A name must start with a letter or underscore and may contain only letters, digits, "
+                        "underscores, and dashes.",
+                        attribute.name_range);
+      continue;
+    }
     if (overriding && module.locals.count(attribute.name) == 0) {
       diagnostics.error("Missing base local value definition to override",
                         fmt::format("There is no local value named \"{}\". An override file can only override a "
@@ -113,8 +121,17 @@ void read_variable(Module& module, const Block& block, Diagnostics& diagnostics)
   Variable variable;
   variable.name = block.labels[0];
   variable.range = block.definition_range;
-  static const std::set<std::string> kReserved = {"source",   "version",   "providers",  "count",
-                                                  "for_each", "lifecycle", "depends_on", "locals"};
+  static const std::set<std::string> kReserved = {"source",
+                                                  "version",
+                                                  "providers",
+                                                  "count",
+                                                  "for_each",
+                                                  "lifecycle",
+                                                  "depends_on",
+                                                  "locals",
+                                                  "provider",
+                                                  "_",
+                                                  "ignore_nested_deprecations"};
   if (kReserved.count(variable.name) != 0) {
     diagnostics.error(
         "Invalid variable name",
@@ -132,6 +149,13 @@ void read_variable(Module& module, const Block& block, Diagnostics& diagnostics)
   set_bool(content.value, "nullable", variable.nullable, diagnostics);
   set_bool(content.value, "const", variable.is_const, diagnostics);
   set_string(content.value, "deprecated", variable.deprecated, diagnostics);
+  if (variable.is_const && (variable.sensitive || variable.ephemeral)) {
+    const char* other = variable.sensitive ? "sensitive" : "ephemeral";
+    diagnostics.error(
+        fmt::format("Const variable cannot be {}", other),
+        fmt::format("Values of const variables appear in module sources. Remove \"const\" or \"{}\".", other),
+        variable.range);
+  }
   if (const Attribute* type = content.value.find("type")) {
     variable.has_type = true;
     const std::string* quoted = hcl::as_literal_string(*type->expression);
@@ -195,7 +219,8 @@ void read_output(Module& module, const Block& block, Diagnostics& diagnostics) {
   set_string(content.value, "deprecated", output.deprecated, diagnostics);
   if (const Attribute* value = content.value.find("value")) output.expression = value->expression;
   if (const Attribute* type = content.value.find("type")) {
-    Checked<lang::TypeConstraint> constraint = lang::parse_type_constraint(*type->expression);
+    Checked<lang::TypeConstraint> constraint =
+        lang::parse_type_constraint(unquoted(module, *type->expression, diagnostics));
     diagnostics.append(std::move(constraint.diagnostics));
     output.constraint = std::move(constraint.value);
   }

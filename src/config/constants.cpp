@@ -10,7 +10,7 @@ using lang::Value;
 
 class Constants::Names final : public lang::Scope {
  public:
-  Names(const Constants& constants, int depth) : constants_(constants), depth_(depth) {}
+  explicit Names(const Constants& constants) : constants_(constants) {}
   const lang::FunctionContext& functions() const override { return functions_; }
 
   Value resolve(const hcl::Traversal& traversal, std::size_t& used, Diagnostics& diagnostics) override {
@@ -19,10 +19,15 @@ class Constants::Names final : public lang::Scope {
     const auto variable = constants_.variables_.find(name);
     if (traversal.root == "var" && variable != constants_.variables_.end()) return variable->second;
     const auto local = constants_.module_.locals.find(name);
-    constexpr int kDeepest = 100;  // deeper means a cycle, which the configuration's graph reports
-    if (traversal.root == "local" && local != constants_.module_.locals.end() && depth_ < kDeepest) {
-      Names inner(constants_, depth_ + 1);
-      return lang::evaluate(*local->second.expression, inner, diagnostics);
+    if (traversal.root == "local" && local != constants_.module_.locals.end()) {
+      // The configuration's graph reports a cycle.
+      const auto [known, is_new] = constants_.locals_.try_emplace(name);
+      if (is_new) {
+        Diagnostics own;
+        Value value = lang::evaluate(*local->second.expression, *this, own);
+        if (!own.has_errors()) known->second = std::move(value);
+      }
+      if (known->second) return *known->second;
     }
     diagnostics.error("Unknown value", "", traversal.range());
     return Value::dynamic();
@@ -30,7 +35,6 @@ class Constants::Names final : public lang::Scope {
 
  private:
   const Constants& constants_;
-  int depth_;
   lang::FunctionContext functions_;
 };
 
@@ -45,7 +49,7 @@ Constants::Constants(const Module& module, const Passed& passed) : module_(modul
 }
 
 std::optional<Value> Constants::evaluate(const hcl::Expression& expression) const {
-  Names names(*this, 0);
+  Names names(*this);
   Diagnostics diagnostics;
   Value value = lang::evaluate(expression, names, diagnostics);
   if (diagnostics.has_errors() || !value.is_wholly_known()) return std::nullopt;

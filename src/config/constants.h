@@ -27,6 +27,7 @@ class Constants {
   class Names;
   const Module& module_;
   std::map<std::string, lang::Value> variables_;
+  mutable std::map<std::string, std::optional<lang::Value>> locals_;  // nullopt: not constant, or being evaluated
 };
 
 }  // namespace terrace::config

@@ -46,6 +46,13 @@ const char* summary_of(Code rule) {
   }
 }
 
+// Of a variable or an output.
+template <typename Declaration>
+Marks marks_of(const Declaration& declared) {
+  return (declared.sensitive ? Marks::kSensitive : Marks::kNone) |
+         (declared.ephemeral ? Marks::kEphemeral : Marks::kNone);
+}
+
 RuleSubject subject_in(const ModuleInstance& module, const std::string& name) {
   if (module.address.empty()) return {name, name};
   return {module.static_address + "." + name, module.address + "." + name};
@@ -80,6 +87,15 @@ Value Evaluation::memoized(std::unordered_map<std::string, ModuleInstance::Memo>
 }
 
 Value Evaluation::variable(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics) {
+  if (!is_isolated_ || module.variables[name].state != ModuleInstance::Memo::State::kNone)
+    return validated_variable(module, name, diagnostics);
+  // Only the variable's own rules see the value that it was given.
+  (void)validated_variable(module, name, diagnostics);
+  const Variable& variable = module.module->variables.at(name);
+  return module.variables[name].value = Value::unknown(variable.constraint.type).with_marks(marks_of(variable));
+}
+
+Value Evaluation::validated_variable(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics) {
   const Variable& variable = module.module->variables.at(name);
   if (variable.validations.empty() || module.variables[name].state != ModuleInstance::Memo::State::kNone)
     return plain_variable(module, name, diagnostics);
@@ -105,11 +121,21 @@ Value Evaluation::variable(ModuleInstance& module, const std::string& name, Diag
   return module.variables[name].value;
 }
 
+Result<Value, lang::ConvertError> Evaluation::converted_argument(const Variable& variable, const Value& given) {
+  const auto last = conversions_.find(&variable);
+  if (last != conversions_.end() && last->second.first.is_copy_of(given)) return last->second.second;
+  const lang::TypeConstraint& constraint = variable.constraint;
+  Result<Value, lang::ConvertError> converted = lang::convert(
+      constraint.defaults && given.has_content() ? lang::apply_defaults(*constraint.defaults, given) : given,
+      constraint.type);
+  if (converted && !given.type().is_primitive()) conversions_[&variable] = {given, *converted};
+  return converted;
+}
+
 Value Evaluation::plain_variable(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics) {
   return memoized(module.variables, name, [&]() -> Value {
     const Variable& variable = module.module->variables.at(name);
-    const Marks marks = (variable.sensitive ? Marks::kSensitive : Marks::kNone) |
-                        (variable.ephemeral ? Marks::kEphemeral : Marks::kNone);
+    const Marks marks = marks_of(variable);
     std::optional<Value> value;
     SourceRange place = variable.range;
     if (module.call == nullptr) {
@@ -137,9 +163,7 @@ Value Evaluation::plain_variable(ModuleInstance& module, const std::string& name
       Value fallback = variable.default_value ? *variable.default_value : Value::unknown(variable.constraint.type);
       return fallback.with_marks(marks);
     }
-    if (variable.constraint.defaults && value->has_content())
-      value = lang::apply_defaults(*variable.constraint.defaults, *value);
-    Result<Value, lang::ConvertError> converted = lang::convert(*value, variable.constraint.type);
+    Result<Value, lang::ConvertError> converted = converted_argument(variable, *value);
     if (!converted) {
       diagnostics.error("Invalid value for input variable",
                         fmt::format("The given value is not suitable for {}var.{} declared at {}: {}.",
@@ -165,15 +189,22 @@ Value Evaluation::local(ModuleInstance& module, const std::string& name, Diagnos
                   [&] { return evaluate(*module.module->locals.at(name).expression, module, {}, diagnostics); });
 }
 
-Value Evaluation::output(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics) {
-  if (replaced_ != nullptr) {
-    if (const auto outputs = replaced_->find(module.static_address); outputs != replaced_->end()) {
-      const Value* value = outputs->second.has_content() ? outputs->second.find_attribute(name) : nullptr;
-      return value == nullptr ? Value::null(Type::dynamic()) : *value;
-    }
+const Value* Evaluation::replacement(const ModuleInstance& module) const {
+  if (replaced_ == nullptr || replaced_->empty() || module.call == nullptr) return nullptr;
+  const std::string call = module.address.substr(0, module.address.size() - key_text(module.key).size());
+  for (const std::string* address : {&module.address, &call, &module.static_address}) {
+    if (const auto found = replaced_->find(*address); found != replaced_->end()) return &found->second;
   }
+  return nullptr;
+}
+
+Value Evaluation::output(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics) {
   return memoized(module.outputs, name, [&]() -> Value {
     const Output& output = module.module->outputs.at(name);
+    if (const Value* outputs = replacement(module)) {
+      const Value* given = outputs->has_content() ? outputs->find_attribute(name) : nullptr;
+      return (given == nullptr ? Value() : *given).with_marks(marks_of(output));
+    }
     std::size_t before = diagnostics.items().size();
     check_rules(output.preconditions, Code::kOutputPrecondition, subject_in(module, "output." + name), module, {},
                 diagnostics);
@@ -215,39 +246,36 @@ Value Evaluation::output(ModuleInstance& module, const std::string& name, Diagno
                         output.range);
       return Value::dynamic();
     }
-    if (output.sensitive) value = value.with_marks(Marks::kSensitive);
-    if (output.ephemeral) value = value.with_marks(Marks::kEphemeral);
-    return value;
+    return value.with_marks(marks_of(output));
   });
 }
 
 Value Evaluation::call_value(ModuleInstance& module, const ModuleCall& call, Diagnostics& diagnostics) {
   if (call.module == nullptr) return Value::dynamic();
   ModuleInstance::Children& made = children(module, call, diagnostics);
-  auto one = [&](ModuleInstance& child) {
+  if (made.value) return *made.value;
+  if (made.expansion.kind == Expansion::Kind::kUnknown) return Value::dynamic();
+  bool is_final = true;
+  std::vector<Value> instances;
+  for (const std::unique_ptr<ModuleInstance>& child : made.instances) {
     std::vector<Value::Member> members;
-    for (const auto& [name, declared] : call.module->outputs)
-      members.emplace_back(name, output(child, name, diagnostics));
-    return Value::object(std::move(members));
-  };
-  switch (made.expansion.kind) {
-    case Expansion::Kind::kSingle:
-      return one(*made.instances[0]);
-    case Expansion::Kind::kUnknown:
-      return Value::dynamic();
-    case Expansion::Kind::kCount: {
-      std::vector<Value> elements;
-      for (const std::unique_ptr<ModuleInstance>& child : made.instances) elements.push_back(one(*child));
-      return Value::tuple(std::move(elements));
+    for (const auto& [name, declared] : call.module->outputs) {
+      members.emplace_back(name, output(*child, name, diagnostics));
+      is_final = is_final && child->outputs[name].state == ModuleInstance::Memo::State::kDone;
     }
-    case Expansion::Kind::kForEach: {
-      std::vector<Value::Member> members;
-      for (const std::unique_ptr<ModuleInstance>& child : made.instances)
-        members.emplace_back(std::get<std::string>(child->key), one(*child));
-      return Value::object(std::move(members));
-    }
+    instances.push_back(Value::object(std::move(members)));
   }
-  return Value::dynamic();
+  Value value;
+  if (made.expansion.kind == Expansion::Kind::kForEach) {
+    std::vector<Value::Member> members;
+    for (std::size_t i = 0; i < instances.size(); ++i)
+      members.emplace_back(made.expansion.each[i].first, std::move(instances[i]));
+    value = Value::object(std::move(members));
+  } else {
+    value = made.expansion.kind == Expansion::Kind::kCount ? Value::tuple(std::move(instances)) : instances[0];
+  }
+  if (is_final) made.value = value;
+  return value;
 }
 
 ModuleInstance::Children& Evaluation::children(ModuleInstance& module, const ModuleCall& call,

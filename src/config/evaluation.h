@@ -15,8 +15,10 @@
 #include "config/instance_key.h"
 #include "config/module.h"
 #include "diag/diagnostic.h"
+#include "lang/convert.h"
 #include "lang/evaluator.h"
 #include "lang/function.h"
+#include "lang/result_cache.h"
 #include "lang/value.h"
 
 namespace terrace::config {
@@ -50,7 +52,8 @@ struct ModuleInstance {
   struct Children {
     Expansion expansion;
     std::vector<std::unique_ptr<ModuleInstance>>
-        instances;  // one each; for an unknown expansion one that stands for all
+        instances;                     // one each; for an unknown expansion one that stands for all
+    std::optional<lang::Value> value;  // of the call as a whole, once all outputs are evaluated
   };
   std::map<std::string, Children> children;  // by call name, made when first asked for
 
@@ -69,7 +72,6 @@ struct InstanceContext {
   const InstanceKey* key = nullptr;         // null where there is neither each nor count
   const lang::Value* each_value = nullptr;  // of for_each
   const lang::Value* self = nullptr;        // of postconditions
-  bool is_any = false;                      // count.index and each are there, and unknown
 };
 
 // What came of the rules of one object: a variable, an output or an instance of a resource. A worse status outweighs a
@@ -126,8 +128,15 @@ class Evaluation {
   lang::Value local(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics);
   lang::Value output(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics);
 
-  // The outputs of these modules, by address without keys, are the members of an object, and null where it has none.
+  // The outputs of these modules, by address, are the members of an object, and null where it has none. An address
+  // without a key means all instances.
   void replace_modules(const std::map<std::string, lang::Value>& outputs) { replaced_ = &outputs; }
+  // Returns the object that replaces the outputs of `module`, or nullptr.
+  const lang::Value* replacement(const ModuleInstance& module) const;
+
+  // Evaluates each module on its own, as `terraform validate` does. Every block then has one instance, and references
+  // to variables, outputs of modules, count and each are unknown. Call it before anything is evaluated.
+  void isolate_modules() { is_isolated_ = true; }
 
   // The instances of a call, made when first asked for. For count or for_each that is not known there is an error.
   ModuleInstance::Children& children(ModuleInstance& module, const ModuleCall& call, Diagnostics& diagnostics);
@@ -154,6 +163,8 @@ class Evaluation {
   lang::Value memoized(std::unordered_map<std::string, ModuleInstance::Memo>& memos, const std::string& name,
                        const std::function<lang::Value()>& make);
   lang::Value call_value(ModuleInstance& module, const ModuleCall& call, Diagnostics& diagnostics);
+  lang::Value validated_variable(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics);
+  Result<lang::Value, lang::ConvertError> converted_argument(const Variable& variable, const lang::Value& given);
   lang::Value plain_variable(ModuleInstance& module, const std::string& name, Diagnostics& diagnostics);
   void check_rule(const CheckRule& rule, Code kind, const RuleSubject& subject, ModuleInstance& module,
                   const InstanceContext& context, Diagnostics& diagnostics);
@@ -165,6 +176,10 @@ class Evaluation {
   std::string workspace_;
   std::unique_ptr<ModuleInstance> root_;
   const std::map<std::string, lang::Value>* replaced_ = nullptr;
+  bool is_isolated_ = false;
+  lang::ResultCache results_;
+  // The last value that each variable was given, and what it became. The instances of a module often get the same one.
+  std::unordered_map<const Variable*, std::pair<lang::Value, lang::Value>> conversions_;
   std::map<std::string, std::map<std::string, RuleOutcome>> outcomes_;
   // What is wrong in variables, locals and outputs that an expression names. It is said once, whatever becomes of that
   // expression: `try` and `||` drop their own errors alone.

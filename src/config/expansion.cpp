@@ -74,18 +74,18 @@ Expansion expand_count(const hcl::Expression& expression, Value value, Diagnosti
   }
   value = value.without_marks();
   if (value.is_null()) return reject("The given \"count\" argument value is null. An integer is required.");
+  Result<Value, lang::ConvertError> number = lang::convert(value, Type::number());
+  if (!number) {
+    diagnostics.error("Incorrect value type", fmt::format("Invalid expression value: {}.", number.error().message),
+                      expression.range);
+    return unknown_expansion();
+  }
   if (!value.is_known()) {
     return reject(
         "The \"count\" value depends on resource attributes that cannot be determined until apply, so terrace cannot "
         "predict how many instances will be created. To work around this, use the -target argument to first apply only "
         "the resources that the count depends on.",
         Code::kUnknownExpansion);
-  }
-  Result<Value, lang::ConvertError> number = lang::convert(value, Type::number());
-  if (!number) {
-    diagnostics.error("Incorrect value type", fmt::format("Invalid expression value: {}.", number.error().message),
-                      expression.range);
-    return unknown_expansion();
   }
   if (!number->as_number().is_integer())
     return reject(
@@ -188,9 +188,19 @@ Expansion Evaluation::expand(const hcl::Expression* count, const hcl::Expression
   if (expression == nullptr) return {};
   std::size_t before = diagnostics.items().size();
   Value value = evaluate(*expression, module, {}, diagnostics);
-  if (diagnostics.items().size() > before) return unknown_expansion();
-  return count != nullptr ? expand_count(*expression, std::move(value), diagnostics)
-                          : expand_for_each(*expression, std::move(value), diagnostics);
+  Expansion expansion = unknown_expansion();
+  Diagnostics problems;
+  if (diagnostics.items().size() == before) {
+    expansion = count != nullptr ? expand_count(*expression, std::move(value), problems)
+                                 : expand_for_each(*expression, std::move(value), problems);
+  }
+  for (Diagnostic& each : problems.items()) {
+    if (!is_isolated_ || each.code != Code::kUnknownExpansion) diagnostics.add(std::move(each));
+  }
+  if (!is_isolated_) return expansion;
+  // One instance stands for all.
+  if (count != nullptr) return {Expansion::Kind::kCount, 1, {}};
+  return {Expansion::Kind::kForEach, 1, {{"", Value::dynamic()}}};
 }
 
 }  // namespace terrace::config

@@ -5,6 +5,7 @@
 
 #include "config/blocks.h"
 #include "config/constants.h"
+#include "config/file_names.h"
 #include "config/installed_modules.h"
 #include "config/module.h"
 #include "config/module_source.h"
@@ -21,7 +22,6 @@ namespace terrace::config {
 
 namespace {
 
-using hcl::Attribute;
 using hcl::Block;
 using hcl::BodyContent;
 using hcl::BodySchema;
@@ -44,6 +44,15 @@ const BodySchema& file_schema() {
                                       {"check", {"name"}}}};
   return kSchema;
 }
+
+constexpr std::size_t kMostModuleCalls = 100'000;
+constexpr std::size_t kDeepestModule = 1000;
+
+// The size of the tree of calls under a module. A module that is called twice counts twice.
+struct Extent {
+  std::size_t calls = 0;
+  std::size_t depth = 0;
+};
 
 class Loader {
  public:
@@ -72,24 +81,44 @@ class Loader {
                          called_at);
       return nullptr;
     }
+    if (!is_within_limits({configuration_.modules.size(), loading_.size()}, called_at)) return nullptr;
     loading_.push_back(directory);
     auto module = std::make_unique<Module>();
     module->directory = directory;
     bool readable = read_files(*module, called_at);
     const Constants constants(*module, passed);
-    if (readable) {
-      for (auto& [name, call] : module->calls)
-        load_call(*module, key.empty() ? name : key + "." + name, call, constants);
+    Extent extent;
+    for (auto& [name, call] : module->calls) {
+      load_call(*module, key.empty() ? name : key + "." + name, call, constants);
+      if (call.module == nullptr) continue;
+      const Extent inside = extents_.at(call.module);
+      extent = {extent.calls + inside.calls + 1, std::max(extent.depth, inside.depth + 1)};
+      if (!is_within_limits(extent, call.range)) call.module = nullptr;
     }
     loading_.pop_back();
     if (!readable) return nullptr;
     const Module* made =
         configuration_.modules.emplace(name_of(directory, constants), std::move(module)).first->second.get();
     first_.emplace(directory, made);
+    extents_[made] = extent;
     return made;
   }
 
  private:
+  // Reports the first excess, and returns false from then on.
+  bool is_within_limits(const Extent& extent, const SourceRange& range) {
+    if (!is_too_large_ && (extent.calls > kMostModuleCalls || extent.depth > kDeepestModule)) {
+      is_too_large_ = true;
+      diagnostics_.error(
+          "Too many modules",
+          fmt::format("The limit is {} module calls, nested up to {} levels. The calls in a module count "
+                      "again for each call of that module.",
+                      kMostModuleCalls, kDeepestModule),
+          range);
+    }
+    return !is_too_large_;
+  }
+
   // In Configuration::modules.
   static std::string name_of(const std::string& directory, const Constants& constants) {
     const std::string text = constants.text();
@@ -119,15 +148,8 @@ class Loader {
       return false;
     }
     std::vector<std::string> primary, overrides;
-    for (const DirectoryEntry& entry : *entries) {
-      const std::string& name = entry.name;
-      bool native = name.ends_with(".tf");
-      bool json = name.ends_with(".tf.json");
-      if (entry.is_directory || (!native && !json) || name.starts_with(".") || name.ends_with("~")) continue;
-      std::string stem = name.substr(0, name.size() - (json ? 8 : 3));
-      bool override = stem == "override" || stem.ends_with("_override");
-      (override ? overrides : primary).push_back(name);
-    }
+    for (const std::string& name : configuration_files(*entries))
+      (is_override_file(name) ? overrides : primary).push_back(name);
     std::vector<Block> blocks, settings;
     for (const std::string& name : primary) {
       std::vector<Block> more = read_file(module, name);
@@ -144,21 +166,16 @@ class Loader {
           override_block(module, blocks, block, diagnostics_);
       }
     }
-    required_versions_.clear();
+    terraform_ = {};
     for (const Block& block : blocks) read_block(module, block);
     for (const Block& block : settings) {
       if (block.type == "terraform")
-        read_terraform(module, block, true, required_versions_, diagnostics_);
+        read_terraform(module, block, true, terraform_, diagnostics_);
       else
         read_locals(module, block, true, diagnostics_);
     }
-    for (const Attribute& version : required_versions_) check_version(version, diagnostics_);
-    if (module.cloud.valid() && !module.backend)
-      diagnostics_.error(
-          "HCP Terraform is not supported",
-          "terrace keeps states in files or in S3. Replace the \"cloud\" block by a \"backend\" block, or "
-          "remove it.",
-          module.cloud);
+    check_settings(module, terraform_, diagnostics_);
+    check_imports(module, diagnostics_);
     return true;
   }
 
@@ -180,7 +197,7 @@ class Loader {
   }
 
   void read_block(Module& module, const Block& block) {
-    if (block.type == "terraform") return read_terraform(module, block, false, required_versions_, diagnostics_);
+    if (block.type == "terraform") return read_terraform(module, block, false, terraform_, diagnostics_);
     if (block.type == "locals") return read_locals(module, block, false, diagnostics_);
     if (block.type == "moved") return read_moved(module, block, diagnostics_);
     if (block.type == "removed") return read_removed(module, block, diagnostics_);
@@ -291,7 +308,9 @@ class Loader {
   Diagnostics& diagnostics_;
   std::vector<std::string> loading_;
   std::map<std::string, const Module*> first_;  // by directory
-  std::vector<Attribute> required_versions_;    // of the module whose files are being read
+  TerraformSettings terraform_;                 // of the module whose files are being read
+  std::map<const Module*, Extent> extents_;
+  bool is_too_large_ = false;
 };
 
 // Of the root's variables. What is wrong with them is said when they are wanted.
@@ -320,6 +339,12 @@ Checked<std::shared_ptr<Configuration>> load_configuration(FileSystem& files, co
   };
   result.value->root = loader.load(root, "", {}, passed);
   if (!result.diagnostics.has_errors()) check_passed_providers(*result.value, result.diagnostics);
+  if (result.value->root != nullptr && result.value->root->cloud.valid())
+    result.diagnostics.error(
+        "HCP Terraform is not supported",
+        "terrace has the backends local, s3 and http. Replace the \"cloud\" block by a \"backend\" "
+        "block, or remove it.",
+        result.value->root->cloud);
   return result;
 }
 

@@ -14,7 +14,7 @@ std::string Module::provider_source(const std::string& name) const {
   auto required = required_providers.find(name);
   if (required != required_providers.end() && !required->second.source.empty()) return required->second.source;
   if (name == "terraform") return "terraform.io/builtin/terraform";
-  return "registry.terraform.io/hashicorp/" + name;
+  return "registry.terraform.io/hashicorp/" + ascii_lower(name);
 }
 
 const std::vector<std::string>& resource_meta_arguments() {

@@ -167,6 +167,7 @@ struct Import {
   const hcl::Expression* id = nullptr;  // or the identity
   bool by_identity = false;
   const hcl::Expression* for_each = nullptr;
+  std::optional<ProviderReference> provider;
   SourceRange range;
 };
 
@@ -191,7 +192,8 @@ struct Module {
   std::vector<Removed> removed;
   std::vector<Import> imports;
   std::optional<Backend> backend;
-  SourceRange cloud;  // of a `cloud` block, which counts where no override file has a backend
+  SourceRange cloud;                     // of a `cloud` block, which stands in the place of a backend
+  std::optional<lang::Value> test_runs;  // the value of `run` in the provider blocks that a test adds
 
   std::vector<hcl::File> files;
   std::vector<std::unique_ptr<const hcl::Body>> merged_bodies;  // of blocks that override files change

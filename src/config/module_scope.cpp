@@ -24,7 +24,13 @@ class ModuleScope final : public lang::Scope {
 
   std::string required_provider(const std::string& name) const override {
     auto found = module_.module->required_providers.find(name);
-    return found == module_.module->required_providers.end() ? std::string() : found->second.source;
+    return found == module_.module->required_providers.end() ? std::string() : module_.module->provider_source(name);
+  }
+
+  lang::ResultCache* result_cache() override {
+    const auto is_key = [](const InstanceKey& key) { return !std::holds_alternative<std::monostate>(key); };
+    const bool is_repeated = (context_.key != nullptr && is_key(*context_.key)) || is_key(module_.key);
+    return is_repeated && !evaluation_.is_isolated_ ? &evaluation_.results_ : nullptr;
   }
 
   Value resolve(const hcl::Traversal& traversal, std::size_t& used, Diagnostics& diagnostics) override {
@@ -56,6 +62,7 @@ class ModuleScope final : public lang::Scope {
                         traversal.root_range);
       return Value::dynamic();
     }
+    if (root == "run" && module_.module->test_runs) return *module_.module->test_runs;
     if (root == "template" || root == "lazy" || root == "arg") {
       diagnostics.error(
           "Reserved symbol name",
@@ -142,6 +149,7 @@ class ModuleScope final : public lang::Scope {
     }
     const ModuleCall& call = found->second;
     if (call.module == nullptr) return Value::dynamic();
+    if (evaluation_.is_isolated_) return unknown_outputs(call);
     ModuleInstance::Children& made = evaluation_.children(module_, call, evaluation_.errors_);
     using Step = hcl::TraversalStep::Kind;
     const std::vector<hcl::TraversalStep>& steps = traversal.steps;
@@ -166,6 +174,14 @@ class ModuleScope final : public lang::Scope {
     return evaluation_.call_value(module_, call, evaluation_.errors_);
   }
 
+  static Value unknown_outputs(const ModuleCall& call) {
+    std::vector<Value::Member> members;
+    for (const auto& [name, output] : call.module->outputs) members.emplace_back(name, Value::dynamic());
+    Value one = Value::object(std::move(members));
+    if (call.count != nullptr) return Value::unknown(Type::list(one.type()));
+    return call.for_each != nullptr ? Value::unknown(Type::map(one.type())) : one;
+  }
+
   Value repetition(const std::string& root, const std::string& name, const SourceRange& range,
                    Diagnostics& diagnostics) {
     if (root == "count") {
@@ -179,7 +195,8 @@ class ModuleScope final : public lang::Scope {
         return Value::dynamic();
       }
       if (context_.key != nullptr && std::holds_alternative<int64_t>(*context_.key))
-        return context_.is_any ? Value::unknown(Type::number()) : Value::number(std::get<int64_t>(*context_.key));
+        return evaluation_.is_isolated_ ? Value::unknown(Type::number())
+                                        : Value::number(std::get<int64_t>(*context_.key));
       diagnostics.error("Reference to \"count\" in non-counted context",
                         "The \"count\" object can only be used in \"module\", \"resource\", and \"data\" blocks, and "
                         "only when the \"count\" argument is set.",
@@ -195,8 +212,11 @@ class ModuleScope final : public lang::Scope {
           range);
       return Value::dynamic();
     }
-    if (context_.key != nullptr && std::holds_alternative<std::string>(*context_.key)) {
-      if (context_.is_any) return name == "key" ? Value::unknown(Type::string()) : Value::dynamic();
+    const bool has_key = context_.key != nullptr && std::holds_alternative<std::string>(*context_.key);
+    // each.value without a key stands for any instance.
+    if ((has_key && evaluation_.is_isolated_) || (context_.key == nullptr && context_.each_value != nullptr))
+      return name == "key" ? Value::unknown(Type::string()) : Value::dynamic();
+    if (has_key) {
       if (name == "key") return Value::string(std::get<std::string>(*context_.key));
       if (context_.each_value != nullptr) return *context_.each_value;
     }

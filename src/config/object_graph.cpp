@@ -136,6 +136,7 @@ class GraphBuilder {
                  ? traversal.steps[i].text
                  : std::string();
     };
+    if (depends_on) check_dependency(traversal, place);
     if (root == "var" || root == "local") {
       need_reference(from, in(place, root + "." + step(0)));
     } else if (root == "module") {
@@ -161,6 +162,25 @@ class GraphBuilder {
       }
       graph_.needs_[from].push_back(named->second);
       if (named->second == from) self_references_.emplace(from, named_range(traversal));
+    }
+  }
+
+  // An entry of depends_on names a whole object. The caller reports undeclared resources and modules.
+  void check_dependency(const hcl::Traversal& traversal, const ModulePath& place) {
+    const std::string& root = traversal.root;
+    if (root == "module" || traversal.steps.empty()) return;
+    const std::string& name = traversal.steps[0].text;
+    const bool is_value = root == "var" || root == "local";
+    if (is_value ? traversal.steps.size() > 1 : named_range(traversal).end != traversal.range().end) {
+      diagnostics_.error("Invalid depends_on reference",
+                         "depends_on refers to whole objects, such as resources. Remove the attribute from this "
+                         "reference.",
+                         traversal.range());
+    } else if (is_value && !by_text_.contains(in(place, root + "." + name))) {
+      diagnostics_.error(
+          Code::kUndeclared,
+          root == "var" ? "Reference to undeclared input variable" : "Reference to undeclared local value",
+          fmt::format("{}.{} has not been declared.", root, name), traversal.range());
     }
   }
 
@@ -301,6 +321,10 @@ class GraphBuilder {
       reference(index, path, traversal);
     });
     for (const hcl::Traversal& traversal : *resource.depends_on) reference(index, path, traversal, true);
+    // In JSON these are strings, which the body does not show as references.
+    if (resource.range.file->path.ends_with(".json")) {
+      for (const hcl::Expression* trigger : resource.lifecycle->replace_triggered_by) references(index, path, trigger);
+    }
     uint32_t found_in = 0;
     const ProviderReference& wanted = graph_.resource_types_[graph_.objects_[index].resource_type].provider;
     const ProviderConfig* provider = graph_.provider_of(path, wanted, found_in);

@@ -18,12 +18,26 @@ std::string name_of(const ProviderConfig& provider) {
   return ProviderReference{provider.name, provider.alias, {}}.text();
 }
 
+bool configures(const Module& module, const ProviderReference& reference) {
+  return std::ranges::any_of(module.providers,
+                             [&](const ProviderConfig& provider) { return name_of(provider) == reference.text(); });
+}
+
+// Returns true if `module` has a configuration with this alias: its own, or one that it expects from its caller.
+bool has_alias(const Module& module, const ProviderReference& reference) {
+  const auto required = module.required_providers.find(reference.name);
+  return configures(module, reference) ||
+         (required != module.required_providers.end() &&
+          std::ranges::count(required->second.aliases, reference.alias, &ProviderReference::alias) > 0);
+}
+
 class Checker {
  public:
   explicit Checker(Diagnostics& diagnostics) : diagnostics_(diagnostics) {}
 
   // `repeated`: what makes several instances of this module, or has it wait, here or further up.
-  void calls_of(const Module& module, const std::string& address, const SourceRange& repeated) {
+  void calls_of(const Module& module, const ModuleCall* caller, const std::string& address,
+                const SourceRange& repeated) {
     for (const auto& [name, call] : module.calls) {
       if (call.module == nullptr) continue;
       std::string child = address.empty() ? "module." + name : address + ".module." + name;
@@ -31,9 +45,10 @@ class Checker {
                          : call.for_each != nullptr ? call.for_each->range
                          : !call.depends_on.empty() ? call.depends_on[0].range()
                                                     : repeated;
-      calls_of(*call.module, child, here);
+      calls_of(*call.module, &call, child, here);
       own_configurations(call, child, here);
       passed(module, call, child);
+      for (const auto& [inside, given] : call.providers) check_given(module, caller, call, inside, given);
     }
   }
 
@@ -71,7 +86,7 @@ class Checker {
   void passed(const Module& parent, const ModuleCall& call, const std::string& child) {
     for (const auto& [name, provider] : call.module->required_providers) {
       for (const ProviderReference& alias : provider.aliases) {
-        if (call.providers.count(alias.text()) != 0) continue;
+        if (call.providers.contains(alias.text()) || configures(*call.module, alias)) continue;
         diagnostics_.error("Missing required provider configuration",
                            fmt::format("{0} needs a provider configuration named \"{1}\". Pass it in the \"providers\" "
                                        "argument: {1} = {2}.",
@@ -86,6 +101,27 @@ class Checker {
                    std::any_of(parent.providers.begin(), parent.providers.end(),
                                [&](const ProviderConfig& provider) { return provider.name == given.name; });
       if (!known) undeclared(given.name, "the calling module", given.range);
+    }
+  }
+
+  // `given` is the configuration of `parent` that `call` passes under the name `inside`.
+  void check_given(const Module& parent, const ModuleCall* caller, const ModuleCall& call, const std::string& inside,
+                   const ProviderReference& given) {
+    const std::string source = parent.provider_source(given.name);
+    const std::string expected = call.module->provider_source(inside.substr(0, inside.find('.')));
+    if (source != expected) {
+      diagnostics_.error("Provider type mismatch",
+                         fmt::format("\"{}\" is a configuration of {}, but \"{}\" in module \"{}\" means {}. Give both "
+                                     "the same source in required_providers.",
+                                     given.text(), source, inside, call.name, expected),
+                         call.provider_ranges.at(inside));
+    } else if (!given.alias.empty() && !has_alias(parent, given) &&
+               (caller == nullptr || !caller->providers.contains(given.text()))) {
+      diagnostics_.error("Provider configuration not present",
+                         fmt::format("Module \"{}\" is given {}, but there is no provider \"{}\" block with alias = "
+                                     "\"{}\". Add that block.",
+                                     call.name, given.text(), given.name, given.alias),
+                         given.range);
     }
   }
 
@@ -104,7 +140,7 @@ class Checker {
 }  // namespace
 
 void check_passed_providers(const Configuration& configuration, Diagnostics& diagnostics) {
-  Checker(diagnostics).calls_of(*configuration.root, {}, {});
+  Checker(diagnostics).calls_of(*configuration.root, nullptr, {}, {});
 }
 
 }  // namespace terrace::config

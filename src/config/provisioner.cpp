@@ -1,6 +1,11 @@
 #include "config/provisioner.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
+
+#include "config/block_parts.h"
 
 namespace terrace::config {
 
@@ -56,8 +61,17 @@ std::optional<Provisioner> read_provisioner(const hcl::Block& block, Diagnostics
   Checked<hcl::BodyContent> content = block.body->partial_content(kSchema);
   bool wrong = content.diagnostics.has_errors();
   diagnostics.append(std::move(content.diagnostics));
+  const std::string& type = block.labels[0];
+  if (type == "chef" || type == "habitat" || type == "puppet" || type == "salt-masterless") {
+    diagnostics.error(fmt::format("The \"{}\" provisioner has been removed", type),
+                      "The provisioners are file, local-exec and remote-exec. To configure machines, use user data "
+                      "instead.",
+                      block.label_ranges[0]);
+    return std::nullopt;
+  }
+  reject_reserved(block, {{}, {{"lifecycle", {}}}}, diagnostics);
   Provisioner provisioner;
-  provisioner.type = block.labels[0];
+  provisioner.type = type;
   provisioner.body = block.body;
   provisioner.range = block.body->missing_range();
   if (const hcl::Attribute* when = content.value.find("when")) {
@@ -77,6 +91,19 @@ std::optional<Provisioner> read_provisioner(const hcl::Block& block, Diagnostics
   if (provisioner.at_destroy) check_references(*block.body, diagnostics);
   if (wrong) return std::nullopt;
   return provisioner;
+}
+
+void check_connections(const std::vector<hcl::Block>& blocks, const std::vector<Provisioner>& provisioners,
+                       Diagnostics& diagnostics) {
+  bool has_connection = false;
+  for (const hcl::Block& block : blocks) {
+    if (block.type != "connection") continue;
+    if (std::exchange(has_connection, true))
+      diagnostics.error("Duplicate connection block", "This resource already has a connection block.",
+                        block.definition_range);
+    else if (std::ranges::any_of(provisioners, &Provisioner::at_destroy))
+      check_references(*block.body, diagnostics);
+  }
 }
 
 }  // namespace terrace::config

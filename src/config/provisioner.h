@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "diag/diagnostic.h"
 #include "hcl/ast.h"
@@ -19,5 +20,9 @@ struct Provisioner {
 
 // Checks what is the same for all types; nothing after errors.
 std::optional<Provisioner> read_provisioner(const hcl::Block& block, Diagnostics& diagnostics);
+
+// Checks the `connection` blocks among the `blocks` of a resource or a `removed` block that has these provisioners.
+void check_connections(const std::vector<hcl::Block>& blocks, const std::vector<Provisioner>& provisioners,
+                       Diagnostics& diagnostics);
 
 }  // namespace terrace::config

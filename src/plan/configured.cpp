@@ -60,10 +60,6 @@ Diagnostics without_unknown_counts(Diagnostics diagnostics) {
   return rest;
 }
 
-std::string replacing_provider(const std::string& provider, const std::string& resource) {
-  return provider + " for " + resource;
-}
-
 // Answers the evaluation with the values of the run.
 class Configured::Bridge final : public config::ResourceValues {
  public:
@@ -193,14 +189,6 @@ void Configured::collect_resource(uint32_t object) {
     type = TypeOrigin{provider, registry_.type(providers_[provider].source, made.mode, made.type)};
   }
   made.provider = type->provider;
-  if (replaced_ && replaced_->resources.contains(here.text)) {
-    DesiredProvider own = providers_[made.provider];
-    own.address = replacing_provider(own.address, here.text);
-    own.needs.clear();
-    made.provider = static_cast<uint32_t>(providers_.size());
-    providers_.push_back(std::move(own));
-    provider_origins_.emplace_back();
-  }
   made.needs = needed_units(graph_.needs(object));
   const std::vector<uint32_t>& configured_by = providers_[made.provider].needs;
   made.needs.insert(made.needs.end(), configured_by.begin(), configured_by.end());
@@ -377,7 +365,7 @@ void Configured::begin(ResourceValues& values, bool applying) {
   values_ = &values;
   functions_.pure = !applying;
   evaluation_ = std::make_unique<config::Evaluation>(configuration_, variables_, functions_, *bridge_, workspace_);
-  if (replaced_) evaluation_->replace_modules(replaced_->modules);
+  if (replaced_) evaluation_->replace_modules(*replaced_);
   modules_.clear();
   import_targets_.clear();
   module_index_.clear();
@@ -385,18 +373,24 @@ void Configured::begin(ResourceValues& values, bool applying) {
   for (Source& source : sources_) source.expansions = {};
 }
 
+void Configured::resume(ResourceValues& values, bool applying) {
+  if (!evaluation_) begin(values, applying);
+  values_ = &values;
+}
+
 std::vector<config::ModuleInstance*> Configured::instances_of(uint32_t path, Diagnostics& diagnostics, bool* unknown) {
   if (path == 0) return {&evaluation_->root()};
   const config::ModulePath& here = graph_.paths()[path];
   std::vector<config::ModuleInstance*> instances;
-  if (replaced_ && replaced_->modules.contains(here.address)) return instances;
   for (config::ModuleInstance* parent : instances_of(here.parent, diagnostics, unknown)) {
     config::ModuleInstance::Children& children = evaluation_->children(*parent, *here.call, diagnostics);
     if (children.expansion.kind == config::Expansion::Kind::kUnknown) {
       if (unknown) *unknown = true;
       continue;
     }
-    for (const std::unique_ptr<config::ModuleInstance>& child : children.instances) instances.push_back(child.get());
+    for (const std::unique_ptr<config::ModuleInstance>& child : children.instances) {
+      if (evaluation_->replacement(*child) == nullptr) instances.push_back(child.get());
+    }
   }
   return instances;
 }

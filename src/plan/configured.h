@@ -25,13 +25,8 @@ Diagnostics without_unknown_counts(Diagnostics diagnostics);
 // "module.a.NAME", or the name alone in the root module.
 std::string in_module(const std::string& module, const std::string& name);
 
-// What a test puts in the place of real things, by address in the configuration.
-struct Replacements {
-  std::set<std::string> resources;             // each gets a provider of its own: see replacing_provider()
-  std::map<std::string, lang::Value> modules;  // to an object of their outputs; nothing inside them is planned
-};
-// The address of the provider of such a resource; `provider` is what it would have.
-std::string replacing_provider(const std::string& provider, const std::string& resource);
+// The modules that a test overrides: an object of outputs by address. Nothing inside them is planned.
+using Replacements = std::map<std::string, lang::Value>;
 
 class Configured final : public Desired {
  public:
@@ -70,9 +65,8 @@ class Configured final : public Desired {
   // nothing is said of it.
   Checked<Expansion> expand_known(uint32_t resource, bool& unknown);
 
-  // What no value could make right in a block that has no instance, or whose instances are unknown: names that its type
-  // or the configuration doesn't have. Modules from elsewhere are left alone: they have blocks for many versions.
-  Diagnostics check_text(uint32_t resource);
+  // Like begin(), but keeps what the last run evaluated, such as results of uuid() and ephemeral values.
+  void resume(ResourceValues& values, bool applying);
 
   // The evaluation of the run in progress: of begin() until the next one.
   config::Evaluation& evaluation() { return *evaluation_; }

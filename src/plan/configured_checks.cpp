@@ -67,6 +67,13 @@ Diagnostics Configured::check_modules() {
   Diagnostics diagnostics;
   for (const config::Object& object : graph_.objects()) {
     using Kind = config::ObjectKind;
+    // Nothing else expands the call of a module that has no objects.
+    if (object.kind == Kind::kModuleCall) {
+      Diagnostics reported;
+      for (config::ModuleInstance* module : instances_of(object.module_path, reported))
+        evaluation_->children(*module, *static_cast<const config::ModuleCall*>(object.subject), reported);
+      diagnostics.append(without_unknown_counts(std::move(reported)));
+    }
     if (object.kind != Kind::kVariable && object.kind != Kind::kLocal && object.kind != Kind::kOutput &&
         object.kind != Kind::kCheck)
       continue;

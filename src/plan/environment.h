@@ -7,6 +7,7 @@
 
 #include "base/loop.h"
 #include "schema/provider.h"
+#include "state/state.h"
 
 namespace terrace::plan {
 
@@ -33,6 +34,11 @@ struct Environment {
   PlanObserver* observer = nullptr;  // may be null
   // Returns a mock for the provider with this state address, or null to use the real one. `terrace test` sets it.
   std::function<std::unique_ptr<schema::Provider>(const std::string& address)> mock_for = {};
+  // Returns the mock that stands in for the provider with this address for one instance, or null. The mock outlives the
+  // run. `terrace test` sets it.
+  std::function<schema::Provider*(const std::string& provider, const state::ResourceAddress&,
+                                  const state::InstanceKey&)>
+      override_for = {};
 };
 
 }  // namespace terrace::plan

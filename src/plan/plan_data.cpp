@@ -128,6 +128,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   if (observer_) observer_->read_started(name);
   Duration start = loop_.clock().monotonic();
   schema::DataRequest request{desired.type, config};
+  provider = run_.providers_.for_instance(provider, provider_of(unit), address, instance.key);
   Task<schema::DataResponse> reading = provider->read_data(request);
   schema::DataResponse response = co_await reading;
   wrong = response.diagnostics.has_errors();

@@ -254,6 +254,7 @@ Task<void> Planner::plan_instance(Draft& draft) {
   const DesiredInstance& instance = draft.instance;
   const schema::TypeSchema& type = draft.type;
   ResourceChange& change = draft.change;
+  draft.provider = run_.providers_.for_instance(draft.provider, provider_of(unit), draft.address, instance.key);
   find_prior(draft);
   // An object that could not be read has its error already. Nobody may think that it would be made again.
   bool ok = draft.before || !draft.stored || !draft.stored->current;

@@ -68,6 +68,14 @@ const schema::TypeSchema* ProviderTable::type_schema(const std::string& source, 
   return environment_.providers.type(source, mode, type);
 }
 
+schema::Provider* ProviderTable::for_instance(schema::Provider* provider, const std::string& address,
+                                              const state::ResourceAddress& resource,
+                                              const state::InstanceKey& key) const {
+  if (provider == nullptr || !environment_.override_for) return provider;
+  schema::Provider* mock = environment_.override_for(address, resource, key);
+  return mock != nullptr ? mock : provider;
+}
+
 void ProviderTable::drop_ephemeral() {
   for (auto& [address, slot] : slots_) {
     if (!slot.is_ephemeral) continue;

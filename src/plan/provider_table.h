@@ -18,6 +18,9 @@ class ProviderTable {
   // Returns the provider, configured with the current values of its block. While the block has unknown values, each
   // call configures it again. On failure, returns nullptr and adds to `diagnostics`.
   Task<schema::Provider*> get(std::string address, Diagnostics& diagnostics);
+  // Returns `provider`, which get() returned for `address`, unless a test overrides this instance.
+  schema::Provider* for_instance(schema::Provider* provider, const std::string& address,
+                                 const state::ResourceAddress& resource, const state::InstanceKey& key) const;
   // Drops the providers whose blocks have ephemeral values, between plan and apply. get() creates them again.
   void drop_ephemeral();
   // Calls schema::Provider::remove_marks() on every provider.

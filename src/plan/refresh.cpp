@@ -174,6 +174,7 @@ Task<ObjectPtr> Planner::convert_moved(Place place, ObjectPtr object, schema::Pr
 
 Task<void> Planner::refresh_one(uint32_t unit, StoredResource& stored, Place place, schema::Provider* provider,
                                 const schema::TypeSchema* type, bool is_changing) {
+  provider = run_.providers_.for_instance(provider, stored.second.provider, place.address, place.key);
   std::string address = place.address.instance_text(place.key);
   state::Instance& instance = stored.second.instances.at(place.key);
   ObjectPtr& slot = place.deposed.empty() ? instance.current : instance.deposed.at(place.deposed);

@@ -21,24 +21,9 @@ void place(Diagnostics& into, Diagnostics said, const SourceRange& range) {
   into.append(std::move(said));
 }
 
-}  // namespace
-
-std::map<std::string, Value> unknown_variables(const config::Module& root) {
-  std::map<std::string, Value> values;
-  for (const auto& [name, variable] : root.variables) {
-    Value value = Value::unknown(variable.constraint.type);
-    values[name] = variable.sensitive ? value.with_marks(lang::Marks::kSensitive) : value;
-  }
-  return values;
-}
-
-Diagnostics validate(const config::Configuration& configuration, const config::ObjectGraph& graph,
-                     lang::FunctionContext functions, schema::ProviderRegistry& registry) {
+// Checks the first instance of every block that has one.
+Diagnostics check_blocks(Configured& desired, schema::ProviderRegistry& registry) {
   Diagnostics diagnostics;
-  Configured desired(configuration, graph, unknown_variables(*configuration.root), std::move(functions), "default",
-                     registry);
-  ValueTable nothing(desired);
-  desired.begin(nothing, false);
   std::map<std::string, std::unique_ptr<schema::Provider>> providers;
   for (uint32_t i = 0; i < desired.providers().size(); ++i) {
     const DesiredProvider& used = desired.providers()[i];
@@ -51,7 +36,6 @@ Diagnostics validate(const config::Configuration& configuration, const config::O
     }
     place(diagnostics, std::move(config.diagnostics), used.range);
   }
-  std::set<std::string> lacking;
   for (uint32_t unit = 0; unit < desired.resources().size(); ++unit) {
     const DesiredResource& resource = desired.resources()[unit];
     if (resource.relay) continue;
@@ -70,12 +54,9 @@ Diagnostics validate(const config::Configuration& configuration, const config::O
     Checked<Expansion> expansion = desired.expand_known(unit, unknown);
     if (unknown) expansion.diagnostics = without_unknown_counts(std::move(expansion.diagnostics));
     place(diagnostics, std::move(expansion.diagnostics), resource.range);
-    if (unknown || expansion.value.instances.empty()) {
-      if (type) place(diagnostics, desired.check_text(unit), resource.range);
-      continue;
-    }
+    if (unknown || expansion.value.instances.empty()) continue;
     if (!provider) {
-      if (lacking.insert(source).second) diagnostics.append(lacking_provider(source, resource.range));
+      diagnostics.append(lacking_provider(source, resource.range));
       continue;
     }
     if (!type) {
@@ -113,6 +94,65 @@ Diagnostics validate(const config::Configuration& configuration, const config::O
   Diagnostics rules = desired.check_modules();
   for (Diagnostic& one : rules.items()) {
     if (one.severity == Severity::kError) diagnostics.add(std::move(one));
+  }
+  return diagnostics;
+}
+
+bool is_wrong_name(const Diagnostic& error) {
+  return error.code == Code::kNotInSchema || error.code == Code::kUndeclared;
+}
+
+// Returns the files of the root module and of the modules that it reaches through local paths.
+std::set<const SourceFile*> local_files(const config::ObjectGraph& graph) {
+  std::set<const SourceFile*> files;
+  std::vector<bool> is_local;
+  for (const config::ModulePath& path : graph.paths()) {
+    is_local.push_back(path.call == nullptr || (is_local[path.parent] && path.call->source.starts_with('.')));
+    if (!is_local.back()) continue;
+    for (const hcl::File& file : path.module->files) files.insert(file.source.get());
+  }
+  return files;
+}
+
+}  // namespace
+
+std::map<std::string, Value> unknown_variables(const config::Module& root) {
+  std::map<std::string, Value> values;
+  for (const auto& [name, variable] : root.variables) {
+    Value value = Value::unknown(variable.constraint.type);
+    values[name] = variable.sensitive ? value.with_marks(lang::Marks::kSensitive) : value;
+  }
+  return values;
+}
+
+Diagnostics validate(const config::Configuration& configuration, const config::ObjectGraph& graph,
+                     lang::FunctionContext functions, schema::ProviderRegistry& registry) {
+  Configured desired(configuration, graph, unknown_variables(*configuration.root), std::move(functions), "default",
+                     registry);
+  ValueTable nothing(desired);
+  desired.begin(nothing, false);
+  desired.evaluation().isolate_modules();
+  Diagnostics found = check_blocks(desired, registry);
+  if (!found.has_errors()) return found;
+
+  // Blocks that may have no instance need no installed provider, and may be written for another version of it. The
+  // errors of blocks that have one appear again when the modules are evaluated together.
+  desired.begin(nothing, false);
+  const Diagnostics together = without_unknown_counts(check_blocks(desired, registry));
+  std::set<std::pair<const SourceFile*, uint32_t>> confirmed;
+  for (const Diagnostic& each : together.items()) {
+    if (each.severity == Severity::kError) confirmed.emplace(each.subject.file, each.subject.start);
+  }
+  const std::set<const SourceFile*> local = local_files(graph);
+  Diagnostics diagnostics;
+  std::set<std::string> lacking;
+  for (Diagnostic& each : found.items()) {
+    const bool counts = each.severity != Severity::kError ||
+                        confirmed.contains({each.subject.file, each.subject.start}) ||
+                        (is_wrong_name(each) && local.contains(each.subject.file));
+    // A missing provider is reported once.
+    if (counts && (each.summary != "Provider not available" || lacking.insert(each.detail).second))
+      diagnostics.add(std::move(each));
   }
   return diagnostics;
 }

@@ -9,8 +9,8 @@
 
 namespace terrace::plan {
 
-// Every block decoded by its schema and validated by its provider, with variables and resources unknown. Blocks whose
-// count or for_each depends on these are left to the plan.
+// Every block decoded by its schema and validated by its provider, with variables, resources and the outputs of
+// modules unknown. In blocks that may have no instance, only wrong names in local modules are errors.
 Diagnostics validate(const config::Configuration& configuration, const config::ObjectGraph& graph,
                      lang::FunctionContext functions, schema::ProviderRegistry& providers);
 

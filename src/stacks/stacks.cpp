@@ -7,6 +7,7 @@
 
 #include "apply/directory_view.h"
 #include "config/evaluation.h"
+#include "config/file_names.h"
 #include "hcl/native_body.h"
 
 namespace terrace::stacks {
@@ -56,9 +57,8 @@ class Finder {
   bool has_configuration(const std::string& directory) {
     Result<std::vector<DirectoryEntry>, FileError> entries = files_.list(directory);
     if (!entries) return false;
-    return std::any_of(entries->begin(), entries->end(), [](const DirectoryEntry& entry) {
-      return entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json");
-    });
+    return std::any_of(entries->begin(), entries->end(),
+                       [](const DirectoryEntry& entry) { return config::is_configuration_file(entry.name); });
   }
 
   void load(const std::string& name) {
@@ -114,9 +114,9 @@ class Finder {
       }
       const config::Expansion each = evaluation.expand(nullptr, resource.for_each, evaluation.root(), problems);
       // Where the keys are not known, neither is a place that is made of them.
-      const config::InstanceKey any = std::string();
+      const lang::Value any = lang::Value::dynamic();
       if (each.kind == config::Expansion::Kind::kUnknown)
-        read_source(stack, resource, evaluation, {.key = &any, .is_any = true}, Use::kYes);
+        read_source(stack, resource, evaluation, {.each_value = &any}, Use::kYes);
       for (const auto& [name, value] : each.each) {
         const config::InstanceKey key = name;
         read_source(stack, resource, evaluation, {.key = &key, .each_value = &value}, Use::kYes);

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
 #include "lang/convert.h"
 #include "lang/explain.h"
+#include "plan/uses.h"
 #include "plan/validate.h"
 
 namespace terrace::tftest {
@@ -69,11 +71,7 @@ class Attempt::Scope final : public lang::Scope {
 
   Value output(const std::string& name, const hcl::Traversal& traversal, Diagnostics& diagnostics) const {
     const std::map<std::string, config::Output>& outputs = attempt_.module().outputs;
-    if (outputs.contains(name)) {
-      // The plan has already reported any errors.
-      Diagnostics reported;
-      return attempt_.desired_->evaluation().output(attempt_.desired_->evaluation().root(), name, reported);
-    }
+    if (outputs.contains(name) || attempt_.ephemeral_outputs_.contains(name)) return attempt_.output(name);
     std::vector<std::string> names;
     for (const auto& [known, declared] : outputs) names.push_back(known);
     diagnostics.error(Code::kUndeclared, "Reference to undeclared output value",
@@ -120,12 +118,25 @@ Checked<std::map<std::string, Value>> Attempt::collect(const config::Module& dec
   return config::collect_variables(runner_.effects_.files, declaring, sources, sources_);
 }
 
+// The test file may refer to values from the command line, the environment or files that nothing declares.
+void Attempt::add_undeclared_variables() {
+  config::Module mentioned;
+  runner_.file_.files.front().body->for_each_expression([&](const std::string&, const hcl::Expression& expression) {
+    hcl::for_each_traversal(expression, [&](const hcl::Traversal& used) {
+      if (used.root != "var" || used.steps.empty() || root_->variables.contains(used.steps[0].text)) return;
+      mentioned.variables[used.steps[0].text].name = used.steps[0].text;
+    });
+  });
+  names_.merge(collect(mentioned, {}).value);
+}
+
 void Attempt::set_variables() {
   // The test may supply variables that are missing here.
   names_ = collect(*root_, {}).value;
   for (const auto& [name, variable] : root_->variables) {
     if (variable.default_value) names_.try_emplace(name, *variable.default_value);
   }
+  add_undeclared_variables();
   std::map<std::string, config::AssignedValue> assigned;
   const auto assign = [&](const std::string& name, const Value& value, const SourceRange& range) {
     names_.insert_or_assign(name, value);
@@ -183,8 +194,9 @@ void Attempt::put_in(const config::ProviderReference& name, const TestProvider& 
   for (const MockType& type : provider.types)
     types.types[{type.is_data, type.type}] = {evaluate(type.defaults), type.in_plan, type.range};
   const std::string alias = name.alias.empty() ? "" : "." + name.alias;
-  mocks_[fmt::format("provider[\"{}\"]{}", root_->provider_source(name.name), alias)] = std::move(types);
-  for (const Override& override : provider.overrides) overrides_.push_back(&override);
+  const std::string address = fmt::format("provider[\"{}\"]{}", root_->provider_source(name.name), alias);
+  mocks_[address] = std::move(types);
+  for (const Override& override : provider.overrides) provider_overrides_.emplace_back(address, &override);
 }
 
 void Attempt::put_in_providers() {
@@ -201,21 +213,51 @@ void Attempt::put_in_providers() {
   }
 }
 
-void Attempt::put_in(const Override& override) {
+// The test's provider blocks are evaluated in the module, and refer to the test's variables and runs.
+void Attempt::share_names_with_providers() {
+  for (const TestProvider& provider : runner_.file_.providers) {
+    if (provider.body == nullptr) continue;
+    provider.body->for_each_expression([&](const std::string&, const hcl::Expression& expression) {
+      hcl::for_each_traversal(expression, [&](const hcl::Traversal& used) {
+        if (used.root != "var" || used.steps.empty()) return;
+        const std::string& name = used.steps[0].text;
+        const auto known = names_.find(name);
+        if (root_->variables.contains(name) || (known == names_.end() && !runner_.file_.variables.contains(name)))
+          return;
+        config::Variable& variable = root_->variables[name];
+        variable.name = name;
+        variable.range = used.range();
+        variable.default_value = known == names_.end() ? Value::dynamic() : known->second;
+      });
+    });
+  }
+  std::vector<Value::Member> runs;
+  for (const Run& run : runner_.file_.runs) {
+    const auto outputs = runner_.outputs_.find(run.name);
+    runs.emplace_back(run.name, outputs == runner_.outputs_.end() ? Value::dynamic() : outputs->second);
+  }
+  root_->test_runs = Value::object(std::move(runs));
+}
+
+void Attempt::put_in(const Override& override, const std::string& provider) {
   const Value values = evaluate(override.values);
+  if (values.has_content() && !values.type().is_object()) {
+    diagnostics_.error("Invalid outputs attribute",
+                       fmt::format("The values that override {} must be an object.", override.target),
+                       override.values->range);
+    return;
+  }
   if (override.is_module)
-    replaced_.modules[override.target] = values;
+    replaced_[override.target] = values;
   else
-    replaced_.resources.insert(override.target);
-  // Applies to any provider of the resource: only the rest of the address is matched.
-  mocks_[" for " + override.target] = {{}, {values, override.in_plan, override.range}};
+    overrides_[{override.target, provider}] = {values, override.in_plan, override.range};
   const auto& paths = graph_.paths();
   const auto& objects = graph_.objects();
   const bool is_there =
       override.is_module
-          ? std::any_of(paths.begin(), paths.end(), [&](const auto& path) { return path.address == override.target; })
+          ? std::any_of(paths.begin(), paths.end(), [&](const auto& path) { return path.address == override.object; })
           : std::any_of(objects.begin(), objects.end(),
-                        [&](const auto& object) { return object.text == override.target; });
+                        [&](const auto& object) { return object.text == override.object; });
   if (!is_there && runner_.warned_.insert(override.target).second)
     diagnostics_.warning("Invalid override target",
                          fmt::format("The override target {} does not exist within the configuration under test. This "
@@ -225,14 +267,51 @@ void Attempt::put_in(const Override& override) {
 }
 
 std::unique_ptr<schema::Provider> Attempt::mock_for(const std::string& address) const {
-  const std::size_t own = address.find(" for ");
-  const auto found = mocks_.find(own == std::string::npos ? address : address.substr(own));
+  const auto found = mocks_.find(address);
   const schema::ProviderSchema* schema = runner_.effects_.providers.schema(plan::provider_source(address));
-  if (schema == nullptr || (found == mocks_.end() && own == std::string::npos)) return nullptr;
+  // Earlier releases stored overridden objects under "PROVIDER for RESOURCE".
+  if (schema == nullptr || (found == mocks_.end() && address.find(" for ") == std::string::npos)) return nullptr;
   return make_mock_provider(*schema, found == mocks_.end() ? MockTypes() : found->second, runner_.effects_.random);
 }
 
+schema::Provider* Attempt::override_for(const std::string& provider, const state::ResourceAddress& resource,
+                                        const state::InstanceKey& key) {
+  // The most exact target takes precedence, and then the test's override over the provider's.
+  const MockValues* values = nullptr;
+  for (const std::string& target : {resource.instance_text(key), resource.text(), plan::config_address(resource)}) {
+    for (const std::string& scope : {std::string(), provider}) {
+      const auto found = overrides_.find({target, scope});
+      if (values == nullptr && found != overrides_.end()) values = &found->second;
+    }
+  }
+  // No real provider is asked to delete an object that a mock has made up.
+  const state::Instance* stored = cleans_up_ ? session_->state().find(resource, key) : nullptr;
+  const bool is_mocked = stored != nullptr && stored->current && stored->current->private_data == kMockedObject;
+  if (values == nullptr && !is_mocked) return nullptr;
+  const std::string source = plan::provider_source(provider);
+  const schema::ProviderSchema* schema = runner_.effects_.providers.schema(source);
+  std::unique_ptr<schema::Provider>& mock = overriding_[{values, source}];
+  if (!mock && schema != nullptr)
+    mock = make_mock_provider(*schema, {{}, values == nullptr ? MockValues() : *values, true}, runner_.effects_.random);
+  return mock.get();
+}
+
 // ---- the run ----
+
+// Lifts the rules that do not hold in a test.
+void Attempt::adapt_configuration() {
+  for (auto& [directory, module] : configuration_->modules) {
+    if (module.get() == configuration_->root) root_ = module.get();
+    for (auto& [address, resource] : module->resources) {
+      if (cleans_up_ && resource.lifecycle->prevent_destroy != nullptr)
+        resource.lifecycle.edit().prevent_destroy = nullptr;
+    }
+  }
+  for (const auto& [name, output] : root_->outputs) {
+    if (output.ephemeral) ephemeral_outputs_[name] = output;
+  }
+  std::erase_if(root_->outputs, [](const auto& each) { return each.second.ephemeral; });
+}
 
 Diagnostics Attempt::prepare() {
   const Effects& effects = runner_.effects_;
@@ -244,22 +323,28 @@ Diagnostics Attempt::prepare() {
   Checked<std::shared_ptr<config::Configuration>> loaded =
       config::load_configuration(effects.files, run_.module, effects.data_directory, &runner_.options_.variables);
   configuration_ = std::move(loaded.value);
-  diagnostics_ = std::move(loaded.diagnostics);
-  if (diagnostics_.has_errors()) return std::move(diagnostics_);
-  for (auto& [name, module] : configuration_->modules) {
-    if (module.get() == configuration_->root) root_ = module.get();
+  // A test has states of its own, so it ignores a `cloud` block.
+  const SourceRange cloud = configuration_->root == nullptr ? SourceRange() : configuration_->root->cloud;
+  for (Diagnostic& each : loaded.diagnostics.items()) {
+    if (!cloud.valid() || each.subject.file != cloud.file || each.subject.start != cloud.start)
+      diagnostics_.add(std::move(each));
   }
+  if (diagnostics_.has_errors()) return std::move(diagnostics_);
+  adapt_configuration();
   empty_file_ = std::move(hcl::parse_file(std::make_shared<SourceFile>()).value);
   set_variables();
   put_in_providers();
+  share_names_with_providers();
   Checked<config::ObjectGraph> graph = config::build_object_graph(*configuration_);
   diagnostics_.append(std::move(graph.diagnostics));
   graph_ = std::move(graph.value);
   // The run's overrides take precedence over the file's, and those over a provider's.
+  for (const auto& [provider, override] : provider_overrides_) put_in(*override, provider);
   for (const std::vector<Override>* overrides : {&runner_.file_.overrides, &run_.overrides}) {
-    for (const Override& override : *overrides) overrides_.push_back(&override);
+    for (const Override& override : *overrides) put_in(override, "");
   }
-  for (const Override* override : overrides_) put_in(*override);
+  if (!diagnostics_.has_errors() && effects.prepare_providers)
+    diagnostics_.append(effects.prepare_providers(plan::uses_of(graph_)));
   if (diagnostics_.has_errors()) return std::move(diagnostics_);
   lang::FunctionContext pure = functions_;
   pure.pure = true;
@@ -282,7 +367,8 @@ Task<Diagnostics> Attempt::open() {
   Task<Diagnostics> opening = session_->open();
   diagnostics = co_await opening;
   plan::Environment environment{effects.loop, effects.providers, nullptr,
-                                [this](const std::string& address) { return mock_for(address); }};
+                                [this](const std::string& address) { return mock_for(address); },
+                                std::bind_front(&Attempt::override_for, this)};
   plan_run_ = std::make_unique<plan::PlanRun>(std::move(environment), *desired_, *session_);
   co_return diagnostics;
 }
@@ -307,15 +393,23 @@ plan::PlanOptions Attempt::plan_options(plan::Mode mode) const {
 
 void Attempt::settle(const state::State* applied) {
   values_ = plan::values_after(plan_run_->plan(), applied, *desired_, runner_.effects_.providers);
-  desired_->begin(*values_, applied != nullptr);
+  desired_->resume(*values_, applied != nullptr);
+}
+
+Value Attempt::output(const std::string& name) const {
+  config::Evaluation& evaluation = desired_->evaluation();
+  Diagnostics reported;  // the plan has reported any errors
+  const auto ephemeral = ephemeral_outputs_.find(name);
+  if (ephemeral == ephemeral_outputs_.end()) return evaluation.output(evaluation.root(), name, reported);
+  return evaluation.evaluate(*ephemeral->second.expression, evaluation.root(), {}, reported)
+      .with_marks(ephemeral->second.sensitive ? lang::kSecret : lang::Marks::kEphemeral);
 }
 
 Value Attempt::outputs() {
-  config::Evaluation& evaluation = desired_->evaluation();
   std::vector<Value::Member> members;
-  Diagnostics reported;
-  for (const auto& [name, output] : module().outputs)
-    members.emplace_back(name, evaluation.output(evaluation.root(), name, reported));
+  for (const auto* declared : {&module().outputs, &std::as_const(ephemeral_outputs_)}) {
+    for (const auto& [name, written] : *declared) members.emplace_back(name, output(name));
+  }
   return Value::object(std::move(members));
 }
 

@@ -18,7 +18,8 @@ namespace terrace::tftest {
 
 class Attempt {
  public:
-  Attempt(Runner& runner, const Run& run) : runner_(runner), run_(run) {}
+  // `cleans_up`: the attempt destroys what the run has left.
+  Attempt(Runner& runner, const Run& run, bool cleans_up) : runner_(runner), run_(run), cleans_up_(cleans_up) {}
 
   // Loads the configuration and applies the test's settings. plan_run() is usable after this and open().
   Diagnostics prepare();
@@ -42,7 +43,12 @@ class Attempt {
   class Scope;
   void put_in_providers();
   void put_in(const config::ProviderReference& name, const TestProvider& provider);
-  void put_in(const Override& override);
+  // `provider` is the address of the only provider that the override applies to, or empty.
+  void put_in(const Override& override, const std::string& provider);
+  void adapt_configuration();
+  void add_undeclared_variables();
+  void share_names_with_providers();
+  lang::Value output(const std::string& name) const;
   void set_variables();
   Checked<std::map<std::string, lang::Value>> collect(const config::Module& declaring,
                                                       std::map<std::string, config::AssignedValue> assigned);
@@ -50,9 +56,12 @@ class Attempt {
   // Evaluates an expression of the test file that does not refer to the module.
   lang::Value evaluate(const hcl::Expression* expression);
   std::unique_ptr<schema::Provider> mock_for(const std::string& address) const;
+  schema::Provider* override_for(const std::string& provider, const state::ResourceAddress& resource,
+                                 const state::InstanceKey& key);
 
   Runner& runner_;
   const Run& run_;
+  bool cleans_up_;
   bool is_planned_ = false;
   Diagnostics diagnostics_;  // from prepare()
   std::shared_ptr<config::Configuration> configuration_;
@@ -61,10 +70,13 @@ class Attempt {
   hcl::File empty_file_;  // the body of provider blocks without one
   std::vector<SourceFilePtr> sources_;
   lang::FunctionContext functions_;
-  std::map<std::string, lang::Value> names_;      // the values of `var` in the test file
-  std::map<std::string, lang::Value> variables_;  // of the module
-  std::map<std::string, MockTypes> mocks_;        // by the provider's address in the state
-  std::vector<const Override*> overrides_;        // later ones take precedence
+  std::map<std::string, lang::Value> names_;                                 // the values of `var` in the test file
+  std::map<std::string, lang::Value> variables_;                             // of the module
+  std::map<std::string, MockTypes> mocks_;                                   // by the provider's address in the state
+  std::vector<std::pair<std::string, const Override*>> provider_overrides_;  // with the provider's address
+  std::map<std::pair<std::string, std::string>, MockValues> overrides_;  // by target and provider, as put_in() has it
+  std::map<std::pair<const MockValues*, std::string>, std::unique_ptr<schema::Provider>> overriding_;  // and by source
+  std::map<std::string, config::Output> ephemeral_outputs_;  // taken out of the module: no state may hold them
   plan::Replacements replaced_;
   std::unique_ptr<plan::Configured> desired_;
   std::unique_ptr<state::StateStore> store_;

@@ -25,8 +25,12 @@ class ValueGenerator {
   Value complete(const schema::Block& block, Value object, const Value& given) {
     for (const schema::Attribute& attribute : block.attributes) {
       const Value& value = object.attribute(attribute.name);
-      if (!attribute.computed || (value.is_known() && !value.is_null())) continue;
-      object = object.with_attribute(attribute.name, invent(attribute, member(given, attribute.name)));
+      const Value* inside = member(given, attribute.name);
+      if (attribute.computed && !value.has_content())
+        object = object.with_attribute(attribute.name, invent(attribute, inside));
+      else if (attribute.nested && value.has_content())
+        object = object.with_attribute(attribute.name,
+                                       complete_all(*attribute.nested, value, inside == nullptr ? Value() : *inside));
     }
     for (const schema::NestedBlock& nested : block.blocks) {
       const Value& value = object.attribute(nested.name);
@@ -43,7 +47,8 @@ class ValueGenerator {
   Value complete_all(const schema::NestedBlock& nested, const Value& value, const Value& given) {
     if (nested.nesting == schema::Nesting::kSingle) return complete(nested.block, value, given);
     std::vector<Value> objects;
-    for (const Value& each : value.elements()) objects.push_back(complete(nested.block, each, given));
+    for (const Value& each : value.elements())
+      objects.push_back(each.has_content() ? complete(nested.block, each, given) : each);
     const Type& element = value.type().element();
     if (nested.nesting == schema::Nesting::kSet) return Value::set(element, std::move(objects));
     if (nested.nesting == schema::Nesting::kList) return Value::list(element, std::move(objects));
@@ -58,7 +63,7 @@ class ValueGenerator {
 
   Value invent(const schema::Attribute& attribute, const Value* given) {
     if (given == nullptr) return invent(attribute.type);
-    Result<Value, lang::ConvertError> converted = lang::convert(*given, attribute.type);
+    Result<Value, lang::ConvertError> converted = lang::convert(filled(*given, attribute.type), attribute.type);
     if (converted) return *std::move(converted);
     diagnostics_.error(
         "Failed to compute attribute",
@@ -66,6 +71,31 @@ class ValueGenerator {
                     attribute.name, attribute.type.friendly_name(), converted.error().message),
         given_.range);
     return Value::null(attribute.type);
+  }
+
+  // Adds the attributes that the objects in `given` lack. The result still has to be converted to `type`.
+  Value filled(const Value& given, const Type& type) {
+    if (!given.has_content() || given.type().is_primitive() || (!type.is_object() && !type.is_collection()))
+      return given;
+    const bool is_object = given.type().is_object();
+    if (!is_object && given.type().kind() != TypeKind::kMap) {
+      if (type.is_object()) return given;
+      std::vector<Value> elements;
+      for (const Value& each : given.elements()) elements.push_back(filled(each, type.element()));
+      return Value::tuple(std::move(elements));
+    }
+    std::vector<Value::Member> members;
+    if (type.is_object()) {
+      for (const Type::Attribute& each : type.attributes()) {
+        const Value* own = is_object ? given.find_attribute(each.name) : given.find_key(each.name);
+        members.emplace_back(each.name, own == nullptr ? invent(each.type) : filled(*own, each.type));
+      }
+    } else {
+      for (std::size_t i = 0; i < given.length(); ++i)
+        members.emplace_back(is_object ? given.type().attributes()[i].name : given.keys()[i],
+                             filled(given.elements()[i], type.element()));
+    }
+    return Value::object(std::move(members));
   }
 
   Value invent(const Type& type) {
@@ -104,6 +134,25 @@ class ValueGenerator {
   Diagnostics& diagnostics_;
 };
 
+// Returns `object` with null for its write-only arguments, as plans and states have it.
+Value without_write_only(const schema::Block& block, Value object) {
+  if (!object.has_content()) return object;
+  for (const schema::Attribute& attribute : block.attributes) {
+    if (attribute.write_only) object = object.with_attribute(attribute.name, Value::null(attribute.type));
+  }
+  for (const schema::NestedBlock& nested : block.blocks) {
+    const Value& value = object.attribute(nested.name);
+    if (nested.nesting == schema::Nesting::kSingle) {
+      object = object.with_attribute(nested.name, without_write_only(nested.block, value));
+    } else if (nested.nesting == schema::Nesting::kList && value.has_content()) {
+      std::vector<Value> objects;
+      for (const Value& each : value.elements()) objects.push_back(without_write_only(nested.block, each));
+      object = object.with_attribute(nested.name, Value::list(value.type().element(), std::move(objects)));
+    }
+  }
+  return object;
+}
+
 class MockProvider final : public schema::Provider {
  public:
   MockProvider(const schema::ProviderSchema& schema, const MockTypes& values, Random& random)
@@ -128,6 +177,7 @@ class MockProvider final : public schema::Provider {
   Task<schema::ReadResponse> read_resource(schema::ReadRequest request) override {
     schema::ReadResponse response;
     response.new_state = std::move(request.current);
+    response.private_data = std::move(request.private_data);
     co_return response;
   }
 
@@ -141,22 +191,27 @@ class MockProvider final : public schema::Provider {
       response.planned = ValueGenerator(values, random_, response.diagnostics).complete(block, response.planned);
     else if (request.prior.is_null())
       response.planned = schema::computed_unknown(block, response.planned);
+    response.planned = without_write_only(block, std::move(response.planned));
     co_return response;
   }
 
   Task<schema::ApplyResponse> apply_resource(schema::ApplyRequest request) override {
     schema::ApplyResponse response;
     response.new_state = request.planned;
+    if (request.prior.is_null()) response.private_data = kMockedObject;
     if (!request.planned.is_null())
       response.new_state = ValueGenerator(values_of(false, request.type), random_, response.diagnostics)
                                .complete(type_of(false, request.type).block, request.planned);
     co_return response;
   }
 
-  Task<schema::ImportResponse> import_resource(std::string type, std::string id) override {
-    schema::ImportResponse response;
-    response.diagnostics.error("Nothing to import",
-                               fmt::format("{} \"{}\" belongs to a mocked provider, which has no objects.", type, id));
+  Task<schema::ImportResponse> import_resource(std::string type, std::string) override { co_return imported(type); }
+  Task<schema::ImportResponse> import_identity(std::string type, Value) override { co_return imported(type); }
+
+  Task<schema::OpenResponse> open_ephemeral(schema::DataRequest request) override {
+    schema::OpenResponse response;
+    response.value = ValueGenerator(values_.others, random_, response.diagnostics)
+                         .complete(schema_.ephemerals.at(request.type).block, request.config);
     co_return response;
   }
 
@@ -175,6 +230,23 @@ class MockProvider final : public schema::Provider {
   }
 
  private:
+  schema::ImportResponse imported(const std::string& type) {
+    schema::ImportResponse response;
+    if (!values_.imports) {
+      response.diagnostics.error(
+          "Nothing to import",
+          fmt::format(
+              "This {} belongs to a mocked provider, which has no objects. Add an override_resource block for it.",
+              type));
+      return response;
+    }
+    const schema::Block& block = type_of(false, type).block;
+    Value object =
+        ValueGenerator(values_.others, random_, response.diagnostics).complete(block, schema::empty_value(block));
+    response.objects.push_back({type, std::move(object), std::string(kMockedObject)});
+    return response;
+  }
+
   const schema::TypeSchema& type_of(bool is_data, std::string_view name) const {
     return (is_data ? schema_.data_sources : schema_.resources).at(name);
   }

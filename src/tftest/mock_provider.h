@@ -22,9 +22,13 @@ struct MockValues {
 struct MockTypes {
   std::map<std::pair<bool, std::string>, MockValues> types;  // by is_data and name
   MockValues others;
+  bool imports = false;  // an overridden resource does; a mocked provider has no objects
 };
 
-// `schema` is the real provider's. All arguments must outlive the result.
+// The private data of the objects that a mock has made. Real providers accept it.
+inline constexpr std::string_view kMockedObject = R"({"terrace_mock":"e30="})";
+
+// `schema` is the real provider's. It and `random` must outlive the result.
 std::unique_ptr<schema::Provider> make_mock_provider(const schema::ProviderSchema& schema, const MockTypes& values,
                                                      Random& random);
 

@@ -41,6 +41,10 @@ std::set<std::string> take_expected(const Run& run, const config::Module& module
   Diagnostics rest;
   for (Diagnostic& each : diagnostics.items()) {
     const auto expected = std::find_if(run.expected.begin(), run.expected.end(), [&](const ExpectedFailure& one) {
+      // A data source that fails inside a check block fails the check.
+      const auto data = module.resources.find(each.address);
+      if (data != module.resources.end() && "check." + *data->second.in_check == one.object) return true;
+      if (!one.instance.empty() && one.instance != each.address) return false;
       const std::vector<config::CheckRule> rules = rules_of(module, one.object);
       return std::any_of(rules.begin(), rules.end(), [&](const auto& rule) { return is_of_rule(each, rule); });
     });
@@ -173,7 +177,7 @@ Task<RunResult> Runner::execute(const Run& run, std::unique_ptr<Attempt>& attemp
     result.diagnostics = co_await destroying;
     if (result.diagnostics.has_errors()) co_return result;
   }
-  attempt = std::make_unique<Attempt>(*this, run);
+  attempt = std::make_unique<Attempt>(*this, run, false);
   result.diagnostics = attempt->prepare();
   if (result.diagnostics.has_errors()) co_return result;
   Task<Diagnostics> opening = attempt->open();
@@ -221,7 +225,7 @@ Task<RunResult> Runner::execute(const Run& run, std::unique_ptr<Attempt>& attemp
 }
 
 Task<Diagnostics> Runner::destroy(const Run& run, std::vector<std::string>& left) {
-  auto attempt = std::make_unique<Attempt>(*this, run);
+  auto attempt = std::make_unique<Attempt>(*this, run, true);
   Diagnostics diagnostics = attempt->prepare();
   if (!diagnostics.has_errors()) {
     Task<Diagnostics> opening = attempt->open();

@@ -2,6 +2,7 @@
 // objects are destroyed when the file is done. The `test` command creates one runner per file.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -12,6 +13,7 @@
 #include "base/processes.h"
 #include "config/variables.h"
 #include "schema/provider.h"
+#include "schema/uses.h"
 #include "state/state_store.h"
 #include "tftest/test_file.h"
 
@@ -54,6 +56,8 @@ struct Effects {
   state::Identity identity;
   std::string data_directory;     // its folder `tests` holds the states until they are empty
   std::string working_directory;  // absolute
+  // Makes the external providers of a run's configuration available. May be empty.
+  std::function<Diagnostics(const std::vector<schema::TypeUse>&)> prepare_providers = nullptr;
 };
 
 struct Options {

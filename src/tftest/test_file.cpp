@@ -6,6 +6,8 @@
 
 #include "config/block_parts.h"
 #include "config/blocks.h"
+#include "config/file_names.h"
+#include "config/instance_key.h"
 #include "diag/location.h"
 #include "hcl/json.h"
 #include "hcl/native_body.h"
@@ -37,6 +39,26 @@ std::string address_of(const hcl::Traversal& traversal) {
     if (step.kind == hcl::TraversalStep::Kind::kAttribute) address += "." + step.text;
   }
   return address;
+}
+
+// Returns a reference's address with its keys, as a state writes it.
+std::string instance_address_of(const hcl::Traversal& traversal) {
+  std::string address = traversal.root;
+  for (const hcl::TraversalStep& step : traversal.steps) {
+    address += step.kind == hcl::TraversalStep::Kind::kAttribute   ? "." + step.text
+               : step.kind == hcl::TraversalStep::Kind::kStringKey ? config::key_text(step.text)
+                                                                   : "[" + step.text + "]";
+  }
+  return address;
+}
+
+// Returns the type of the block that can override `object`, which has no keys. Empty if there is none.
+std::string override_type_for(const std::string& object) {
+  std::vector<std::string> names = split(object, '.');
+  while (names.size() > 1 && names[0] == "module") names.erase(names.begin(), names.begin() + 2);
+  if (names.empty()) return "override_module";
+  if (names[0] == "data") return names.size() == 3 ? "override_data" : "";
+  return names.size() == (names[0] == "ephemeral" ? 3 : 2) ? "override_resource" : "";
 }
 
 class Reader {
@@ -135,8 +157,22 @@ class Reader {
     if (!reference) return;
     Override made;
     made.is_module = is_module;
-    made.target = address_of(*reference);
+    made.target = instance_address_of(*reference);
+    made.object = address_of(*reference);
     made.range = target->expression->range;
+    if (const std::string type = override_type_for(made.object); type != block.type) {
+      diagnostics_.error("Invalid override target",
+                         fmt::format("An {} block can't override {}.{}", block.type, made.target,
+                                     type.empty() ? "" : " Use " + type + " instead."),
+                         made.range);
+    }
+    for (const Override& other : into) {
+      // A block in the test file may replace one in a file of mock data.
+      if (other.target != made.target || other.range.file != made.range.file) continue;
+      diagnostics_.error(fmt::format("Duplicate {} block", block.type),
+                         fmt::format("{} is already overridden at {}.", made.target, file_and_line(other.range)),
+                         block.definition_range);
+    }
     if (const Attribute* given = content.find(values)) made.values = given->expression;
     made.in_plan = is_known_in_plan(content, in_plan);
     into.push_back(std::move(made));
@@ -287,7 +323,7 @@ class Reader {
 
   void read_expected(const Attribute& attribute, Run& run) {
     for (const hcl::Traversal& reference : config::static_references(attribute, diagnostics_)) {
-      const std::string address = address_of(reference);
+      const std::string address = address_of(reference), instance = instance_address_of(reference);
       if (reference.root == "local" || reference.root == "module" || reference.steps.empty())
         diagnostics_.error("Invalid `expect_failures` reference",
                            fmt::format("You cannot expect failures from {}. You can only expect failures from "
@@ -296,7 +332,7 @@ class Reader {
                                        address),
                            reference.range());
       else
-        run.expected.push_back({address, reference.range()});
+        run.expected.push_back({address, instance == address ? "" : instance, reference.range()});
     }
   }
 
@@ -313,11 +349,9 @@ std::vector<std::string> find_test_files(FileSystem& files, const std::string& t
   if (clean_path(test_directory) != ".") directories.push_back(clean_path(test_directory));
   for (const std::string& directory : directories) {
     const Result<std::vector<DirectoryEntry>, FileError> entries = files.list(directory);
-    for (const DirectoryEntry& entry : entries ? *entries : std::vector<DirectoryEntry>()) {
-      if (entry.is_directory || entry.name.starts_with(".")) continue;
-      if (entry.name.ends_with(".tftest.hcl") || entry.name.ends_with(".tftest.json"))
-        found.push_back(directory == "." ? entry.name : join_path(directory, entry.name));
-    }
+    if (!entries) continue;
+    for (const std::string& name : config::test_files(*entries))
+      found.push_back(directory == "." ? name : join_path(directory, name));
   }
   std::sort(found.begin(), found.end());
   return found;

@@ -19,7 +19,8 @@ using Arguments = std::map<std::string, hcl::Attribute>;
 // An `override_resource`, `override_data` or `override_module` block.
 struct Override {
   bool is_module = false;
-  std::string target;                       // without instance keys: module.a.aws_vpc.main
+  std::string target;                       // module.a["x"].aws_vpc.main[0]; a missing key means all instances
+  std::string object;                       // the same without keys
   const hcl::Expression* values = nullptr;  // an object; null for none
   bool in_plan = false;                     // known before the apply
   SourceRange range;                        // of the target
@@ -47,7 +48,8 @@ struct TestProvider {
 
 // An entry of `expect_failures`: an object of the module under test whose conditions must fail.
 struct ExpectedFailure {
-  std::string object;  // var.a, output.a, check.a, aws_vpc.main
+  std::string object;    // var.a, output.a, check.a, aws_vpc.main
+  std::string instance;  // aws_vpc.main[0]; empty for any
   SourceRange range;
 };
 

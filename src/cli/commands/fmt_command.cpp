@@ -1,5 +1,6 @@
 // terrace fmt
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include <fmt/format.h>
@@ -46,7 +47,8 @@ class Formatter {
 
  private:
   static bool is_formatted(const std::string& name) {
-    return name.ends_with(".tf") || name.ends_with(".tfvars") || name.ends_with(".tftest.hcl");
+    return std::ranges::any_of(std::array{".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl", ".tfmock.hcl"},
+                               [&name](const char* extension) { return name.ends_with(extension); });
   }
 
   void directory(const std::string& path) {

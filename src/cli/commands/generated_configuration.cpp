@@ -6,6 +6,7 @@
 
 #include "cli/run/own_process.h"
 #include "cli/views/state_view.h"
+#include "config/file_names.h"
 #include "hcl/format.h"
 #include "lang/quote.h"
 #include "plan/configured.h"
@@ -63,9 +64,12 @@ std::string block_text(const schema::Block& block, const lang::Value& value) {
   return text;
 }
 
+std::string provider_argument(const config::ProviderReference* provider) {
+  return provider == nullptr ? "" : "provider = " + provider->text() + "\n";
+}
+
 bool is_configuration(const std::string& name) {
-  return name.ends_with(".tf") || name.ends_with(".tf.json") || name.ends_with(".tfvars") ||
-         name.ends_with(".tfvars.json");
+  return config::is_configuration_file(name) || name.ends_with(".tfvars") || name.ends_with(".tfvars.json");
 }
 
 }  // namespace
@@ -90,7 +94,8 @@ std::string GeneratedConfiguration::empty_blocks(const config::Module& root) con
     const bool is_here = !import.resource.starts_with("module.") && import.for_each == nullptr;
     if (!is_here || root.resources.contains(import.resource)) continue;
     text +=
-        fmt::format("resource \"{}\" \"{}\" {{\n}}\n", import.resource.substr(0, dot), import.resource.substr(dot + 1));
+        fmt::format("resource \"{}\" \"{}\" {{\n{}}}\n", import.resource.substr(0, dot),
+                    import.resource.substr(dot + 1), provider_argument(import.provider ? &*import.provider : nullptr));
   }
   return text;
 }
@@ -125,7 +130,7 @@ bool GeneratedConfiguration::make() {
   const Status<FileError> written = context_.files.write_atomic(path_, text, 0644);
   if (!written.ok()) return context_.refuse("Failed to write generated config", written.error().message + ".");
   // A .tf file in the working directory is loaded anyway. Any other file needs an overlay.
-  if (clean_path(directory_of(path_)) != "." || !path_.ends_with(".tf")) files_ = with(text);
+  if (clean_path(directory_of(path_)) != "." || !config::is_configuration_file(clean_path(path_))) files_ = with(text);
   return true;
 }
 
@@ -185,9 +190,10 @@ Task<Diagnostics> GeneratedConfiguration::read_objects(const config::Configurati
     if (diagnostics.has_errors()) co_return diagnostics;
     const std::optional<lang::Value> value = state::stored_value(*found.value, *type);
     if (!value) continue;
-    text += fmt::format("\n# __generated__ by terrace from {}\nresource \"{}\" \"{}\" {{\n{}}}\n",
+    const auto& chosen = configuration.root->resources.at(std::string(resource.config_address)).provider;
+    text += fmt::format("\n# __generated__ by terrace from {}\nresource \"{}\" \"{}\" {{\n{}{}}}\n",
                         lang::quoted_literal(plan::import_text(id.value)), resource.type, resource.name,
-                        block_text(type->block, *value));
+                        provider_argument(chosen.get()), block_text(type->block, *value));
   }
   co_return diagnostics;
 }

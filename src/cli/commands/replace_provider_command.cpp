@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/commands/state_commands.h"
 #include "cli/commands/state_edit.h"
 #include "plan/plan_run.h"
@@ -51,7 +52,7 @@ int state_replace_provider(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2)
     return context.fail("Exactly two arguments expected", "Give the provider to replace and the new one.");
-  const std::optional<std::string> from = full_source(rest[0]), to = full_source(rest[1]);
+  const std::optional<std::string> from = full_source(ascii_lower(rest[0])), to = full_source(ascii_lower(rest[1]));
   if (!from) return invalid(context, "from", rest[0]);
   if (!to) return invalid(context, "to", rest[1]);
 

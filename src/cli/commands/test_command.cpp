@@ -58,10 +58,11 @@ int run_tests(Context& context, const TestFlags& flags) {
   SystemProcesses processes(context.network);
   Signals signals(context);
   signals.is_changing = true;
-  const tftest::Effects effects{
-      context.files,      context.loop, context.random,     registry,
-      processes,          report,       process_identity(), providers.backends().data_directory(),
-      working_directory()};
+  const tftest::Effects effects{context.files,       context.loop,
+                                context.random,      registry,
+                                processes,           report,
+                                process_identity(),  providers.backends().data_directory(),
+                                working_directory(), providers.effects(working_directory()).prepare_providers};
   tftest::Options options;
   options.variables = flags.run.settings(context, "").variables;
   options.test_directory = flags.directory;

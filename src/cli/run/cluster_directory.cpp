@@ -1,6 +1,7 @@
 #include "cli/run/cluster_directory.h"
 
 #include "cluster/values.h"
+#include "config/file_names.h"
 
 namespace terrace::cli {
 
@@ -8,7 +9,7 @@ bool has_configuration(Context& context, const std::string& directory) {
   Result<std::vector<DirectoryEntry>, FileError> entries = context.files.list(directory);
   if (!entries) return false;
   for (const DirectoryEntry& entry : *entries) {
-    if (entry.name.ends_with(".tf") || entry.name.ends_with(".tf.json")) return true;
+    if (config::is_configuration_file(entry.name)) return true;
   }
   return false;
 }

@@ -13,6 +13,12 @@ import world
 MEMORY = 1 << 30
 
 
+def wrapped(count: int, before: str, after: str) -> str:
+    """Returns local values that each hold the next one inside 900 levels."""
+    lines = [f"l{n} = {before * 900}local.l{n + 1}{after * 900}\n" for n in range(count)]
+    return "locals {\n" + "".join(lines) + f"l{count} = 1\n}}\n"
+
+
 class LimitsTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
@@ -55,6 +61,10 @@ class LimitsTest(unittest.TestCase):
             ('resource "time_rotating" "a" { rotation_days = 1e30 }', "", "at most 100000000000"),
             ('resource "time_sleep" "a" { create_duration = file("data") }', "9" * 400 + "s", "create_duration"),
             (chain, "", "Chain of references is too long"),
+            (wrapped(3, "[", "]"), "", "The limit is 1000 levels"),
+            (wrapped(3, "{ a = ", " }"), "", "The limit is 1000 levels"),
+            (wrapped(200, "abs(", ")"), "", "taken together, are nested too deeply"),
+            ('output "o" { value = fileset(".", file("data")) }', "{" * 200000 + "}" * 200000, "pattern"),
         ):
             with self.subTest(reported=reported):
                 (self.directory / "main.tf").write_text(text)
@@ -62,6 +72,22 @@ class LimitsTest(unittest.TestCase):
                 code, output = self.run_small("plan")
                 self.assertEqual(code, 1)
                 self.assertIn(reported, output[-2000:])
+
+    def test_modules_have_limits(self):
+        for n in range(31):
+            (self.directory / f"m{n}").mkdir()
+            calls = [f'module "{name}" {{ source = "../m{n + 1}" }}\n' for name in "ab" if n < 30]
+            (self.directory / f"m{n}" / "main.tf").write_text("".join(calls))
+        for text, reported in (
+            ('module "a" { source = "./m0" }', "100000 module calls"),
+            ('module "a" {\nsource = "./m30"\ncount = 1000001\n}', "The limit is 1000000"),
+            ('variable "n" { default = 1e9 }\nmodule "a" {\nsource = "./m30"\ncount = var.n\n}', "limit is 1000000"),
+        ):
+            with self.subTest(reported=reported):
+                (self.directory / "main.tf").write_text(text)
+                code, output = self.run_small("plan")
+                self.assertEqual(code, 1)
+                self.assertIn(reported, output)
 
     def test_what_a_plan_accepts_is_stored_and_shown(self):
         for name, text in (
