@@ -654,8 +654,12 @@ def policy_attached(call):
 
 
 def user_has_dependents(call):
-    user = aws(call, "iam").users.get(call.asked["UserName"])
-    return user and (user.access_keys or user.policies or user.managed_policies)
+    iam = aws(call, "iam")
+    user = iam.users.get(call.asked["UserName"])
+    if not user:
+        return False
+    credentials = user.access_keys, user.password, user.mfa_devices, user.ssh_public_keys, user.signing_certificates
+    return any((*credentials, user.policies, user.managed_policies, iam.get_groups_for_user(user.name)))
 
 
 def group_has_users(call):

@@ -49,9 +49,6 @@ OPERATIONS = {
     "rds": """
         DeleteBlueGreenDeployment DescribeBlueGreenDeployments DescribeDBSnapshots RebootDBInstance
     """,
-    "route53": """
-        DisableHostedZoneDNSSEC GetDNSSEC
-    """,
     "s3": """
         CopyObject DeleteBucketCors DeleteBucketReplication DeleteBucketWebsite DeleteObject DeleteObjectTagging
         GetBucketAccelerateConfiguration GetBucketCors GetBucketLocation GetBucketReplication GetBucketRequestPayment

@@ -187,7 +187,10 @@ constexpr Narrowing kScopes[] = {
      "AttachUserPolicy CreateAccessKey CreateUser DeactivateMFADevice DeleteAccessKey DeleteLoginProfile DeleteUser "
      "DeleteUserPermissionsBoundary DeleteUserPolicy DetachUserPolicy GetAccessKeyLastUsed GetUser GetUserPolicy "
      "ListAccessKeys ListAttachedUserPolicies ListGroupsForUser ListMFADevices ListUserPolicies "
-     "PutUserPermissionsBoundary PutUserPolicy TagUser UntagUser UpdateAccessKey UpdateUser"},
+     "PutUserPermissionsBoundary PutUserPolicy TagUser UntagUser UpdateAccessKey UpdateUser DeleteSSHPublicKey "
+     "DeleteServiceSpecificCredential DeleteSigningCertificate ListSSHPublicKeys ListServiceSpecificCredentials "
+     "ListSigningCertificates"},
+    {"iam", "Devices", "arn:{p}:iam::{a}:mfa/{c}-*", "DeleteVirtualMFADevice"},
     {"iam", "ServerCertificates", "arn:{p}:iam::{a}:server-certificate/{c}-*",
      "DeleteServerCertificate GetServerCertificate TagServerCertificate UntagServerCertificate "
      "UpdateServerCertificate UploadServerCertificate"},

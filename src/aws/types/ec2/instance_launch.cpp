@@ -300,15 +300,14 @@ Task<bool> terminate_instance(Context& c) {
   std::string id = c.text("id");
   bool ok = co_await cancel_spot_request(c);
   if (!ok) co_return false;
-  if (flag_at(c.prior, "force_destroy")) {
-    for (const auto& [attribute, member] : {std::pair("disable_api_termination", "DisableApiTermination"),
-                                            std::pair("disable_api_stop", "DisableApiStop")}) {
-      if (!flag_at(c.prior, attribute)) continue;
-      ok = co_await modify_attribute(c, member, false);
-      if (!ok) co_return false;
-    }
-  }
   ApiResult done = co_await end_instance(c, "TerminateInstances", id);
+  // The protection may have been set outside of the configuration.
+  if (!done && is_code(done.error(), {"OperationNotPermitted"}) && flag_at(c.prior, "force_destroy")) {
+    ok = co_await modify_attribute(c, "DisableApiTermination", false);
+    if (ok) ok = co_await modify_attribute(c, "DisableApiStop", false);
+    if (!ok) co_return false;
+    done = co_await end_instance(c, "TerminateInstances", id);
+  }
   if (!done && is_code(done.error(), {"InvalidInstanceID.NotFound"})) co_return true;
   if (!done && is_code(done.error(), {"OperationNotPermitted"}))
     co_return c.fail(

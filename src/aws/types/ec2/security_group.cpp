@@ -215,14 +215,16 @@ Json single_sources(const Json& permissions) {
 }
 
 // AWS changes none of the rules where one of them is there already (or not there): then each goes by itself.
-Task<bool> change_rules(Context& c, const char* operation, Json permissions) {
+Task<bool> change_rules(Context& c, std::string group, const char* operation, Json permissions) {
   if (permissions.empty()) co_return true;
   const Json singles = single_sources(permissions);
   Json params = Json::object();
-  params["GroupId"] = c.state["id"];
+  params["GroupId"] = group;
   params["IpPermissions"] = std::move(permissions);
   ApiResult done = co_await c.call("ec2", operation, params);
   if (done) co_return true;
+  // Groups that name each other are deleted at the same time.
+  if (c.planned.is_null() && is_code(done.error(), {"InvalidGroup.NotFound"})) co_return true;
   const bool settled = is_code(done.error(), {"InvalidPermission.NotFound", "InvalidPermission.Duplicate"});
   const bool repeats = done.error().message.find("must not appear multiple times") != std::string::npos;
   if (!settled && !repeats) co_return c.fail(done.error(), "changing rules of");
@@ -230,7 +232,7 @@ Task<bool> change_rules(Context& c, const char* operation, Json permissions) {
   for (const Json& single : singles) {
     Json one = Json::array();
     one.push_back(single);
-    bool ok = co_await change_rules(c, operation, std::move(one));
+    bool ok = co_await change_rules(c, group, operation, std::move(one));
     if (!ok) co_return false;
   }
   co_return true;
@@ -250,10 +252,10 @@ Task<bool> set_rules(Context& c, const char* attribute, const char* revoke, cons
   }
   std::string group = c.text("id");
   Json to_revoke = permissions_of(gone, group);
-  bool ok = co_await change_rules(c, revoke, std::move(to_revoke));
+  bool ok = co_await change_rules(c, group, revoke, std::move(to_revoke));
   if (!ok) co_return false;
   Json to_authorize = permissions_of(added, group);
-  ok = co_await change_rules(c, authorize, std::move(to_authorize));
+  ok = co_await change_rules(c, group, authorize, std::move(to_authorize));
   co_return ok;
 }
 
@@ -270,7 +272,7 @@ Task<bool> revoke_default_egress(Context& c) {
     rule[list].push_back(std::move(range));
     Json permissions = Json::array();
     permissions.push_back(std::move(rule));
-    bool ok = co_await change_rules(c, "RevokeSecurityGroupEgress", std::move(permissions));
+    bool ok = co_await change_rules(c, c.text("id"), "RevokeSecurityGroupEgress", std::move(permissions));
     if (!ok) co_return false;
   }
   co_return true;
@@ -311,17 +313,42 @@ Task<bool> update(Context& c) {
   co_return ok;
 }
 
+// Returns the part of a group's `permissions` that names the group `id`.
+Json permissions_naming(const Json& permissions, const std::string& id) {
+  Json found = Json::array();
+  for (Json& one : single_sources(permissions)) {
+    if (text_at(first_block(one, "UserIdGroupPairs"), "GroupId") != id) continue;
+    one["UserIdGroupPairs"] = one_block(one_member("GroupId", id));
+    found.push_back(std::move(one));
+  }
+  return found;
+}
+
+// Revokes the group's own rules, and the rules of other groups in its VPC that name it: revoke_rules_on_delete.
+Task<bool> revoke_related_rules(Context& c) {
+  const std::string id = c.text("id");
+  Json params = one_member("Filters", filters({{"vpc-id", c.text("vpc_id")}}));
+  ApiResult found = co_await c.call_all("ec2", "DescribeSecurityGroups", std::move(params));
+  if (!found) co_return c.fail(found.error(), "listing the rules that name");
+  const Json groups = found->value("SecurityGroups", Json::array());
+  for (const Json& group : groups) {
+    const std::string owner = text_at(group, "GroupId");
+    for (const auto& [member, operation] : {std::pair("IpPermissions", "RevokeSecurityGroupIngress"),
+                                            std::pair("IpPermissionsEgress", "RevokeSecurityGroupEgress")}) {
+      const Json all = group.value(member, Json::array());
+      Json revoked = owner == id ? permissions_of(rules_of(all, group, nullptr), id) : permissions_naming(all, id);
+      const bool ok = co_await change_rules(c, owner, operation, std::move(revoked));
+      if (!ok) co_return false;
+    }
+  }
+  co_return true;
+}
+
 Task<bool> remove(Context& c) {
   std::string id = c.text("id");
   bool ok = true;
-  if (flag_at(c.prior, "revoke_rules_on_delete")) {
-    Json ingress = permissions_of(c.prior["ingress"], id);
-    ok = co_await change_rules(c, "RevokeSecurityGroupIngress", std::move(ingress));
-    if (!ok) co_return false;
-    Json egress = permissions_of(c.prior["egress"], id);
-    ok = co_await change_rules(c, "RevokeSecurityGroupEgress", std::move(egress));
-    if (!ok) co_return false;
-  }
+  if (flag_at(c.prior, "revoke_rules_on_delete")) ok = co_await revoke_related_rules(c);
+  if (!ok) co_return false;
   ok = co_await remove_ec2(c, "DeleteSecurityGroup", "GroupId", id, "InvalidGroup.NotFound|InvalidGroupId.NotFound",
                            "DependencyViolation|InvalidGroup.InUse");
   co_return ok;

@@ -103,53 +103,77 @@ Task<bool> update_user(Context& c) {
   co_return ok;
 }
 
-// Takes off what keeps a user from being deleted and was not made here: keys, policies, groups, devices, the console's
-// password.
-Task<bool> empty_user(Context& c, std::string name) {
-  struct Part {
-    const char* list;
-    const char* result;
-    const char* member;  // of an element; empty where elements are names
-    const char* remove;
-    const char* parameter;
-  };
-  static constexpr Part kParts[] = {
-      {"ListAccessKeys", "AccessKeyMetadata", "AccessKeyId", "DeleteAccessKey", "AccessKeyId"},
-      {"ListAttachedUserPolicies", "AttachedPolicies", "PolicyArn", "DetachUserPolicy", "PolicyArn"},
-      {"ListUserPolicies", "PolicyNames", "", "DeleteUserPolicy", "PolicyName"},
-      {"ListGroupsForUser", "Groups", "GroupName", "RemoveUserFromGroup", "GroupName"},
-      {"ListMFADevices", "MFADevices", "SerialNumber", "DeactivateMFADevice", "SerialNumber"}};
-  for (const Part& part : kParts) {
-    Json params = named("UserName", name);
-    ApiResult found = co_await c.call_all("iam", part.list, params);
-    if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
-    if (!found) co_return c.fail(found.error(), "emptying");
-    Json elements = found->value(part.result, Json::array());
-    for (const Json& element : elements) {
-      Json one = named("UserName", name);
-      one[part.parameter] = part.member[0] == '\0' ? element : element[part.member];
-      ApiResult done = co_await c.call("iam", part.remove, std::move(one));
-      if (!done && !is_code(done.error(), {"NoSuchEntity"})) co_return c.fail(done.error(), "emptying");
-    }
+// Something of a user that keeps it from being deleted.
+struct Part {
+  const char* list;
+  const char* result;
+  const char* member;  // of an element; empty where elements are names
+  const char* remove;
+  const char* parameter;
+};
+constexpr Part kGroups{"ListGroupsForUser", "Groups", "GroupName", "RemoveUserFromGroup", "GroupName"};
+constexpr Part kCommonParts[] = {
+    {"ListAccessKeys", "AccessKeyMetadata", "AccessKeyId", "DeleteAccessKey", "AccessKeyId"},
+    {"ListAttachedUserPolicies", "AttachedPolicies", "PolicyArn", "DetachUserPolicy", "PolicyArn"},
+    {"ListUserPolicies", "PolicyNames", "", "DeleteUserPolicy", "PolicyName"},
+    {"ListMFADevices", "MFADevices", "SerialNumber", "DeactivateMFADevice", "SerialNumber"}};
+// These are listed only while IAM refuses to delete the user, so that most operators need no permission for them.
+constexpr Part kRareParts[] = {
+    {"ListSSHPublicKeys", "SSHPublicKeys", "SSHPublicKeyId", "DeleteSSHPublicKey", "SSHPublicKeyId"},
+    {"ListSigningCertificates", "Certificates", "CertificateId", "DeleteSigningCertificate", "CertificateId"},
+    {"ListServiceSpecificCredentials", "ServiceSpecificCredentials", "ServiceSpecificCredentialId",
+     "DeleteServiceSpecificCredential", "ServiceSpecificCredentialId"}};
+
+Task<bool> remove_part(Context& c, Part part) {
+  Json params = named("UserName", c.text("id"));
+  ApiResult found = co_await c.call_all("iam", part.list, params);
+  if (!found && is_code(found.error(), {"NoSuchEntity"})) co_return true;
+  if (!found) co_return c.fail(found.error(), "emptying");
+  const Json elements = found->value(part.result, Json::array());
+  for (const Json& element : elements) {
+    params[part.parameter] = part.member[0] == '\0' ? element : element[part.member];
+    ApiResult done = co_await c.call("iam", part.remove, params);
+    if (!done && !is_code(done.error(), {"NoSuchEntity"})) co_return c.fail(done.error(), "emptying");
+    // A virtual device is of no use without its user. One that may not be deleted does not keep the user, though.
+    const std::string serial = text_at(params, "SerialNumber");
+    if (serial.find(":mfa/") == std::string::npos) continue;
+    Json device = named("SerialNumber", serial);
+    done = co_await c.call("iam", "DeleteVirtualMFADevice", std::move(device));
+    if (!done && !is_code(done.error(), {"NoSuchEntity", "AccessDenied"})) co_return c.fail(done.error(), "emptying");
   }
-  Json params = named("UserName", name);
-  ApiResult done = co_await c.call("iam", "DeleteLoginProfile", std::move(params));
+  co_return true;
+}
+
+Task<bool> empty_user(Context& c) {
+  for (const Part& part : kCommonParts) {
+    const bool ok = co_await remove_part(c, part);
+    if (!ok) co_return false;
+  }
+  Json params = named("UserName", c.text("id"));
+  ApiResult done = co_await call_while(c, "iam", "DeleteLoginProfile", std::move(params),
+                                       "EntityTemporarilyUnmodifiable", kPropagation);
   if (!done && !is_code(done.error(), {"NoSuchEntity"})) co_return c.fail(done.error(), "emptying");
   co_return true;
 }
 
+// As with hashicorp/aws, a user leaves its groups also without force_destroy.
 Task<bool> remove_user(Context& c) {
-  std::string name = c.text("id");
-  if (flag_at(c.prior, "force_destroy")) {
-    bool ok = co_await empty_user(c, name);
+  const bool force = flag_at(c.prior, "force_destroy");
+  bool ok = co_await remove_part(c, kGroups);
+  if (ok && force) ok = co_await empty_user(c);
+  if (!ok) co_return false;
+  const Json params = named("UserName", c.text("id"));
+  ApiResult done = co_await c.call("iam", "DeleteUser", params);
+  for (const Part& part : kRareParts) {
+    if (done || !force || !is_code(done.error(), {"DeleteConflict"})) break;
+    ok = co_await remove_part(c, part);
     if (!ok) co_return false;
+    done = co_await c.call("iam", "DeleteUser", params);
   }
-  Json params = named("UserName", name);
-  ApiResult done = co_await c.call("iam", "DeleteUser", std::move(params));
   if (done || is_code(done.error(), {"NoSuchEntity"})) co_return true;
-  if (is_code(done.error(), {"DeleteConflict"}))
+  if (!force && is_code(done.error(), {"DeleteConflict"}))
     co_return c.fail("deleting",
-                     "the user has keys, policies or groups that terrace does not manage. Remove them, or set "
+                     "the user has credentials or policies that terrace does not manage. Remove them, or set "
                      "force_destroy = true, apply, and destroy again");
   co_return c.fail(done.error(), "deleting");
 }
@@ -330,9 +354,11 @@ ResourceType iam_user() {
   type.recover = recover_user;
   type.reads = "iam:GetUser";
   type.changes =
-      "iam:CreateUser iam:DeactivateMFADevice iam:DeleteAccessKey iam:DeleteLoginProfile iam:DeleteUser "
-      "iam:DeleteUserPermissionsBoundary iam:DeleteUserPolicy iam:DetachUserPolicy iam:ListAccessKeys "
-      "iam:ListAttachedUserPolicies iam:ListGroupsForUser iam:ListMFADevices iam:ListUserPolicies "
+      "iam:CreateUser iam:DeactivateMFADevice iam:DeleteAccessKey iam:DeleteLoginProfile iam:DeleteSSHPublicKey "
+      "iam:DeleteServiceSpecificCredential iam:DeleteSigningCertificate iam:DeleteUser "
+      "iam:DeleteUserPermissionsBoundary iam:DeleteUserPolicy iam:DeleteVirtualMFADevice iam:DetachUserPolicy "
+      "iam:ListAccessKeys iam:ListAttachedUserPolicies iam:ListGroupsForUser iam:ListMFADevices iam:ListSSHPublicKeys "
+      "iam:ListServiceSpecificCredentials iam:ListSigningCertificates iam:ListUserPolicies "
       "iam:PutUserPermissionsBoundary iam:RemoveUserFromGroup iam:TagUser iam:UntagUser iam:UpdateUser";
   return type;
 }

@@ -197,6 +197,7 @@ Task<bool> empty_zone(Context& c) {
   Json params = Json::object();
   params["HostedZoneId"] = c.text("id");
   ApiResult records = co_await c.call_all("route53", "ListResourceRecordSets", params);
+  if (!records && is_code(records.error(), {"NoSuchHostedZone"})) co_return true;
   if (!records) co_return c.fail(records.error(), "listing the records of");
   std::string name = text_at(c.state, "name");
   constexpr std::size_t kMost = 100;  // in a change, well below what Route 53 takes
@@ -218,15 +219,35 @@ Task<bool> empty_zone(Context& c) {
   co_return true;
 }
 
+Task<bool> stop_signing(Context& c) {
+  Json params = one_member("HostedZoneId", c.text("id"));
+  ApiResult dnssec = co_await c.call("route53", "GetDNSSEC", params);
+  if (!dnssec) co_return c.fail(dnssec.error(), "reading the DNSSEC status of");
+  if (text_at(dnssec->value("Status", Json::object()), "ServeSignature") != "SIGNING") co_return true;
+  // The parent zone may lose its DS record in the same run.
+  ApiResult done = co_await call_while(c, "route53", "DisableHostedZoneDNSSEC", std::move(params),
+                                       "KeySigningKeyInParentDSRecord|ConcurrentModification", std::chrono::minutes(5));
+  if (!done) co_return c.fail(done.error(), "disabling DNSSEC of");
+  const bool synced = co_await wait_for_change(c, *done);
+  co_return synced;
+}
+
 Task<bool> remove_zone(Context& c) {
-  if (flag_at(c.state, "force_destroy")) {
+  const bool force = flag_at(c.state, "force_destroy");
+  if (force) {
     bool ok = co_await empty_zone(c);
     if (!ok) co_return false;
   }
   Json params = zone_params(c.text("id"));
-  ApiResult done = co_await call_while(c, "route53", "DeleteHostedZone", std::move(params), "PriorRequestNotComplete");
+  ApiResult done = co_await call_while(c, "route53", "DeleteHostedZone", params, "PriorRequestNotComplete");
+  const bool is_public = c.state["vpc"].empty();
+  if (force && is_public && !done && is_code(done.error(), {"HostedZoneNotEmpty", "InvalidInput"})) {
+    const bool ok = co_await stop_signing(c);
+    if (!ok) co_return false;
+    done = co_await call_while(c, "route53", "DeleteHostedZone", params, "PriorRequestNotComplete");
+  }
   if (done || is_code(done.error(), {"NoSuchHostedZone"})) co_return true;
-  if (is_code(done.error(), {"HostedZoneNotEmpty"}))
+  if (!force && is_code(done.error(), {"HostedZoneNotEmpty"}))
     co_return c.fail("deleting",
                      "the zone has records that terrace does not manage. Delete them, or set force_destroy = true, "
                      "apply, and destroy again");
@@ -388,8 +409,8 @@ ResourceType route53_zone() {
       "route53:ListTagsForResource";
   type.changes =
       "route53:AssociateVPCWithHostedZone route53:ChangeResourceRecordSets route53:ChangeTagsForResource "
-      "route53:CreateHostedZone route53:DeleteHostedZone route53:DisassociateVPCFromHostedZone "
-      "route53:GetChange route53:UpdateHostedZoneComment";
+      "route53:CreateHostedZone route53:DeleteHostedZone route53:DisableHostedZoneDNSSEC "
+      "route53:DisassociateVPCFromHostedZone route53:GetChange route53:GetDNSSEC route53:UpdateHostedZoneComment";
   return type;
 }
 

@@ -1,5 +1,6 @@
 #include "aws/types/s3/s3.h"
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
@@ -7,6 +8,49 @@
 #include "aws/timestamp.h"
 
 namespace terrace::aws::types {
+
+namespace {
+
+// Returns S3's errors about the versions that it kept.
+Task<ApiResult> send_delete(Context& context, std::string bucket, Json objects, bool bypass_governance) {
+  Json params = one_member("Bucket", std::move(bucket));
+  params["Delete"] = one_member("Objects", std::move(objects));
+  params["Delete"]["Quiet"] = true;
+  if (bypass_governance) params["BypassGovernanceRetention"] = true;
+  ApiResult done = co_await context.call("s3", "DeleteObjects", std::move(params));
+  Json kept = Json::array();
+  if (!done && is_code(done.error(), {"NoSuchBucket"})) co_return kept;
+  if (!done) co_return done;
+  for (const Json& error : done->value("Errors", Json::array())) {
+    const std::string code = text_at(error, "Code");
+    if (code != "NoSuchKey" && code != "NoSuchVersion") kept.push_back(error);
+  }
+  co_return kept;
+}
+
+// Returns those of `objects` that `errors` name with AccessDenied, which is how S3 reports a lock.
+Json denied_versions(const Json& objects, const Json& errors) {
+  Json denied = Json::array();
+  for (const Json& object : objects) {
+    const auto names_it = [&](const Json& error) {
+      return text_at(error, "Code") == "AccessDenied" && text_at(error, "Key") == text_at(object, "Key") &&
+             (!error.contains("VersionId") || text_at(error, "VersionId") == text_at(object, "VersionId"));
+    };
+    if (std::any_of(errors.begin(), errors.end(), names_it)) denied.push_back(object);
+  }
+  return denied;
+}
+
+// A failure is not reported here: the delete that follows names the versions that stay.
+Task<void> lift_legal_holds(Context& context, std::string bucket, Json objects) {
+  for (Json& params : objects) {
+    params["Bucket"] = bucket;
+    params["LegalHold"] = one_member("Status", "OFF");
+    co_await context.call("s3", "PutObjectLegalHold", std::move(params));
+  }
+}
+
+}  // namespace
 
 bool made_since(const Context& context, const std::string& created) {
   constexpr Duration kClockDifference = std::chrono::minutes(5);
@@ -28,25 +72,24 @@ Json versions_of(const Json& listing, const std::string* key) {
   return objects;
 }
 
-Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bool bypass_governance) {
+Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bool force) {
   if (objects.empty()) co_return true;
-  Json params = Json::object();
-  params["Bucket"] = bucket;
-  params["Delete"] = Json::object();
-  params["Delete"]["Objects"] = std::move(objects);
-  params["Delete"]["Quiet"] = true;
-  if (bypass_governance) params["BypassGovernanceRetention"] = true;
-  ApiResult done = co_await context.call("s3", "DeleteObjects", std::move(params));
-  if (!done && is_code(done.error(), {"NoSuchBucket"})) co_return true;
-  if (!done) co_return context.fail(done.error(), "deleting objects of");
-  for (const Json& error : done->value("Errors", Json::array())) {
-    std::string code = text_at(error, "Code");
-    if (code == "NoSuchKey" || code == "NoSuchVersion") continue;
-    co_return context.fail("deleting objects of",
-                           fmt::format("S3 kept {} of {}, first {}: {}: {}", (*done)["Errors"].size(), bucket,
-                                       text_at(error, "Key"), code, text_at(error, "Message")));
+  ApiResult kept = co_await send_delete(context, bucket, objects, false);
+  if (!kept) co_return context.fail(kept.error(), "deleting objects of");
+  // S3 refuses the bypass in a bucket without Object Lock, so it is asked for only after a refusal.
+  for (const bool lifts_holds : {false, true}) {
+    Json locked = denied_versions(objects, *kept);
+    if (!force || locked.empty()) break;
+    if (lifts_holds) co_await lift_legal_holds(context, bucket, locked);
+    ApiResult still_kept = co_await send_delete(context, bucket, std::move(locked), true);
+    if (!still_kept) break;
+    kept = std::move(still_kept);
   }
-  co_return true;
+  if (kept->empty()) co_return true;
+  const Json& first = kept->front();
+  co_return context.fail("deleting objects of",
+                         fmt::format("S3 kept {} of {}, first {}: {}: {}", kept->size(), bucket, text_at(first, "Key"),
+                                     text_at(first, "Code"), text_at(first, "Message")));
 }
 
 // Route 53's hosted zones of S3's website endpoints, by region (docs.aws.amazon.com/general/latest/gr/s3.html).

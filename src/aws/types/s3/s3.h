@@ -15,8 +15,8 @@ bool made_since(const Context& context, const std::string& created);
 Json versions_of(const Json& listing, const std::string* key = nullptr);
 
 // Deletes these objects, a thousand of one call's at most. Their own errors count as the call's: S3 answers with 200
-// and names them in it.
-Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bool bypass_governance);
+// and names them in it. `force` overrides legal holds and retention in governance mode.
+Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bool force);
 
 // Route 53's hosted zone of S3's website endpoint in a region; empty where there is none.
 std::string website_zone(const std::string& region);

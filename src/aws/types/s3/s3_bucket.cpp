@@ -249,15 +249,16 @@ Task<bool> update(Context& c) {
 
 // Deletes every version of every object: force_destroy.
 Task<bool> empty_bucket(Context& c) {
-  for (int round = 0; round < 1000; ++round) {
+  for (int last_pages = 0; last_pages < 1000;) {
     Json params = Json::object();
     params["Bucket"] = c.state["id"];
     ApiResult listed = co_await c.call("s3", "ListObjectVersions", params);
     if (!listed) co_return c.fail(listed.error(), "emptying");
     Json objects = versions_of(*listed);
     if (objects.empty()) co_return true;
+    if (!flag_at(*listed, "IsTruncated")) ++last_pages;
     std::string bucket = c.text("id");
-    bool deleted = co_await delete_objects(c, bucket, std::move(objects), flag_at(c.prior, "object_lock_enabled"));
+    bool deleted = co_await delete_objects(c, bucket, std::move(objects), true);
     if (!deleted) co_return false;
   }
   co_return c.fail("emptying", "objects keep appearing in it");
@@ -320,7 +321,7 @@ ResourceType s3_bucket() {
   type.reads = "s3:GetBucketAcl s3:GetBucketEncryption s3:GetBucketTagging s3:GetBucketVersioning s3:ListBuckets";
   type.changes =
       "s3:CreateBucket s3:DeleteBucket s3:DeleteBucketTagging s3:DeleteObjects s3:ListObjectVersions "
-      "s3:PutBucketTagging";
+      "s3:PutBucketTagging s3:PutObjectLegalHold";
   return type;
 }
 
