@@ -149,9 +149,13 @@ constexpr Advice kAdvice[] = {
 
     // Missing objects.
     {"InvalidAMIID.* InvalidAMIName.*", kWithdrawnImage},
+    {"NoSuchEntity",
+     "AWS has no managed policy with this ARN. Check its name and path: \"aws iam list-policies --scope AWS\" lists "
+     "them.",
+     "Attach*", ":aws:policy/"},
     {"*NotFound* NoSuch* *DoesNotExist*",
-     "An object that this one needs was deleted, manually or by another run. \"terrace plan\" without -only shows what "
-     "is missing, and \"terrace up\" creates it again."},
+     "An object that this one needs does not exist. Check its name or ID. If it was deleted, \"terrace plan\" without "
+     "-only shows what is missing, and \"terrace up\" creates it again."},
 };
 
 struct LaunchAdvice {

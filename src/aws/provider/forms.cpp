@@ -71,6 +71,7 @@ constexpr Form kForms[] = {
     {"regex", "be a regular expression of RE2", nullptr,
      [](const std::string& text) { return RE2(text, RE2::Quiet).ok(); }},
     {"one_line", "have no line break", R"([^\r\n]*)"},
+    {"no_final_period", "not end with a period", R"((?s:.*[^.])?)"},
     {"not_zero", "be 1 or more", R"(-?0*[1-9]\d*)"},
     // JSON
     {"json", "be JSON, as returned by jsonencode()", nullptr,

@@ -30,7 +30,7 @@ constexpr const char* kTable = R"(
   renewal_eligibility string c
   renewal_summary list(object({renewal_status=string,renewal_status_reason=string,updated_at=string})) c api=-
   status string c
-  subject_alternative_names set(string) oc new conflicts=certificate_body length=1..253
+  subject_alternative_names set(string) oc new conflicts=certificate_body length=1..253 is=no_final_period
   include tags
   type string c
   validation_emails list(string) c api=-

@@ -309,7 +309,7 @@ Task<bool> put_role_policy(Context& c) {
   Json params = named("RoleName", text_at(c.planned, "role"));
   params["PolicyName"] = name;
   params["PolicyDocument"] = c.planned["policy"];
-  ApiResult done = co_await call_while(c, "iam", "PutRolePolicy", std::move(params), "NoSuchEntity", kPropagation);
+  ApiResult done = co_await c.call("iam", "PutRolePolicy", std::move(params));
   if (!done) co_return c.fail(done.error(), "writing");
   c.state["id"] = text_at(c.planned, "role") + ":" + name;
   c.state["name"] = name;
@@ -355,8 +355,7 @@ Task<bool> recover_role_policy(Context& c) {
 Task<bool> add_role(Context& c, const std::string& role) {
   Json params = named("InstanceProfileName", c.text("id"));
   params["RoleName"] = role;
-  ApiResult done =
-      co_await call_while(c, "iam", "AddRoleToInstanceProfile", std::move(params), "NoSuchEntity", kPropagation);
+  ApiResult done = co_await c.call("iam", "AddRoleToInstanceProfile", std::move(params));
   if (!done && !is_code(done.error(), {"LimitExceeded"})) co_return c.fail(done.error(), "adding a role to");
   co_return true;
 }

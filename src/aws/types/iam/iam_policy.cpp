@@ -179,9 +179,8 @@ Json attachment_params(const Attachment& kind, const Json& attributes) {
 template <const Attachment& kind>
 Task<bool> attach(Context& c) {
   Json params = attachment_params(kind, c.planned);
-  // A role, user or policy that was made a moment ago may not be known everywhere.
-  ApiResult done = co_await call_while(c, "iam", kind.attach, std::move(params), "NoSuchEntity|ConcurrentModification",
-                                       kPropagation);
+  ApiResult done =
+      co_await call_while(c, "iam", kind.attach, std::move(params), "ConcurrentModification", kPropagation);
   if (!done) co_return c.fail(done.error(), "attaching");
   c.state["id"] = text_at(c.planned, kind.attribute) + "-" + text_at(c.planned, "policy_arn");
   co_return true;

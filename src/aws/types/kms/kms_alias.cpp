@@ -37,7 +37,7 @@ Task<bool> create(Context& c) {
   Json params = one_member("AliasName", name);
   params["TargetKeyId"] = c.planned["target_key_id"];
   // A key that was just made is not known everywhere yet.
-  ApiResult made = co_await call_while(c, "kms", "CreateAlias", std::move(params), "NotFoundException", kPropagation);
+  ApiResult made = co_await c.call("kms", "CreateAlias", std::move(params));
   if (!made) co_return c.fail(made.error(), "creating");
   c.state["id"] = name;
   co_return true;

@@ -33,7 +33,7 @@ constexpr const char* kParameterTable = R"(
   include tags
   block parameter set api=- {
     apply_method string o default="immediate" lower one_of=immediate|pending-reboot
-    name string r
+    name string r lower
     value string r
   }
 )";
@@ -181,17 +181,19 @@ Task<bool> read_parameter_group(Context& c) {
   if (!parameters) co_return c.fail(parameters.error(), "reading parameters of");
   Json blocks = Json::array();
   for (const Json& parameter : parameters->value("Parameters", Json::array())) {
+    const std::string name = ascii_lower(text_at(parameter, "ParameterName"));
     bool is_named = std::any_of(before.begin(), before.end(),
-                                [&](const Json& known) { return known["name"] == parameter["ParameterName"]; });
+                                [&](const Json& known) { return ascii_lower(text_at(known, "name")) == name; });
     bool is_set = is_named || before.empty() || text_at(parameter, "Source") == "user";
     if (!is_set || !parameter.contains("ParameterValue")) continue;
     Json one = Json::object();
-    one["name"] = parameter["ParameterName"];
+    one["name"] = name;
     one["value"] = parameter["ParameterValue"];
     one["apply_method"] = parameter.value("ApplyMethod", "immediate");
     // A static parameter is applied with the next reboot, whatever was asked for.
     for (const Json& known : before) {
-      if (known["name"] == one["name"] && known["value"] == one["value"]) one["apply_method"] = known["apply_method"];
+      if (ascii_lower(text_at(known, "name")) == name && known["value"] == one["value"])
+        one["apply_method"] = known["apply_method"];
     }
     blocks.push_back(std::move(one));
   }

@@ -377,6 +377,11 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
           std::vector<std::string>&) {
   std::string name = text_at(config, "name");
   if (!name.empty()) planned["name"] = lower_without_dot(name);
+  if (prior.is_object() && !prior["alias"].empty() && !planned["alias"].empty()) {
+    const std::string before = text_at(prior["alias"][0], "name");
+    Json& target = planned["alias"][0]["name"];
+    if (target.is_string() && lower_without_dot(target) == lower_without_dot(before)) target = before;
+  }
   if (prior.is_object() && (prior["type"] != planned["type"] || prior["set_identifier"] != planned["set_identifier"]))
     unknown.push_back("id");
 }

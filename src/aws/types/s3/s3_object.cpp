@@ -2,11 +2,13 @@
 #include <algorithm>
 
 #include "aws/provider/table.h"
+#include "aws/timestamp.h"
 #include "aws/types/s3/s3.h"
 #include "aws/types/s3/s3_tags.h"
 #include "aws/types/s3/s3_upload.h"
 #include "base/encoding.h"
 #include "base/home.h"
+#include "base/text.h"
 
 namespace terrace::aws::types::aws_s3_object {
 
@@ -155,6 +157,10 @@ Task<bool> read(Context& c) {
     std::string value = text_at(*head, member);
     bool computed =
         name == "content_type" || name == "server_side_encryption" || name == "storage_class" || name == "kms_key_id";
+    // S3 returns the time in UTC.
+    if (name == "object_lock_retain_until_date" && !value.empty() &&
+        parse_timestamp(value) == parse_timestamp(text_at(c.state, attribute)))
+      continue;
     if (!value.empty() || c.state[name].is_string()) c.state[name] = value;
     if (name == "storage_class" && value.empty()) c.state[name] = "STANDARD";
     if (computed && c.state[name].is_null()) c.state[name] = "";
@@ -319,6 +325,14 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
     unknown.push_back(sum);
 }
 
+std::string metadata_problem(const Json& config) {
+  for (const auto& [key, value] : config["metadata"].items()) {
+    if (key != ascii_lower(key))
+      return "A key of metadata has capital letters, but S3 stores the keys in lower case. Write them in lower case.";
+  }
+  return "";
+}
+
 }  // namespace
 
 ResourceType s3_object() {
@@ -335,6 +349,7 @@ ResourceType s3_object() {
   type.recover = recover;
   type.import = import;
   type.plan = plan;
+  type.checks = {{"", "metadata", metadata_problem}};
   type.reads = "s3:GetObjectTagging s3:HeadObject";
   type.changes =
       "s3:AbortMultipartUpload s3:CompleteMultipartUpload s3:CreateMultipartUpload s3:DeleteObjects "

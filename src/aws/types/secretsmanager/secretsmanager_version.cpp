@@ -1,4 +1,6 @@
 // aws_secretsmanager_secret_version, as resource type and as data source
+#include <algorithm>
+
 #include "aws/types/common.h"
 
 namespace terrace::aws::types::aws_secretsmanager_version {
@@ -12,9 +14,9 @@ constexpr const char* kTable = R"(
   region string oc new api=-
   secret_binary string o new secret api=- is=base64 zero
   secret_id string r new api=-
-  secret_string string o new secret api=- conflicts=secret_binary zero
+  secret_string string o secret api=- conflicts=secret_binary zero
   secret_string_wo string o secret wo api=- conflicts=secret_binary|secret_string with=secret_string_wo_version
-  secret_string_wo_version number o new api=- with=secret_string_wo
+  secret_string_wo_version number o api=- with=secret_string_wo
   version_id string c api=-
   version_stages set(string) oc api=-
 )";
@@ -63,8 +65,7 @@ Task<bool> create(Context& c) {
   if (is_write_only(c)) params["SecretString"] = text_at(c.config, "secret_string_wo");
   if (c.planned["version_stages"].is_array() && !c.planned["version_stages"].empty())
     params["VersionStages"] = c.planned["version_stages"];
-  ApiResult made = co_await call_while(c, "secretsmanager", "PutSecretValue", std::move(params),
-                                       "ResourceNotFoundException", std::chrono::seconds(30));
+  ApiResult made = co_await c.call("secretsmanager", "PutSecretValue", std::move(params));
   if (!made) co_return c.fail(made.error(), "putting the value of");
   c.state["id"] = text_at(c.planned, "secret_id") + "|" + text_at(*made, "VersionId");
   co_return true;
@@ -169,6 +170,20 @@ Task<bool> recover(Context& c) {
   co_return true;
 }
 
+// A version's text can't change. Moving the same text to secret_string_wo only takes it out of the state.
+void plan(const Json& config, const Json& prior, Json& planned, std::vector<std::string>& unknown,
+          std::vector<std::string>& replace) {
+  if (!prior.is_object()) return;
+  const std::string stored = text_at(prior, "secret_string");
+  if (!stored.empty() && stored == text_at(config, "secret_string_wo")) {
+    unknown.emplace_back("has_secret_string_wo");
+    return;
+  }
+  for (const char* name : {"secret_string", "secret_string_wo_version"}) {
+    if (prior[name] != planned[name] || std::ranges::count(unknown, name) > 0) replace.emplace_back(name);
+  }
+}
+
 // SECRET_ID|VERSION_ID
 Task<bool> import(Context& c) {
   std::string id = c.text("id");
@@ -212,6 +227,7 @@ ResourceType secretsmanager_secret_version() {
   type.remove = remove;
   type.recover = recover;
   type.import = import;
+  type.plan = plan;
   type.reads = "secretsmanager:DescribeSecret secretsmanager:GetSecretValue";
   type.changes = "secretsmanager:PutSecretValue secretsmanager:UpdateSecretVersionStage";
   return type;
