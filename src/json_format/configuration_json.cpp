@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "lang/convert.h"
 #include "lang/evaluator.h"
 #include "plan/provider_table.h"
+#include "schema/decode.h"
 #include "schema/provisioners.h"
 
 namespace terrace::json_format {
@@ -94,9 +96,46 @@ void put_repetition(const hcl::Expression* count, const hcl::Expression* for_eac
   }
 }
 
+// The blocks that stand for an attribute, such as the `ingress` blocks of a security group, are one expression.
+Json attribute_blocks_json(const schema::Attribute& attribute, const hcl::BodyContent& content) {
+  const schema::Block members = schema::written_as_block(attribute);
+  hcl::BodySchema wanted;
+  for (const schema::Attribute& member : members.attributes) wanted.attributes.push_back({member.name, false});
+  lang::FunctionContext functions;
+  lang::ValuesScope nothing({}, functions);
+  Json references = Json::array();
+  std::vector<lang::Value> objects;
+  bool constant = true;
+  for (const hcl::Block& block : content.blocks) {
+    if (block.type != attribute.name) continue;
+    const hcl::BodyContent arguments = block.body->partial_content(wanted).value;
+    for (const hcl::Attribute& argument : arguments.attributes) {
+      const Json one = expression_json(*argument.expression);
+      constant = constant && one.contains("constant_value");
+      for (const Json& reference : one.value("references", Json::array())) references.push_back(reference);
+    }
+    if (!constant) continue;
+    const Checked<lang::Value> decoded = schema::decode_body(*block.body, members, nothing, {}, {});
+    Result<lang::Value, lang::ConvertError> object = lang::convert(decoded.value, attribute.type.element());
+    constant = object && !decoded.diagnostics.has_errors();
+    if (constant) objects.push_back(*std::move(object));
+  }
+  Json json = Json::object();
+  if (!references.empty()) json["references"] = std::move(references);
+  if (constant) json["constant_value"] = known_json(lang::Value::tuple(std::move(objects)));
+  return json;
+}
+
 Json expressions_json(const hcl::Body& body, const schema::Block& block) {
   hcl::BodySchema wanted;
-  for (const schema::Attribute& attribute : block.attributes) wanted.attributes.push_back({attribute.name, false});
+  std::vector<std::string> written_blocks = body.block_types();
+  for (const std::string& name : body.attribute_names()) std::erase(written_blocks, name);  // JSON's could be either
+  for (const schema::Attribute& attribute : block.attributes) {
+    if (schema::is_block_like(attribute) && std::ranges::count(written_blocks, attribute.name) > 0)
+      wanted.blocks.push_back({attribute.name, {}});
+    else
+      wanted.attributes.push_back({attribute.name, false});
+  }
   for (const schema::NestedBlock& nested : block.blocks)
     wanted.blocks.push_back({nested.name, nested.nesting == schema::Nesting::kMap ? std::vector<std::string>{"key"}
                                                                                   : std::vector<std::string>{}});
@@ -106,6 +145,10 @@ Json expressions_json(const hcl::Body& body, const schema::Block& block) {
     json[attribute.name] = expression_json(*attribute.expression);
   for (const hcl::Block& one : content.blocks) {
     const schema::NestedBlock* nested = block.find_block(one.type);
+    if (nested == nullptr) {
+      if (!json.contains(one.type)) json[one.type] = attribute_blocks_json(*block.find_attribute(one.type), content);
+      continue;
+    }
     Json inner = expressions_json(*one.body, nested->block);
     if (nested->nesting == schema::Nesting::kSingle) {
       json[one.type] = std::move(inner);

@@ -44,12 +44,25 @@ Json change_json(plan::Action action, const lang::Value& before, const lang::Val
   return change;
 }
 
-Json resource_change_json(const plan::ResourceChange& change) {
-  Json json = change_json(change.action, change.before, change.after);
-  bool known = change.after.is_wholly_known();
-  json["after_unknown"] = known ? Json::object() : unknown_json(change.after);
+// Returns the planned object as its provider reports it.
+lang::Value reported_after(schema::ProviderRegistry& registry, const plan::Plan& plan,
+                           const plan::ResourceChange& change) {
+  const plan::PlannedResource& resource = plan.resource_of(change);
+  const schema::TypeSchema* type = plan::schema_of(registry, *resource.provider, resource.address);
+  if (type == nullptr || !type->reported || !change.config.has_content() || change.action == plan::Action::kNoOp)
+    return change.after;
+  std::vector<lang::PathMarks> marks;
+  const lang::Value after = lang::unmark_deep(change.after, marks);
+  const lang::Value before =
+      change.action == plan::Action::kUpdate ? change.before.without_marks_deep() : lang::Value();
+  return lang::mark_paths(type->reported(change.config, before, after), marks);
+}
+
+Json resource_change_json(const plan::ResourceChange& change, const lang::Value& after) {
+  Json json = change_json(change.action, change.before, after);
+  json["after_unknown"] = after.is_wholly_known() ? Json::object() : unknown_json(after);
   json["before_sensitive"] = sensitive_json(change.before);
-  json["after_sensitive"] = sensitive_json(change.after);
+  json["after_sensitive"] = sensitive_json(after);
   if (!change.details->replace_paths.empty()) json["replace_paths"] = Json::array();
   for (const lang::Path& path : change.details->replace_paths) {
     Json steps = Json::array();
@@ -95,8 +108,9 @@ Json planned_values_json(schema::ProviderRegistry& registry, const plan::Plan& p
     Json value = name_json(resource, change.key, false);
     const schema::TypeSchema* type = plan::schema_of(registry, *resource.provider, resource.address);
     value["schema_version"] = type == nullptr ? 0 : type->version;
-    if (!forgotten) value["values"] = known_json(change.after);
-    value["sensitive_values"] = sensitive_json(change.after);
+    const lang::Value after = reported_after(registry, plan, change);
+    if (!forgotten) value["values"] = known_json(after);
+    value["sensitive_values"] = sensitive_json(after);
     tree.add(resource.address.module, std::move(value));
   }
   json["root_module"] = tree.json();
@@ -140,11 +154,10 @@ std::string plan_json(schema::ProviderRegistry& registry, const plan::Plan& plan
     plan::ResourceChange change;
     change.action = drift.action;
     change.before = drift.before;
-    change.after = drift.after;
     Json one = name_json(plan.resources[drift.resource], drift.key, true);
     if (!drift.previous_address.empty()) one["previous_address"] = drift.previous_address;
     if (!drift.deposed.empty()) one["deposed"] = drift.deposed;
-    one["change"] = resource_change_json(change);
+    one["change"] = resource_change_json(change, drift.after);
     json["resource_drift"].push_back(one);
   }
   for (const plan::ResourceChange& change : plan.changes) {
@@ -152,7 +165,7 @@ std::string plan_json(schema::ProviderRegistry& registry, const plan::Plan& plan
     Json one = name_json(resource, change.key, true);
     if (!change.details->previous_address.empty()) one["previous_address"] = change.details->previous_address;
     if (!change.deposed.empty()) one["deposed"] = change.deposed;
-    one["change"] = resource_change_json(change);
+    one["change"] = resource_change_json(change, reported_after(registry, plan, change));
     std::string reason = plan::action_reason(change.reason);
     if (!reason.empty()) one["action_reason"] = reason;
     json["resource_changes"].push_back(one);

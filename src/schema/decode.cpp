@@ -18,13 +18,6 @@ using lang::Type;
 using lang::TypeKind;
 using lang::Value;
 
-// Attributes that may be written as blocks: lists and sets of objects.
-bool is_block_like(const Attribute& attribute) {
-  if (attribute.nested) return false;
-  TypeKind kind = attribute.type.kind();
-  return (kind == TypeKind::kList || kind == TypeKind::kSet) && attribute.type.element().is_object();
-}
-
 Type written_type(const Attribute& attribute);
 
 // The type of an object in the configuration, which may leave out what is not required.
@@ -355,14 +348,7 @@ class Decoder {
 
   // An attribute of objects that was written as blocks; null where nothing was written.
   Value attribute_from_blocks(const Attribute& attribute, const hcl::BodyContent& content, const LocalNames* names) {
-    Block block;
-    for (const Type::Attribute& member : attribute.type.element().attributes()) {
-      Attribute inner;
-      inner.name = member.name;
-      inner.type = member.type;
-      inner.optional = true;
-      block.attributes.push_back(std::move(inner));
-    }
+    const Block block = written_as_block(attribute);
     bool unknown = false;
     Marks marks = Marks::kNone;
     std::vector<Instance> found = instances(attribute.name, block, content, names, unknown, marks);
@@ -383,6 +369,24 @@ class Decoder {
 };
 
 }  // namespace
+
+bool is_block_like(const Attribute& attribute) {
+  if (attribute.nested) return false;
+  TypeKind kind = attribute.type.kind();
+  return (kind == TypeKind::kList || kind == TypeKind::kSet) && attribute.type.element().is_object();
+}
+
+Block written_as_block(const Attribute& attribute) {
+  Block block;
+  for (const Type::Attribute& member : attribute.type.element().attributes()) {
+    Attribute inner;
+    inner.name = member.name;
+    inner.type = member.type;
+    inner.optional = true;
+    block.attributes.push_back(std::move(inner));
+  }
+  return block;
+}
 
 Checked<Value> decode_body(const hcl::Body& body, const Block& block, lang::Scope& scope,
                            const std::vector<std::string>& ignored_attributes,

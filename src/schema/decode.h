@@ -20,4 +20,9 @@ Checked<lang::Value> decode_body(const hcl::Body& body, const Block& block, lang
                                  const std::vector<std::string>& ignored_attributes,
                                  const std::vector<std::string>& ignored_blocks);
 
+// Attributes that may be written as blocks: lists and sets of objects.
+bool is_block_like(const Attribute& attribute);
+// The schema of one such block.
+Block written_as_block(const Attribute& attribute);
+
 }  // namespace terrace::schema

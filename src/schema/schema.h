@@ -76,6 +76,9 @@ struct TypeSchema {
   bool empty_is_null = false;
   // What references read of optional arguments that are null: the value that the provider means by leaving them out.
   std::vector<lang::Value::Member> left_out;
+  // Returns a planned object as the plan's JSON has it. Set where a built-in type stands in for a provider that writes
+  // the same plan with other values, such as "" for null. `before` is null unless the object is updated.
+  std::function<lang::Value(const lang::Value& config, const lang::Value& before, const lang::Value& after)> reported;
   Block identity;  // what an external provider knows its objects by; without attributes where it has none
   int64_t identity_version = 0;
 

@@ -2,6 +2,8 @@
 #include "aws/provider/backend.h"
 #include "aws/provider/settle.h"
 #include "aws/provider/table.h"
+#include "aws/retry.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws {
 
@@ -16,8 +18,21 @@ bool is_deleting(const Context& context) {
 bool may_be_of_others(const Context& context, const ApiError& error) {
   const bool is_change = !context.planned.is_null() && !error.operation.starts_with("Describe");
   const std::string& code = error.code;
+  if (code == "NoSuchEntity") {
+    const std::string& operation = error.operation;
+    const bool is_of_aws = error.message.find(":aws:policy/") != std::string::npos;
+    return !is_of_aws &&
+           (operation.starts_with("Add") || operation.starts_with("Attach") || operation.starts_with("Put"));
+  }
   return is_change && is_not_found(error) &&
          (code.ends_with(".NotFound") || code == "NoSuchBucket" || code == "NoSuchHostedZone");
+}
+
+// Returns true if a step on an existing object failed on every attempt. That fails the change, because no read can show
+// that the step is unnecessary. Reads do settle a create's first request, a delete, and a request that was sent once.
+bool is_final(const Context& context, const ApiError& error) {
+  if (is_deleting(context) || text_at(context.state, "id").empty() || error.attempts == 1) return false;
+  return error.kind == ApiError::Kind::kNetwork || classify(error) != RetryKind::kNone;
 }
 
 Task<ApiResult> send_for(Context& context, std::string service, std::string operation, Json params, bool every_page) {
@@ -32,7 +47,8 @@ Task<ApiResult> send_for(Context& context, std::string service, std::string oper
                                                     : client.call(service, operation, params, options);
     ApiResult result = co_await sending;
     if (result) co_return result;
-    if (result.error().maybe_done) note_doubt(context.diagnostics, result.error());
+    if (result.error().maybe_done && !is_final(context, result.error()))
+      note_doubt(context.diagnostics, result.error());
     if (attempt == kMoreTries || !may_be_of_others(context, result.error())) co_return result;
     const Duration pause = std::chrono::milliseconds(500 << attempt);
     const bool keep_waiting = co_await sleep_unless_interrupted(client.loop(), pause, context.backend.is_interrupted);

@@ -11,6 +11,7 @@
 #include "aws/provider/former_arguments.h"
 #include "aws/provider/identities.h"
 #include "aws/provider/provider_plan.h"
+#include "aws/provider/reported_plan.h"
 #include "aws/provider/settle.h"
 #include "aws/provider/table.h"
 #include "aws/provider/tags.h"
@@ -56,6 +57,9 @@ schema::TypeSchema schema_of(const TypeInfo& info) {
   schema::TypeSchema described(type.schema_version, block_of(info.rows()));
   described.block.former = former_arguments(type.name);
   described.empty_is_null = type.empty_is_null;
+  described.reported = [&info](const Value& config, const Value& before, const Value& after) {
+    return reported_plan(*info.type, info.rows(), config, before, after);
+  };
   for (const Row& row : info.rows()) {
     if (row.left_out && type.empty_is_null)
       described.left_out.emplace_back(row.name,
@@ -243,13 +247,13 @@ class AwsProvider final : public schema::Provider {
   }
 
   Task<schema::ApplyResponse> apply_resource(schema::ApplyRequest request) override {
-    ApplyOnce once = [this](schema::ApplyRequest change, bool& in_doubt) {
-      return apply_once(std::move(change), in_doubt);
+    ApplyOnce once = [this](schema::ApplyRequest change, Attempts& attempts) {
+      return apply_once(std::move(change), attempts);
     };
     return apply_settled(*this, backend_->loop(), std::move(request), std::move(once));
   }
 
-  Task<schema::ApplyResponse> apply_once(schema::ApplyRequest request, bool& in_doubt) {
+  Task<schema::ApplyResponse> apply_once(schema::ApplyRequest request, Attempts& attempts) {
     schema::ApplyResponse response;
     Json prior = to_json(request.prior);
     Json planned = to_json(request.planned);
@@ -260,6 +264,8 @@ class AwsProvider final : public schema::Provider {
     if (prior.is_object() && planned.is_object()) {
       forget_unset(context.rows, context.config, context.prior);
       forget_unset(context.rows, context.config, context.planned);
+      context.first_prior = to_json(attempts.first_prior);
+      if (context.first_prior.is_object()) forget_unset(context.rows, context.config, context.first_prior);
     }
     context.token = request.intent_token;
     context.report = request.report;
@@ -278,7 +284,7 @@ class AwsProvider final : public schema::Provider {
     }
     response.is_resumable = context.is_resumable;
     response.diagnostics = std::move(context.diagnostics);
-    in_doubt = take_doubts(response.diagnostics);
+    attempts.in_doubt = take_doubts(response.diagnostics);
     if (!ok && context.state.is_object() && context.state["id"].is_null()) context.state = nullptr;
     if (!ok && !response.diagnostics.has_errors())
       response.diagnostics.error("Operation failed", fmt::format("{} did not succeed and gave no reason.", type.title));

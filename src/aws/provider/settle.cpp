@@ -83,14 +83,15 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
   const auto begun = std::chrono::duration_cast<std::chrono::seconds>(loop.clock().wall());
   Settling settling{provider, loop, begun.count()};
   bool was_in_doubt = false;
+  Attempts attempts;
   for (int attempt = 1;; ++attempt) {
-    bool in_doubt = false;
     schema::ApplyRequest same = request;
-    schema::ApplyResponse response = co_await apply_once(std::move(same), in_doubt);
+    schema::ApplyResponse response = co_await apply_once(std::move(same), attempts);
+    const bool in_doubt = attempts.in_doubt;
     was_in_doubt = was_in_doubt || in_doubt;
     if (!response.diagnostics.has_errors() || !was_in_doubt) co_return response;
-    // Another attempt would only time out again.
-    if (response.is_resumable && !in_doubt) co_return response;
+    // A step on an existing object has failed for certain. Another attempt could only fail again, or leave it out.
+    if (!in_doubt && !request.planned.is_null() && response.new_state.has_content()) co_return response;
     // The next run also searches for an object that may have been created but was never seen.
     response.unsettled = request.prior.is_null() && !response.new_state.has_content();
     if (attempt == kRounds) co_return response;
@@ -115,6 +116,7 @@ Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop
       co_return response;
     }
     if (!is_create) {
+      if (attempts.first_prior.is_null()) attempts.first_prior = request.prior;
       request.prior = found.new_state;
       continue;
     }

@@ -10,8 +10,15 @@
 
 namespace terrace::aws {
 
-// One attempt at a change. It sets `in_doubt` if a request failed but may have been executed.
-using ApplyOnce = std::function<Task<schema::ApplyResponse>(schema::ApplyRequest request, bool& in_doubt)>;
+// What the attempts at one change share.
+struct Attempts {
+  // Null until an update is repeated. No read shows steps such as a restart or the start of an instance refresh, so the
+  // repetition takes every step that the first attempt had to.
+  lang::Value first_prior;
+  bool in_doubt = false;  // a request of the last attempt failed, but may have been executed
+};
+
+using ApplyOnce = std::function<Task<schema::ApplyResponse>(schema::ApplyRequest request, Attempts& attempts)>;
 
 // Applies `request` with as many attempts as needed. Reads the current object through `provider`.
 Task<schema::ApplyResponse> apply_settled(schema::Provider& provider, Loop& loop, schema::ApplyRequest request,

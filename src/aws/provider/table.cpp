@@ -509,7 +509,7 @@ bool Context::changed(std::string_view attribute) const {
   std::string name(attribute);
   Json before = prior.is_object() && prior.contains(name) ? prior[name] : Json(nullptr);
   Json after = planned.is_object() && planned.contains(name) ? planned[name] : Json(nullptr);
-  return before != after;
+  return before != after || (first_prior.is_object() && first_prior.value(name, Json()) != after);
 }
 
 std::string Context::text(std::string_view attribute) const {

@@ -110,7 +110,8 @@ struct Context {
   int64_t intent_time_s = 0;
   Diagnostics diagnostics;
   std::function<void(const std::string&)> report = {};  // shows the user a line at once; may be empty
-  bool is_resumable = false;  // the hook failed, but `state` is of a sound object that the next apply can finish
+  bool is_resumable = false;   // the hook failed, but `state` is of a sound object that the next apply can finish
+  Json first_prior = nullptr;  // of an update that is repeated after a lost response; `prior` was read since
 
   // A call in the object's region; call_all takes every page. Except in a delete, these and describe() try again while
   // AWS does not know an object that this run has just created.
@@ -122,7 +123,7 @@ struct Context {
   bool fail(const ApiError& error, std::string what);
   bool fail(std::string what, std::string why);
   bool is_interrupted() const;                         // by Ctrl-C
-  bool changed(std::string_view attribute) const;      // between prior and planned
+  bool changed(std::string_view attribute) const;      // between planned and prior or first_prior
   std::string text(std::string_view attribute) const;  // of `state`, else of `planned`; empty where it is null
   std::string described() const;                       // " EC2 VPC (vpc-1)", for messages
 };

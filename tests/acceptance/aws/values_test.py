@@ -146,6 +146,67 @@ class ValuesTest(unittest.TestCase):
             "One of size and snapshot_id must be set.",
         )
 
+    def test_names_that_aws_would_return_in_another_spelling(self):
+        self.rejected(
+            """
+            resource "aws_s3_object" "it" {
+              bucket   = "builds"
+              key      = "latest"
+              metadata = { BuildNumber = "17" }
+            }
+            resource "aws_acm_certificate" "it" {
+              domain_name               = "example.com"
+              subject_alternative_names = ["www.example.com."]
+            }""",
+            "S3 stores the keys in lower case",
+            "It must not end with a period.",
+        )
+
+    def test_blocks_of_an_attribute_in_the_json_of_a_plan(self):
+        self.write("""
+            variable "description" { default = "web" }
+            resource "aws_security_group" "it" {
+              ingress {
+                from_port   = 22
+                to_port     = "22"
+                protocol    = "TCP"
+                cidr_blocks = ["0.0.0.0/0"]
+              }
+              egress {
+                from_port   = 0
+                to_port     = 0
+                protocol    = "-1"
+                description = sensitive(var.description)
+              }
+            }""")
+        self.terrace("plan", "-out=saved")
+        plan = json.loads(self.terrace("show", "-json", "saved"))
+        written = {"from_port": 22, "to_port": 22, "protocol": "TCP", "cidr_blocks": ["0.0.0.0/0"]}
+        unset = {"description": "", "ipv6_cidr_blocks": [], "prefix_list_ids": [], "security_groups": [], "self": False}
+        self.assertEqual(
+            plan["configuration"]["root_module"]["resources"][0]["expressions"],
+            {
+                "ingress": {"constant_value": [written | dict.fromkeys(unset)]},
+                "egress": {"references": ["var.description"]},
+            },
+        )
+        change = plan["resource_changes"][0]["change"]
+        self.assertEqual(change["after"]["ingress"], [written | unset | {"protocol": "tcp"}])
+        self.assertIs(change["after_sensitive"]["egress"], True)
+
+    def test_a_secret_leaves_the_state_and_keeps_its_version(self):
+        text = """
+            resource "aws_secretsmanager_secret" "it" { name = "token" }
+            resource "aws_secretsmanager_secret_version" "it" {
+              secret_id = aws_secretsmanager_secret.it.id
+              %s
+            }"""
+        self.applied(text % 'secret_string = "swordfish"')
+        before = self.client("secretsmanager").get_secret_value(SecretId="token")["VersionId"]
+        self.applied(text % 'secret_string_wo = "swordfish"\nsecret_string_wo_version = 1')
+        self.assertEqual(self.client("secretsmanager").get_secret_value(SecretId="token")["VersionId"], before)
+        self.assertNotIn("swordfish", self.terrace("state", "pull"))
+
     def test_a_check_waits_only_for_what_it_needs(self):
         self.rejected(
             """

@@ -136,6 +136,74 @@ TEST_F(ProviderTest, ARoleTakesItsPoliciesAlongWhereThatIsForced) {
                                                "ListAttachedRolePolicies", "DetachRolePolicy", "DeleteRole"));
 }
 
+HttpResponse refusal(const std::string& code, const std::string& message) {
+  return {400,
+          {},
+          "<ErrorResponse><Error><Code>" + code + "</Code><Message>" + message + "</Message></Error></ErrorResponse>"};
+}
+
+TEST_F(ProviderTest, DoesNotWaitForAnObjectThatThisRunDidNotCreate) {
+  ASSERT_EQ(configure(), "");
+  const std::string misspelt = "arn:aws:iam::aws:policy/ReadOnlyAcess";
+  first["AttachRolePolicy"].assign(100, refusal("NoSuchEntity", "Policy " + misspelt + " does not exist."));
+  EXPECT_THAT(apply("aws_iam_role_policy_attachment", nullptr, {{"role", "r"}, {"policy_arn", misspelt}}),
+              HasSubstr("AWS has no managed policy with this ARN"));
+  EXPECT_THAT(operations, testing::ElementsAre("AttachRolePolicy"));
+  const Duration start = clock.monotonic();
+  first["PutRolePolicy"].assign(100, refusal("NoSuchEntity", "The role with name r cannot be found."));
+  EXPECT_THAT(apply("aws_iam_role_policy", nullptr, {{"role", "r"}, {"name", "p"}, {"policy", "{}"}}),
+              HasSubstr("Check its name or ID"));
+  EXPECT_LT(clock.monotonic() - start, std::chrono::seconds(5));
+}
+
+TEST_F(ProviderTest, AForcedDeleteOfAUserRemovesItsServiceCredentials) {
+  ASSERT_EQ(configure(), "");
+  first["DeleteUser"].assign(3, refusal("DeleteConflict", "Cannot delete entity."));
+  answers["ListServiceSpecificCredentials"] =
+      "<R><ListServiceSpecificCredentialsResult><ServiceSpecificCredentials><member>"
+      "<ServiceSpecificCredentialId>ACCA1</ServiceSpecificCredentialId>"
+      "</member></ServiceSpecificCredentials></ListServiceSpecificCredentialsResult></R>";
+  EXPECT_EQ(apply("aws_iam_user", {{"id", "u"}, {"name", "u"}, {"force_destroy", true}}, nullptr), "");
+  EXPECT_THAT(sent["DeleteServiceSpecificCredential"], HasSubstr("ServiceSpecificCredentialId=ACCA1"));
+}
+
+TEST_F(ProviderTest, AForcedDeleteOfAZoneStopsItsSigning) {
+  ASSERT_EQ(configure(), "");
+  const std::string zone = "https://route53.amazonaws.com/2013-04-01/hostedzone/Z1";
+  first[zone].push_back(refusal("HostedZoneNotEmpty", "The hosted zone is signed."));
+  answers[zone + "/dnssec"] = "<R><Status><ServeSignature>SIGNING</ServeSignature></Status></R>";
+  answers[zone + "/rrset"] = answers[zone + "/disable-dnssec"] = answers[zone] = "<R/>";
+  EXPECT_EQ(apply("aws_route53_zone", {{"id", "Z1"}, {"name", "example.com"}, {"force_destroy", true}}, nullptr), "");
+  EXPECT_THAT(operations,
+              testing::ElementsAre(zone + "/rrset", zone, zone + "/dnssec", zone + "/disable-dnssec", zone));
+}
+
+TEST_F(PlansTest, ASecretsTextMovesToTheWriteOnlyArgumentInPlace) {
+  ASSERT_EQ(configure(), "");
+  type = "aws_secretsmanager_secret_version";
+  const auto write_only = [](const char* text, int version) {
+    return Json{{"secret_id", "s"}, {"secret_string_wo", text}, {"secret_string_wo_version", version}};
+  };
+  const Json plain = {{"secret_id", "s"}, {"secret_string", "same"}};
+  EXPECT_EQ(change(made(plain), write_only("same", 1)), "update");
+  EXPECT_EQ(change(made(plain), write_only("other", 1)), "replace");
+  EXPECT_EQ(change(made(plain), with_argument(plain, "secret_string", "other")), "replace");
+  EXPECT_EQ(change(made(write_only("same", 1)), write_only("other", 1)), "nothing");
+  EXPECT_EQ(change(made(write_only("same", 1)), write_only("other", 2)), "replace");
+  EXPECT_EQ(change(made(write_only("same", 1)), plain), "replace");
+}
+
+TEST_F(PlansTest, ANameThatAwsNormalizesIsNoChange) {
+  ASSERT_EQ(configure(), "");
+  type = "aws_route53_record";
+  const Json record = with_argument({{"name", "www"}}, "alias.name", "web.elb.amazonaws.com");
+  EXPECT_EQ(change(made(record), with_argument(record, "alias.name", "Web.elb.amazonaws.com.")), "nothing");
+  EXPECT_EQ(change(made(record), with_argument(record, "alias.name", "api.elb.amazonaws.com")), "update");
+  type = "aws_db_parameter_group";
+  const Json group = with_argument({{"family", "postgres16"}}, "parameter.name", "timezone");
+  EXPECT_EQ(change(made(group), with_argument(group, "parameter.name", "TimeZone")), "nothing");
+}
+
 TEST_F(ProviderTest, ReachesAwsAsTheProviderBlockSays) {
   files.put("/ca.pem", "PEM");
   block = {{"http_proxy", "http://proxy:3128"}, {"no_proxy", "example.com"}, {"insecure", true},

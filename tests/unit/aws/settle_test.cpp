@@ -1,6 +1,8 @@
 // Applies changes despite lost responses, against a mock AWS that keeps its objects.
 #include "aws/provider/settle.h"
 
+#include <algorithm>
+
 #include "unit/aws/scripted_aws.h"
 
 namespace terrace::aws {
@@ -147,6 +149,60 @@ TEST_F(SettleTest, AMissingObjectCountsAsDeleted) {
   EXPECT_EQ(text_of(removed), "");
   EXPECT_FALSE(removed.new_state.has_content());
   EXPECT_EQ(vpcs, 0);
+}
+
+// A group whose update has a step that no read shows: the start of an instance refresh.
+struct RefreshTest : ProviderTest {
+  static constexpr const char* kType = "aws_autoscaling_group";
+
+  RefreshTest() {
+    block["max_retries"] = 3;
+    EXPECT_EQ(configure(), "");
+    answers["DescribeAutoScalingGroups"] =
+        "<R><DescribeAutoScalingGroupsResult><AutoScalingGroups><member>"
+        "<AutoScalingGroupName>web</AutoScalingGroupName><LaunchConfigurationName>new</LaunchConfigurationName>"
+        "</member></AutoScalingGroups></DescribeAutoScalingGroupsResult></R>";
+  }
+
+  void fail(const char* operation, std::size_t times) {
+    first[operation].assign(times,
+                            {500, {}, "<ErrorResponse><Error><Code>InternalFailure</Code></Error></ErrorResponse>"});
+  }
+
+  // Returns the diagnostics of an update to the launch configuration "new".
+  std::string update() {
+    Json group = {{"id", "web"}, {"name", "web"}, {"launch_configuration", "old"}};
+    group["instance_refresh"] = Json::array({Json{{"strategy", "Rolling"}}});
+    const Json prior = to_json(whole(provider->schema().resources.at(kType).block, group));
+    Json planned = prior;
+    planned["launch_configuration"] = "new";
+    return apply(kType, prior, planned);
+  }
+};
+
+TEST_F(RefreshTest, FailsIfAStepThatNoReadShowsNeverSucceeds) {
+  fail("StartInstanceRefresh", 100);
+  EXPECT_THAT(update(), testing::HasSubstr("refreshing the instances of"));
+}
+
+TEST_F(RefreshTest, TakesTheStepsAfterOneWhoseResponseWasLost) {
+  fail("UpdateAutoScalingGroup", 1);
+  first["UpdateAutoScalingGroup"].push_back(
+      {400, {}, "<ErrorResponse><Error><Code>ValidationError</Code></Error></ErrorResponse>"});
+  EXPECT_EQ(update(), "");
+  EXPECT_EQ(std::ranges::count(operations, "StartInstanceRefresh"), 1);
+}
+
+TEST_F(ProviderTest, ACreateFailsIfAStepThatNoReadShowsNeverSucceeds) {
+  ASSERT_EQ(configure(), "");
+  answers["CreateSecurityGroup"] = "<R><groupId>sg-1</groupId></R>";
+  answers["DescribeSecurityGroups"] =
+      "<R><securityGroupInfo><item><groupId>sg-1</groupId><groupName>web</groupName>"
+      "<groupDescription>Managed by Terraform</groupDescription></item></securityGroupInfo></R>";
+  first["RevokeSecurityGroupEgress"].assign(
+      100, {500, {}, "<Response><Errors><Error><Code>InternalError</Code></Error></Errors></Response>"});
+  EXPECT_THAT(apply("aws_security_group", nullptr, {{"name", "web"}, {"description", "Managed by Terraform"}}),
+              testing::HasSubstr("RevokeSecurityGroupEgress"));
 }
 
 }  // namespace

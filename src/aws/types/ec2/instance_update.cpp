@@ -165,7 +165,8 @@ std::optional<std::string> data_of(const Json& attributes) {
 }
 // The same data told in the other way is no reason to stop.
 bool data_changed(const Context& c) {
-  return data_of(c.prior) != data_of(c.planned);
+  const std::optional<std::string> planned = data_of(c.planned);
+  return data_of(c.prior) != planned || (c.first_prior.is_object() && data_of(c.first_prior) != planned);
 }
 
 bool needs_stop(const Context& c) {
