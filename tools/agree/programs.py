@@ -23,6 +23,7 @@ sys.path += [str(ROOT / "tests" / "harness"), str(ROOT)]
 import world  # type: ignore[import-not-found]  # noqa: E402
 
 Answers = dict[int, str]  # by case number: "refused: WHY", "nothing", "update" or "replace"
+Changes = dict[int, dict[str, Any]]  # by case number: "change" of the plan's JSON, with "planned_values"
 
 MAX_PLANS = 6  # a plan reports only the errors of its first failing stage
 WIDE = "-parallelism=100"  # the provider waits a minute or more for some types
@@ -207,6 +208,7 @@ def write_state(path: pathlib.Path, cases: dict[int, Case]) -> None:
             "instances": [case.made.instance],
         }
         for number, case in cases.items()
+        if case.made.instance
     ]
     path.write_text(
         json.dumps(
@@ -222,7 +224,7 @@ def write_state(path: pathlib.Path, cases: dict[int, Case]) -> None:
     )
 
 
-def plan_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
+def plan_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> tuple[Answers, Changes]:
     """Bisects the cases to find the value that crashes the provider. That case gets no answer."""
     every = list(cases.items())
     if len(every) == 1:
@@ -230,13 +232,14 @@ def plan_halves(program: Program, folder: pathlib.Path, cases: dict[int, Case]) 
             f"agree: the provider crashes on {every[0][1].made.kind}.{every[0][1].argument} = {every[0][1].value!r}",
             file=sys.stderr,
         )
-        return {}
-    return plan_cases(program, folder, dict(every[: len(every) // 2])) | plan_cases(
-        program, folder, dict(every[len(every) // 2 :])
-    )
+        return {}, {}
+    first = plan_changes(program, folder, dict(every[: len(every) // 2]))
+    second = plan_changes(program, folder, dict(every[len(every) // 2 :]))
+    return first[0] | second[0], first[1] | second[1]
 
 
-def plan_cases(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
+def plan_changes(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> tuple[Answers, Changes]:
+    """Returns the refusals, and the changes of the other cases. An object without an instance is created."""
     answers: Answers = {}
     left = cases
     state, plan = folder / "cases.tfstate", folder / "cases.tfplan"
@@ -248,7 +251,8 @@ def plan_cases(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -
             folder, "plan", "-json", "-refresh=false", "-lock=false", "-input=false", f"-state={state}", f"-out={plan}"
         )
         if "panic:" in done.stderr:
-            return answers | plan_halves(program, folder, left)
+            refused, changes = plan_halves(program, folder, left)
+            return answers | refused, changes
         refused = rejections(done.stdout, owners)
         answers |= refused
         if plan.exists():  # Terraform saves a partial plan in spite of errors
@@ -258,9 +262,18 @@ def plan_cases(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -
                 f"{program.command} plan: exit code {done.returncode}\n{(done.stderr or done.stdout)[-2000:]}"
             )
         left = {number: case for number, case in left.items() if number not in refused}
-    names = {("no-op",): "nothing", ("update",): "update"}
-    for each in program.json(folder, "show", "-json", str(plan)).get("resource_changes", []):
-        answers.setdefault(int(each["name"][1:]), names.get(tuple(each["change"]["actions"]), "replace"))
+    shown = program.json(folder, "show", "-json", str(plan))
     for path in (state, plan, folder / "cases.tf.json"):
         path.unlink(missing_ok=True)
-    return answers
+    values = {each["address"]: each for each in shown["planned_values"]["root_module"].get("resources", [])}
+    return answers, {
+        int(each["name"][1:]): each["change"] | {"planned_values": values.get(each["address"])}
+        for each in shown.get("resource_changes", [])
+        if each["type"].startswith("aws_") and int(each["name"][1:]) not in answers
+    }
+
+
+def plan_cases(program: Program, folder: pathlib.Path, cases: dict[int, Case]) -> Answers:
+    refused, changes = plan_changes(program, folder, cases)
+    names = {("no-op",): "nothing", ("update",): "update"}
+    return refused | {number: names.get(tuple(each["actions"]), "replace") for number, each in changes.items()}

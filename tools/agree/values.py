@@ -7,6 +7,7 @@ import pathlib
 from typing import Any
 
 import objects
+import planned
 import record
 import rules
 import schema
@@ -84,6 +85,7 @@ def compare_recorded(program: Program, folder: pathlib.Path, kinds: list[str]) -
             rules.compare(
                 terrace, folder, schemas, {path: rule for path, rule in rules.recorded().items() if path[0] in kinds}
             ),
+            planned.compare_recorded(terrace, folder, schemas, kinds),
         ]
 
 
@@ -107,4 +109,5 @@ def compare_live(
         return [
             report("Arguments", cases, theirs, plan_cases(terrace, folder, cases)),
             rules.compare(terrace, folder, schemas, learned),
+            planned.compare_live((terrace, real), folder, schemas, kinds, is_recorded),
         ]
