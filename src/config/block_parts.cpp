@@ -123,10 +123,12 @@ void reject_reserved(const Block& block, const BodySchema& reserved, Diagnostics
                       attribute.name_range);
   }
   for (const Block& inner : content.blocks) {
-    diagnostics.error(
-        fmt::format("Reserved block type name in {} block", block.type),
-        fmt::format("The name \"{}\" is reserved in {} blocks. Remove this block.", inner.type, block.type),
-        inner.type_range);
+    const char* advice = block.type == "module" && inner.type == "lifecycle"
+                             ? "terrace does not support OpenTofu's \"enabled\". Use count instead."
+                             : "Remove this block.";
+    diagnostics.error(fmt::format("Reserved block type name in {} block", block.type),
+                      fmt::format("The name \"{}\" is reserved in {} blocks. {}", inner.type, block.type, advice),
+                      inner.type_range);
   }
 }
 

@@ -71,22 +71,7 @@ std::string with_kept_breaks(std::string text, std::string_view block) {
   return text;
 }
 
-Value scalar(const YAML::Node& node, std::string_view document) {
-  const std::string_view block = block_scalar_at(document, node);
-  const std::string text = with_kept_breaks(node.Scalar(), block);
-  const std::string& tag = node.Tag();
-  constexpr std::string_view kCore = "tag:yaml.org,2002:";
-  // To Terraform, an empty block scalar is null.
-  if (tag == "!") return text.empty() && !block.empty() ? Value::null(Type::dynamic()) : Value::string(text);
-  if (tag.starts_with(kCore)) {
-    std::string kind = tag.substr(kCore.size());
-    if (kind == "str" || kind == "binary") return Value::string(text);
-    if (kind == "null") return Value::null(Type::dynamic());
-    if (kind != "int" && kind != "float" && kind != "bool" && kind != "timestamp")
-      throw YAML::Exception(node.Mark(), fmt::format("unsupported tag \"!!{}\"", kind));
-  } else if (!tag.empty() && tag != "?") {
-    throw YAML::Exception(node.Mark(), fmt::format("unsupported tag \"{}\"", tag));
-  }
+Value plain_scalar(const YAML::Node& node, const std::string& text) {
   if (text.empty() || one_of(text, {"~", "null", "Null", "NULL"})) return Value::null(Type::dynamic());
   // The words of YAML 1.1 as well.
   if (one_of(text, {"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON", "y", "Y"}))
@@ -106,6 +91,29 @@ Value scalar(const YAML::Node& node, std::string_view document) {
     if (std::optional<std::string> time = timestamp(text)) return Value::string(*time);
   }
   return Value::string(text);
+}
+
+Value scalar(const YAML::Node& node, std::string_view document) {
+  const std::string_view block = block_scalar_at(document, node);
+  const std::string text = with_kept_breaks(node.Scalar(), block);
+  const std::string& tag = node.Tag();
+  constexpr std::string_view kCore = "tag:yaml.org,2002:";
+  if (tag == "!" && block.empty()) return Value::string(text);
+  if (tag == "!") {
+    // Terraform reads a block scalar like a plain one, and then makes a string of it: "yes" becomes "true".
+    const Value value = plain_scalar(node, text);
+    return value.is_null() ? value : *convert(value, Type::string());
+  }
+  if (tag.starts_with(kCore)) {
+    std::string kind = tag.substr(kCore.size());
+    if (kind == "str" || kind == "binary") return Value::string(text);
+    if (kind == "null") return Value::null(Type::dynamic());
+    if (kind != "int" && kind != "float" && kind != "bool" && kind != "timestamp")
+      throw YAML::Exception(node.Mark(), fmt::format("unsupported tag \"!!{}\"", kind));
+  } else if (!tag.empty() && tag != "?") {
+    throw YAML::Exception(node.Mark(), fmt::format("unsupported tag \"{}\"", tag));
+  }
+  return plain_scalar(node, text);
 }
 
 // Only whether there is a document is asked.

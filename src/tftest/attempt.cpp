@@ -16,6 +16,14 @@ namespace terrace::tftest {
 
 using lang::Value;
 
+namespace {
+
+bool is_made_by_mock(const state::Instance& instance) {
+  return instance.current && instance.current->private_data == kMockedObject;
+}
+
+}  // namespace
+
 // Resolves the names of the test file: its variables, earlier runs, and the module's objects if there is a module.
 class Attempt::Scope final : public lang::Scope {
  public:
@@ -266,11 +274,27 @@ void Attempt::put_in(const Override& override, const std::string& provider) {
                          override.range);
 }
 
+// Such a provider has nothing to do, so it needs no settings and no credentials.
+bool Attempt::is_wholly_overridden(const std::string& provider) const {
+  for (const auto& [address, resource] : session_->state().resources) {
+    if (resource.provider != provider || address.mode != state::Mode::kManaged) continue;
+    for (const auto& [key, instance] : resource.instances) {
+      if (!is_made_by_mock(instance)) return false;
+    }
+  }
+  return std::ranges::all_of(desired_->resources(), [&](const plan::DesiredResource& each) {
+    return each.relay || desired_->providers()[each.provider].address != provider ||
+           overrides_.contains({std::string(each.config_address), ""});
+  });
+}
+
 std::unique_ptr<schema::Provider> Attempt::mock_for(const std::string& address) const {
   const auto found = mocks_.find(address);
   const schema::ProviderSchema* schema = runner_.effects_.providers.schema(plan::provider_source(address));
   // Earlier releases stored overridden objects under "PROVIDER for RESOURCE".
-  if (schema == nullptr || (found == mocks_.end() && address.find(" for ") == std::string::npos)) return nullptr;
+  const bool is_mock =
+      found != mocks_.end() || address.find(" for ") != std::string::npos || is_wholly_overridden(address);
+  if (schema == nullptr || !is_mock) return nullptr;
   return make_mock_provider(*schema, found == mocks_.end() ? MockTypes() : found->second, runner_.effects_.random);
 }
 
@@ -284,10 +308,11 @@ schema::Provider* Attempt::override_for(const std::string& provider, const state
       if (values == nullptr && found != overrides_.end()) values = &found->second;
     }
   }
-  // No real provider is asked to delete an object that a mock has made up.
-  const state::Instance* stored = cleans_up_ ? session_->state().find(resource, key) : nullptr;
-  const bool is_mocked = stored != nullptr && stored->current && stored->current->private_data == kMockedObject;
-  if (values == nullptr && !is_mocked) return nullptr;
+  // An object is deleted by what created it, whatever the last run overrides.
+  const state::Instance* stored =
+      cleans_up_ && resource.mode == state::Mode::kManaged ? session_->state().find(resource, key) : nullptr;
+  const bool is_mocked = stored != nullptr && stored->current ? is_made_by_mock(*stored) : values != nullptr;
+  if (!is_mocked) return nullptr;
   const std::string source = plan::provider_source(provider);
   const schema::ProviderSchema* schema = runner_.effects_.providers.schema(source);
   std::unique_ptr<schema::Provider>& mock = overriding_[{values, source}];

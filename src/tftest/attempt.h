@@ -56,6 +56,7 @@ class Attempt {
   // Evaluates an expression of the test file that does not refer to the module.
   lang::Value evaluate(const hcl::Expression* expression);
   std::unique_ptr<schema::Provider> mock_for(const std::string& address) const;
+  bool is_wholly_overridden(const std::string& provider) const;
   schema::Provider* override_for(const std::string& provider, const state::ResourceAddress& resource,
                                  const state::InstanceKey& key);
 

@@ -97,6 +97,20 @@ class ModuleTestsTest(unittest.TestCase):
         for name, text in files.items():
             (self.folder / case / f"{name.replace('_', '.')}").write_text(text)
 
+    def test_overridden_resources_need_no_provider_settings(self):
+        test = 'override_resource { target = aws_vpc.a }\nrun "a" {}\nrun "b" {}'
+        self.write("alone", main_tf='resource "aws_vpc" "a" {}\nprovider "aws" { profile = "none" }', a_tftest_hcl=test)
+        self.assertIn("2 passed", self.run_tests("alone"))
+
+    def test_objects_are_deleted_by_what_created_them(self):
+        main = 'resource "local_file" "a" {\ncount = 2\nfilename = "file${count.index}"\ncontent = "x"\n'
+        main += 'file_permission = "0600"\ndirectory_permission = "0700"\n}'
+        test = "".join(f'run "r{n}" {{\noverride_resource {{ target = local_file.a[{n}] }}\n}}\n' for n in range(2))
+        test = test.replace('run "r1" {', 'run "r1" {\nplan_options { refresh = false }')
+        self.write("mixed", main_tf=main, a_tftest_hcl=test, file0="not of the test")
+        self.run_tests("mixed")
+        self.assertEqual([path.name for path in (self.folder / "mixed").glob("file*")], ["file0"])
+
     def test_the_text_and_the_report(self):
         text = self.run_tests("assertions", "-junit-xml=report.xml", "-filter=a.tftest.hcl", "-verbose", expect=1)
         for line in [

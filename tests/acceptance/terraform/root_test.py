@@ -138,8 +138,8 @@ class RootTest(unittest.TestCase):
         self.assertIn("terraform_data.a is tainted, so must be replaced", self.terrace("plan"))
 
     def test_provisioners_that_are_not_there(self):
-        self.write('resource "terraform_data" "a" {\n  provisioner "chef" {\n    server_url = "x"\n  }\n}\n')
-        self.refused('The "chef" provisioner is not supported', "main.tf line 2")
+        self.write('resource "terraform_data" "a" {\n  provisioner "ansible" {\n    server_url = "x"\n  }\n}\n')
+        self.refused('The "ansible" provisioner is not supported', "main.tf line 2")
 
     def test_a_check_reads_when_everything_else_is_done(self):
         other = {"version": 4, "serial": 1, "lineage": "l", "outputs": {"x": {"value": "right", "type": "string"}}, "resources": []}
