@@ -69,7 +69,7 @@ def differences(
         fit_to_version(terraform, folder)
         root = states.Root(folder)
         if failed := {each.address.split(".")[1] for each in root.apply(terraform)}:
-            print(f"Left out for {terraform.name}, which cannot apply them: {', '.join(sorted(failed))}", flush=True)
+            print(f"Not compared, because {terraform.name} cannot apply them: {', '.join(sorted(failed))}", flush=True)
         own = {(each.address, each.attribute) for each in root.plan(terraform, terraform) if each.kind == "plan"}
         found = list(root.plan(terraform, terrace))
         pin = {"terraform": {"required_providers": {"aws": {"version": version}}}}
