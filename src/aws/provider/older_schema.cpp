@@ -255,6 +255,16 @@ OlderType::OlderType(std::string_view name, const schema::TypeSchema& current, i
     }
   }
   schema_.implied_type = schema_.block.implied_type();
+  if (current.reported) {
+    // The built-in type reports only the attributes that it has.
+    schema_.reported = [this](const Value& config, const Value& before, const Value& after) {
+      const auto lowered = [this](const Value& value) { return schema::reshaped(value, current_.implied_type); };
+      const Value reported = current_.reported(lowered(config), lowered(before), lowered(after));
+      const Value object = schema::reshaped(reported, schema_.implied_type, after);
+      return has_inline_routes(name_) && object.has_content() ? object.with_attribute("route", after.attribute("route"))
+                                                              : object;
+    };
+  }
   if (current.block.former == nullptr) return;
   for (const schema::FormerArgument& former : *current.block.former) {
     if (std::ranges::count(added_, former.name) == 0)

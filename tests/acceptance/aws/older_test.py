@@ -113,7 +113,9 @@ class Older(unittest.TestCase):
         image = "-var=image=" + client("ec2").describe_images()["Images"][0]["ImageId"]
         for stage, summary in ("one", "0 changed, 0 destroyed"), ("two", "1 added, 3 changed, 1 destroyed"):
             options = image, f"-var=stage={stage}"
-            self.assertIn(summary, self.run_with(NAMES.read_text(), "apply", "-auto-approve", *options))
+            self.run_with(NAMES.read_text(), "plan", "-out=saved", *options)
+            self.assertIn('"log_group_name":"flows"', self.terrace("show", "-json", "saved"))
+            self.assertIn(summary, self.terrace("apply", "saved"))
             self.terrace("plan", "-detailed-exitcode", *options)
             instance = json.loads(self.terrace("state", "show", "-json", f'aws_instance.nat["{stage}"]'))["resource"]
             routes = [
