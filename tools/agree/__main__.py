@@ -1,15 +1,18 @@
 """Compares terrace with hashicorp/aws.
 
-usage: agree [-record | -recorded | -states | -sample] [TYPE... | platform]
+usage: agree [-record | -recorded | -states | -sample | -older] [TYPE... | platform]
+       agree lives [COUNT]   compares with Terraform on random configurations; see agree lives -h
 
 Arguments: each argument of each resource type gets other values, also invalid ones. Both programs must do the same:
 reject the value, do nothing, update the object or replace it.
+Planned values: `show -json` of creates and updates must have the provider's values.
 States: terrace applies the types and the platform's stacks, and Terraform and OpenTofu plan. Then the roles change.
 
   -record    compare only the arguments, and record the provider's answers and schema in tests/golden/agree
   -recorded  compare only the arguments, with the recorded answers; the default if the provider can't be installed
   -states    compare only the states
   -sample    compare with the recorded answers, and let only Terraform plan terrace's states
+  -older     let terrace plan the states that hashicorp/aws 4 and 5 write
 
 Prints a line for each difference. The exit code is 1 if there is any."""
 
@@ -23,7 +26,9 @@ import pathlib
 import sys
 import tempfile
 
+import lives.command
 import objects
+import older
 import referee
 import states
 import values
@@ -70,7 +75,7 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
     kinds = [name for name in names if name != "platform"]
     real = "as asked for" if how == "recorded" else find_referees()
     if isinstance(real, str):
-        if how in ("record", "states") or not kinds:
+        if how in ("record", "states", "older") or not kinds:
             return [(1, f"This needs hashicorp/aws itself, but {real}.")]
         print(f"Comparing with recorded answers of hashicorp/aws {referee.AWS} only: {real}.")
         return values.compare_recorded(terrace, work / "values", kinds)
@@ -79,6 +84,8 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
         flush=True,
     )
     programs, results = [terrace, *real], []
+    if how == "older":
+        return older.compare(programs, work, kinds)
     if how == "sample":
         programs = programs[:2]
         results = values.compare_recorded(terrace, work / "values", kinds) if kinds else []
@@ -89,11 +96,13 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
 
 
 def main() -> int:
+    if sys.argv[1:2] == ["lives"]:
+        return lives.command.main(sys.argv[2:], find_terrace().command)
     parser = argparse.ArgumentParser(
         prog="agree", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS
     )
     group = parser.add_mutually_exclusive_group()
-    for name in ("record", "recorded", "sample", "states"):
+    for name in ("record", "recorded", "sample", "states", "older"):
         group.add_argument(f"-{name}", dest="how", action="store_const", const=name, help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     options = parser.parse_args()

@@ -1,0 +1,112 @@
+"""Plays a life with terrace alone, and ends each apply with a signal at a random system call.
+
+The next apply must succeed and leave nothing to do. Each object must be in the state, or be named in a warning."""
+
+from __future__ import annotations
+
+import collections
+import dataclasses
+import json
+import pathlib
+import random
+import re
+import shutil
+import signal
+import tempfile
+from collections.abc import Iterator
+
+from lives.compare import Difference
+from lives.engines import STATE, Engine
+from lives.life import SECRET, TOKEN, Life, Node, Step, block, write_files
+
+EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "tests/harness/plugins_provider.py"
+CALLS = "write,writev,sendto,sendmsg,fsync,fdatasync,rename,unlink,clone,clone3,vfork"
+APPLY = ("apply", "-auto-approve", "-no-color")
+REQUIRED = block("terraform", block("required_providers", 'example = { source = "example.test/test/example" }'))
+
+
+def as_thing(node: Node) -> Node:
+    """Rewrites a local_file as an object of the tests' provider, which gets a random ID as in a cloud."""
+    text = node.text.replace("local_file", "example_thing").replace("content =", "color =")
+    return Node(text.replace("filename =", "name ="), node.inside and tuple(map(as_thing, node.inside)))
+
+
+def with_example_provider(step: Step) -> Step:
+    settings = block('provider "example"', 'folder = "things"')
+    modules = [
+        Node(each.text, (REQUIRED, *([settings] if each.text == "." else []), *(as_thing(each).inside or ())))
+        for each in step.modules
+    ]
+    flags = tuple(flag.replace("local_file", "example_thing") for flag in step.flags)
+    return dataclasses.replace(step, modules=tuple(modules), flags=flags)
+
+
+def orphans(folder: pathlib.Path) -> set[str]:
+    """Returns the names of the objects that exist and that the state lacks."""
+    state = (folder / STATE).read_text() if (folder / STATE).exists() else ""
+    return {path.stem for path in folder.glob("things/*.json") if path.stem not in state} | {
+        name for path in folder.glob("objects/*/*/*") if f'"{(name := str(path.relative_to(folder)))}"' not in state
+    }
+
+
+@dataclasses.dataclass
+class Killer:
+    terrace: Engine
+    seed: int
+    signals: int = 0  # how many applies got one
+
+    def signalled_apply(self, folder: pathlib.Path, step: Step, moment: random.Random) -> tuple[int, str] | None:
+        """Counts the system calls of an apply in a copy, then signals one of them. Returns None if the copy fails."""
+        trace, copy = folder.with_name("trace"), folder.with_name("copy")
+        # LeakSanitizer does not work under strace.
+        tracer = ("strace", "-qq", "-o", str(trace), "-E", "LSAN_OPTIONS=detect_leaks=0", "-e", f"trace={CALLS}")
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(folder, copy)
+        if self.terrace.run(copy, *APPLY, *step.flags, wrapper=tracer)[0] == 1:
+            return None
+        calls = collections.Counter(re.findall(r"^(\w+)\(", trace.read_text(), re.MULTILINE))
+        call = moment.choices(list(calls), [count**0.5 for count in calls.values()])[0]
+        injection = f"inject={call}:signal={moment.choice(['KILL', 'TERM'])}:when={moment.randint(1, calls[call])}"
+        self.signals += 1
+        return self.terrace.run(folder, *APPLY, *step.flags, wrapper=(*tracer, "-e", injection))
+
+    def play(self, folder: pathlib.Path, step: Step, moment: random.Random) -> Iterator[Difference]:
+        step.set_up(folder)
+        before = orphans(folder)
+        if self.terrace.run(folder, "plan", *step.flags)[0] or not (
+            first := self.signalled_apply(folder, step, moment)
+        ):
+            return  # the step is wrong in itself
+        if first[0] not in (0, 1, -signal.SIGKILL, -signal.SIGTERM):
+            yield Difference("exit code", "the signalled apply", "no crash and no hang", first)
+        # A replacement that was asked for is not asked for again.
+        flags = [flag for flag in step.flags if not flag.startswith("-replace")]
+        second = self.terrace.run(folder, *APPLY, *flags)
+        if second[0]:
+            yield Difference("exit code", "the next apply", 0, second)
+        third = self.terrace.run(folder, "plan", "-no-color", "-detailed-exitcode", *flags)
+        # Some configurations change with each apply, also without a signal.
+        if third[0] and third[0] != self.terrace.run(folder.with_name("copy"), "plan", "-detailed-exitcode", *flags)[0]:
+            yield Difference("exit code", "the plan after it", 0, third)
+        output = first[1] + second[1] + third[1]
+        for name in orphans(folder) - before - orphans(folder.with_name("copy")):
+            path = folder / "things" / f"{name}.json"
+            if not path.exists() or f'name = "{json.loads(path.read_text() or "{}").get("name", "")}' not in output:
+                yield Difference("orphan", name, "an object in the state or in a warning", output[-2000:])
+        # The attribute `output` of terraform_data repeats its input without marks, as in Terraform.
+        if TOKEN in output or SECRET in re.sub(rf'(?m)^ +[-+~]? *\w+ += "[^"]*{SECRET}.*$', "", output):
+            yield Difference("output", "the commands", "no secret", output[-2000:])
+
+    def first_difference(self, life: Life) -> tuple[int, Difference] | None:
+        """Odd seeds use the built-in provider for their objects, and even seeds an external one."""
+        with tempfile.TemporaryDirectory(prefix="life-") as name:
+            work = pathlib.Path(name)
+            overrides = f'dev_overrides {{\n"example.test/test/example" = "{work}"\n}}'
+            write_files(work, {"cli.tfrc": f"provider_installation {{\n{overrides}\n}}\n", "life/things/calls": ""})
+            (work / "terraform-provider-example").symlink_to(EXAMPLE)
+            self.terrace = dataclasses.replace(self.terrace, settings=work / "cli.tfrc")
+            for index, step in enumerate(life):
+                step = dataclasses.replace(step if self.seed % 2 else with_example_provider(step), obstacles=())
+                if difference := next(self.play(work / "life", step, random.Random(f"{self.seed} {index}")), None):
+                    return index, difference
+        return None
