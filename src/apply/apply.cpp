@@ -115,14 +115,6 @@ void Executor::prepare() {
   state_.applied_values = std::move(applied_values);
   state_.lineage = std::move(lineage);
   state_.serial = serial;
-  if (plan_.mode == plan::Mode::kDestroy && !plan_.is_partial()) {
-    for (auto resource = state_.resources.begin(); resource != state_.resources.end();) {
-      if (resource->first.mode == state::Mode::kData)
-        resource = state_.resources.erase(resource);
-      else
-        ++resource;
-    }
-  }
   // What an unchanged object depends on may have changed in the configuration.
   for (const ResourceChange& change : plan_.changes) {
     if (change.action != Action::kNoOp) continue;
@@ -401,9 +393,11 @@ Task<ApplyResult> Executor::execute() {
   if (!is_partial) {
     write_outputs();
     settle_checks();
-    if (!result_.diagnostics.has_errors() && result_.skipped.empty() && !plan_.is_partial() &&
-        plan_.mode != plan::Mode::kRefreshOnly)
-      state_.applied_values = options_.applied_values;
+    const bool is_whole = !result_.diagnostics.has_errors() && result_.skipped.empty() && !plan_.is_partial();
+    if (is_whole && plan_.mode != plan::Mode::kRefreshOnly) state_.applied_values = options_.applied_values;
+    // Until now, providers may have needed the data sources.
+    if (is_whole && plan_.mode == plan::Mode::kDestroy)
+      std::erase_if(state_.resources, [](const auto& each) { return each.first.mode == state::Mode::kData; });
   }
   Task<Diagnostics> saving = session_.save();
   Diagnostics saved = co_await saving;

@@ -107,6 +107,7 @@ class Executor {
   void settle_checks();
   Task<bool> open_ephemerals(const ResourceChange& change, bool is_made);
   Task<Resolved> resolve(const ResourceChange& change, Step step);
+  Checked<Value> final_config(const ResourceChange& change, const plan::DesiredInstance& instance);
   Task<void> resolve_config(const ResourceChange& change, Resolved& resolved);
   bool keep_unchanged(const ResourceChange& change, const Resolved& resolved);
   const plan::DesiredInstance* instance_of(const ResourceChange& change, Diagnostics& diagnostics);

@@ -159,6 +159,7 @@ Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolv
   intent.time_s = whole_seconds(loop_.clock().wall());
   intent.planned = state::encode_value(resolved.planned, resolved.type->implied_type);
   intent.unknown = state::encode_paths(state::unknown_paths(resolved.planned));
+  intent.sensitive = sensitive_json(resolved.marks);
   intent.deposes = deposes;
   Task<Status<FileError>> writing = session_.journal().intend(std::move(intent));
   Status<FileError> written = co_await writing;
@@ -348,7 +349,7 @@ Task<Executor::Outcomes> Executor::read(const ResourceChange& change) {
           "Provider produced inconsistent final plan",
           fmt::format("{} is no longer in the configuration with the values that are known now. Plan again.", address));
     } else {
-      Checked<Value> evaluated = run_.desired().evaluate(resource.unit, *instance);
+      Checked<Value> evaluated = final_config(change, *instance);
       diagnostics.append(std::move(evaluated.diagnostics));
       marks.clear();
       config = lang::unmark_deep(evaluated.value, marks);

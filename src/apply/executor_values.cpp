@@ -35,6 +35,17 @@ Task<bool> Executor::open_ephemerals(const ResourceChange& change, bool is_made)
   co_return are_open;
 }
 
+Checked<Value> Executor::final_config(const ResourceChange& change, const plan::DesiredInstance& instance) {
+  Checked<Value> evaluated = run_.desired().evaluate(resource_of(change).unit, instance);
+  if (plan_.is_partial() && !evaluated.diagnostics.has_errors() && !evaluated.value.is_wholly_known())
+    evaluated.diagnostics.error(
+        "Configuration contains unknown value",
+        fmt::format("{} refers to an object that does not exist, and that this plan leaves out. "
+                    "Apply again without -target and -exclude.",
+                    plan_.address_of(change)));
+  return evaluated;
+}
+
 // Evaluates the configuration with the values that are known so far, and has the provider plan it again.
 Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& resolved) {
   const PlannedResource& resource = resource_of(change);
@@ -42,7 +53,7 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
   Diagnostics diagnostics;
   const plan::DesiredInstance* instance = instance_of(change, diagnostics);
   if (instance) {
-    Checked<Value> evaluated = run_.desired().evaluate(resource.unit, *instance);
+    Checked<Value> evaluated = final_config(change, *instance);
     diagnostics.append(std::move(evaluated.diagnostics));
     resolved.marks.clear();
     if (!diagnostics.has_errors())

@@ -220,6 +220,9 @@ class ModuleScope final : public lang::Scope {
       if (name == "key") return Value::string(std::get<std::string>(*context_.key));
       if (context_.each_value != nullptr) return *context_.each_value;
     }
+    // The for_each of an `import` block may be a list.
+    if (context_.each_value != nullptr && context_.key != nullptr)
+      return name == "key" ? Value::number(std::get<int64_t>(*context_.key)) : *context_.each_value;
     if (name == "value") {
       diagnostics.error(
           "each.value cannot be used in this context",

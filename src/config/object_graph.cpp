@@ -203,7 +203,7 @@ class GraphBuilder {
         traversal.range());
   }
 
-  // module.x.out needs that output; the module as a whole needs all of them. In depends_on it means everything inside.
+  // module.x.out needs that output. The module as a whole, and any use in depends_on, needs everything inside.
   void module_reference(uint32_t from, uint32_t path, const hcl::Traversal& traversal, bool depends_on) {
     const ModulePath& place = graph_.paths_[path];
     std::string name = traversal.steps.empty() ? "" : traversal.steps[0].text;
@@ -233,8 +233,7 @@ class GraphBuilder {
       }
       return need_reference(from, module_text + ".output." + *output);
     }
-    for (const auto& [each, declared] : call->second.module->outputs)
-      need_reference(from, module_text + ".output." + each);
+    need_reference(from, module_text);
   }
 
   void add_references(uint32_t index) {
@@ -285,6 +284,8 @@ class GraphBuilder {
     if (call.module == nullptr) return;
     for (const auto& [name, resource] : call.module->resources) need(index, object.text + "." + name);
     for (const auto& [name, output] : call.module->outputs) need(index, object.text + ".output." + name);
+    for (const auto& [name, variable] : call.module->variables) need(index, object.text + ".var." + name);
+    for (const auto& [name, local] : call.module->locals) need(index, object.text + ".local." + name);
     for (const auto& [name, inner] : call.module->calls) need(index, object.text + ".module." + name);
   }
 

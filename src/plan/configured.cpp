@@ -128,11 +128,15 @@ void Configured::collect() {
       const auto& config = *static_cast<const config::ProviderConfig*>(objects[object].subject);
       provider_index(objects[object].module_path, {config.name, config.alias, config.range});
     }
+    if (objects[object].kind == config::ObjectKind::kModuleCall) collect_call(object);
     std::vector<uint32_t> units = needed_units(graph_.needs(object));
-    if (units.size() > kInlineReach) {
+    const bool is_module = objects[object].kind == config::ObjectKind::kModuleClose;
+    if (units.size() > kInlineReach || is_module) {
       DesiredResource relay;
       relay.relay = true;
-      relay.config_address = relay_names_.emplace_back(fmt::format("{} #{}", objects[object].text, object));
+      relay.is_module = is_module;
+      relay.config_address = relay_names_.emplace_back(fmt::format("{}.#{}", objects[object].text, object));
+      relay.range = objects[object].range;
       relay.needs = std::move(units);
       units = {static_cast<uint32_t>(resources_.size())};
       resources_.push_back(std::move(relay));
@@ -153,7 +157,14 @@ void Configured::collect() {
   for (uint32_t unit = 0; unit < resources_.size(); ++unit) {
     if (sources_[unit].resource) replace_triggers(resources_[unit], sources_[unit].path, *sources_[unit].resource);
   }
+  for (uint32_t path = 0; path < graph_.paths().size(); ++path) {
+    for (const config::Import& import : graph_.paths()[path].module->imports) {
+      if (const auto unit = find_unit(in_module(graph_.paths()[path].address, import.resource)))
+        imports_[*unit].emplace_back(path, &import);
+    }
+  }
   reach_ = decltype(reach_)();
+  awaited_by_call_.clear();
 }
 
 std::optional<uint32_t> Configured::find_unit(const std::string& config_address) const {
@@ -193,24 +204,6 @@ void Configured::collect_resource(uint32_t object) {
   const std::vector<uint32_t>& configured_by = providers_[made.provider].needs;
   made.needs.insert(made.needs.end(), configured_by.begin(), configured_by.end());
   unique_sorted(made.needs);
-  std::vector<uint32_t> named_needs = explicit_needs(here.module_path, *resource.depends_on);
-  for (uint32_t path = here.module_path; path != 0; path = graph_.paths()[path].parent) {
-    std::vector<uint32_t> around = explicit_needs(graph_.paths()[path].parent, graph_.paths()[path].call->depends_on);
-    named_needs.insert(named_needs.end(), around.begin(), around.end());
-  }
-  // What a data source names itself counts as if depends_on named it: it is read when the changes there are done.
-  if (resource.mode == config::ResourceMode::kData) {
-    for (uint32_t need : graph_.needs(object)) {
-      const config::Object& named = graph_.objects()[need];
-      bool managed =
-          named.kind == config::ObjectKind::kResource && named.resource().mode == config::ResourceMode::kManaged;
-      if (managed && unit_of_object_[need] >= 0) named_needs.push_back(static_cast<uint32_t>(unit_of_object_[need]));
-    }
-  }
-  unique_sorted(named_needs);
-  made.needs.insert(made.needs.end(), named_needs.begin(), named_needs.end());
-  unique_sorted(made.needs);
-  if (!named_needs.empty()) made.meta.edit().explicit_needs = std::move(named_needs);
   made.create_before_destroy = resource.lifecycle->create_before_destroy;
   made.prevent_destroy = resource.lifecycle->prevent_destroy != nullptr;
   made.destroy = resource.lifecycle->destroy;
@@ -222,6 +215,7 @@ void Configured::collect_resource(uint32_t object) {
     made.meta.edit().provisioners.push_back({one.type, one.at_destroy, one.continues, one.range});
   made.in_check = !resource.in_check->empty();
   made.has_rules = !resource.lifecycle->preconditions.empty() || !resource.lifecycle->postconditions.empty();
+  if (made.mode != state::Mode::kManaged) collect_awaited(made, object);
   Source source;
   source.resource = &resource;
   source.path = here.module_path;
@@ -255,27 +249,57 @@ uint32_t Configured::provider_index(uint32_t path, const config::ProviderReferen
   return place->second;
 }
 
-std::vector<uint32_t> Configured::explicit_needs(uint32_t path, const std::vector<hcl::Traversal>& depends_on) {
-  std::vector<uint32_t> units;
-  const std::string& module = graph_.paths()[path].address;
-  for (const hcl::Traversal& traversal : depends_on) {
-    if (traversal.root == "module" && !traversal.steps.empty()) {
-      std::string called = in_module(module, "module." + traversal.steps[0].text);
-      for (uint32_t object = 0; object < graph_.objects().size(); ++object) {
-        const config::Object& here = graph_.objects()[object];
-        const std::string& place = graph_.paths()[here.module_path].address;
-        bool inside = place.compare(0, called.size(), called) == 0 &&
-                      (place.size() == called.size() || place[called.size()] == '.');
-        if (inside && unit_of_object_[object] >= 0) units.push_back(static_cast<uint32_t>(unit_of_object_[object]));
-      }
-      continue;
-    }
-    size_t steps = 0;
-    auto unit = find_unit(in_module(module, resource_name(traversal, steps)));
-    if (unit) units.push_back(*unit);
+// Returns the units of the modules that `depends_on` of `object` names.
+std::vector<uint32_t> Configured::named_modules(uint32_t object, const std::vector<hcl::Traversal>& depends_on) {
+  std::vector<uint32_t> closes;
+  for (const uint32_t need : graph_.needs(object)) {
+    const config::Object& named = graph_.objects()[need];
+    const auto names_it = [&named](const hcl::Traversal& traversal) {
+      return traversal.root == "module" && !traversal.steps.empty() &&
+             traversal.steps[0].text == static_cast<const config::ModuleCall*>(named.subject)->name;
+    };
+    if (named.kind == config::ObjectKind::kModuleClose && std::ranges::any_of(depends_on, names_it))
+      closes.push_back(need);
   }
-  unique_sorted(units);
+  return needed_units(closes);
+}
+
+std::vector<uint32_t> Configured::named_resources(uint32_t path, const std::vector<hcl::Traversal>& depends_on) const {
+  std::vector<uint32_t> units;
+  for (const hcl::Traversal& traversal : depends_on) {
+    size_t steps = 0;
+    if (const auto unit = find_unit(in_module(graph_.paths()[path].address, resource_name(traversal, steps))))
+      units.push_back(*unit);
+  }
   return units;
+}
+
+void Configured::collect_call(uint32_t object) {
+  const config::Object& here = graph_.objects()[object];
+  const auto& call = *static_cast<const config::ModuleCall*>(here.subject);
+  std::vector<uint32_t> units = named_resources(here.module_path, call.depends_on);
+  const std::vector<uint32_t> of_modules = named_modules(object, call.depends_on);
+  units.insert(units.end(), of_modules.begin(), of_modules.end());
+  awaited_by_call_[in_module(graph_.paths()[here.module_path].address, "module." + call.name)] = std::move(units);
+}
+
+void Configured::collect_awaited(DesiredResource& made, uint32_t object) {
+  const config::Object& here = graph_.objects()[object];
+  const std::vector<hcl::Traversal>& depends_on = *here.resource().depends_on;
+  std::vector<uint32_t> named = named_resources(here.module_path, depends_on);
+  std::vector<uint32_t> deep = named_modules(object, depends_on);
+  if (made.mode == state::Mode::kData) {
+    for (const uint32_t need : graph_.needs(object)) {
+      if (unit_of_object_[need] >= 0) named.push_back(static_cast<uint32_t>(unit_of_object_[need]));
+    }
+    if (made.has_rules) deep = made.needs;
+  }
+  for (uint32_t path = here.module_path; path != 0; path = graph_.paths()[path].parent) {
+    const std::vector<uint32_t>& around = awaited_by_call_[graph_.paths()[path].address];
+    deep.insert(deep.end(), around.begin(), around.end());
+  }
+  if (!named.empty()) made.meta.edit().explicit_needs = std::move(named);
+  if (!deep.empty()) made.meta.edit().deep_needs = std::move(deep);
 }
 
 void Configured::replace_triggers(DesiredResource& made, uint32_t path, const config::Resource& resource) {
@@ -367,7 +391,7 @@ void Configured::begin(ResourceValues& values, bool applying) {
   evaluation_ = std::make_unique<config::Evaluation>(configuration_, variables_, functions_, *bridge_, workspace_);
   if (replaced_) evaluation_->replace_modules(*replaced_);
   modules_.clear();
-  import_targets_.clear();
+  expanded_imports_.clear();
   module_index_.clear();
   unread_checks_.clear();
   for (Source& source : sources_) source.expansions = {};

@@ -43,6 +43,7 @@ class Configured final : public Desired {
   Checked<std::vector<Move>> moves() const override;
   std::vector<Removal> removals() const override;
   Diagnostics check_imports() const override;
+  Checked<std::vector<ImportTarget>> import_targets(uint32_t resource) override;
   Checked<lang::Value> import_id(uint32_t resource, const DesiredInstance& instance) override;
   Checked<bool> prevents_destroy(uint32_t resource, const std::string& module) override;
   void begin(ResourceValues& values, bool applying) override;
@@ -68,6 +69,9 @@ class Configured final : public Desired {
   // Like begin(), but keeps what the last run evaluated, such as results of uuid() and ephemeral values.
   void resume(ResourceValues& values, bool applying);
 
+  // Checks the keys of those `import` blocks whose address needs no evaluation.
+  Diagnostics check_import_keys() const;
+
   // The evaluation of the run in progress: of begin() until the next one.
   config::Evaluation& evaluation() { return *evaluation_; }
 
@@ -80,11 +84,8 @@ class Configured final : public Desired {
     RarelySet<std::map<std::string, config::Expansion>>
         expansions;  // of count and for_each, by module instance address
   };
-  // What an `import` block is for: the instances by address, as indices of its for_each.
-  struct ImportTargets {
-    config::Expansion expansion;
-    std::map<std::string, size_t> by_address;
-  };
+  // An `import` block in one module instance: each.key and each.value, by the address that they give.
+  using ExpandedImport = std::map<std::string, std::pair<config::InstanceKey, lang::Value>>;
   struct ProviderOrigin {
     const config::ProviderConfig* config = nullptr;
     uint32_t path = 0;
@@ -99,13 +100,17 @@ class Configured final : public Desired {
   std::optional<uint32_t> find_unit(const std::string& config_address) const;
   uint32_t provider_index(uint32_t path, const config::ProviderReference& reference);
   std::vector<uint32_t> needed_units(const std::vector<uint32_t>& objects);
-  std::vector<uint32_t> explicit_needs(uint32_t path, const std::vector<hcl::Traversal>& depends_on);
+  std::vector<uint32_t> named_modules(uint32_t object, const std::vector<hcl::Traversal>& depends_on);
+  std::vector<uint32_t> named_resources(uint32_t path, const std::vector<hcl::Traversal>& depends_on) const;
+  void collect_call(uint32_t object);
+  void collect_awaited(DesiredResource& made, uint32_t object);
   void replace_triggers(DesiredResource& made, uint32_t path, const config::Resource& resource);
   std::vector<config::ModuleInstance*> instances_of(uint32_t path, Diagnostics& diagnostics, bool* unknown = nullptr);
   uint32_t module_index(config::ModuleInstance* module);
   Diagnostics run_check(const config::Check& check, const std::string& config_address, config::ModuleInstance& module);
-  const ImportTargets& import_targets(const config::Import& import, config::ModuleInstance& module,
+  const ExpandedImport& expand_import(const config::Import& import, config::ModuleInstance& module,
                                       Diagnostics& diagnostics);
+  Diagnostics check_import_key(uint32_t resource, const std::string& address, const SourceRange& range) const;
   std::string address_text(const hcl::Expression& expression, config::ModuleInstance& module,
                            const config::InstanceContext& context, Diagnostics& diagnostics);
   const lang::Value* each_value(const Source& source, const DesiredInstance& instance) const;
@@ -128,14 +133,17 @@ class Configured final : public Desired {
   std::vector<DesiredOutput> outputs_;
   std::unordered_map<std::string, uint32_t> provider_by_address_;
   std::vector<std::optional<TypeOrigin>> types_;  // by ObjectGraph::resource_types()
+  // By resource: its `import` blocks with their module paths, outer modules first.
+  std::map<uint32_t, std::vector<std::pair<uint32_t, const config::Import*>>> imports_;
   std::vector<int32_t> unit_of_object_;
-  std::vector<std::vector<uint32_t>> reach_;  // by object, while collect() runs
+  std::vector<std::vector<uint32_t>> reach_;                      // by object, while collect() runs
+  std::map<std::string, std::vector<uint32_t>> awaited_by_call_;  // the units of depends_on by module path; likewise
 
   ResourceValues* values_ = nullptr;
   std::unique_ptr<Bridge> bridge_;
   std::unique_ptr<config::Evaluation> evaluation_;
   std::vector<config::ModuleInstance*> modules_;
-  std::map<std::pair<const config::Import*, const config::ModuleInstance*>, ImportTargets> import_targets_;
+  std::map<std::pair<const config::Import*, const config::ModuleInstance*>, ExpandedImport> expanded_imports_;
   std::unordered_map<const config::ModuleInstance*, uint32_t> module_index_;
   std::set<std::string> unread_checks_;  // addresses of `check` blocks whose data source could not be read
 };

@@ -42,10 +42,79 @@ Checked<Value> checked_id(const config::Import& import, Checked<Value> id) {
   return id;
 }
 
+// Returns each.key and each.value. Unlike that of a resource, the for_each of an `import` block may be a list.
+std::vector<std::pair<config::InstanceKey, Value>> import_elements(const Value& marked, const SourceRange& range,
+                                                                   Diagnostics& diagnostics) {
+  std::vector<std::pair<config::InstanceKey, Value>> elements;
+  const Value value = marked.without_marks();
+  const lang::TypeKind kind = value.type().kind();
+  const auto reject = [&](const char* why, Code code = Code::kNone) {
+    diagnostics.error(code, "Invalid for_each argument", why, range);
+    return decltype(elements)();
+  };
+  if (!value.is_wholly_known())
+    return reject(
+        "The for_each of an import block is not known until apply. Use values that are known during the plan.",
+        Code::kUnknownExpansion);
+  if (marked.has(lang::Marks::kSensitive) || any(marked.marks_deep() & lang::Marks::kEphemeral))
+    return reject("The for_each of an import block can't be sensitive or ephemeral, because the plan shows it.");
+  if (value.is_null()) return elements;
+  if (value.type().is_primitive()) return reject("The for_each of an import block must be a list, a set or a map.");
+  for (size_t i = 0; i < value.length(); ++i) {
+    const Value& element = value.elements()[i];
+    config::InstanceKey key = static_cast<int64_t>(i);
+    if (value.type().is_object()) key = value.type().attributes()[i].name;
+    if (kind == lang::TypeKind::kMap) key = value.keys()[i];
+    // In a set, each.key is the element.
+    const lang::Type type =
+        kind == lang::TypeKind::kSet && element.has_content() ? element.type() : lang::Type::dynamic();
+    if (type == lang::Type::string()) key = element.as_string();
+    if (type == lang::Type::number()) key = element.as_number().to_int64().value_or(-1);
+    elements.emplace_back(std::move(key), element);
+  }
+  return elements;
+}
+
+config::InstanceContext context_of(const config::Import& import, const std::pair<config::InstanceKey, Value>& element) {
+  config::InstanceContext context;
+  if (!import.for_each) return context;
+  context.key = &element.first;
+  context.each_value = &element.second;
+  return context;
+}
+
 }  // namespace
 
-Diagnostics Configured::check_imports() const {
+Diagnostics Configured::check_import_key(uint32_t resource, const std::string& address,
+                                         const SourceRange& range) const {
   Diagnostics diagnostics;
+  const Repetition found = address.ends_with("\"]") ? Repetition::kForEach
+                           : address.ends_with(']') ? Repetition::kCount
+                                                    : Repetition::kSingle;
+  const Repetition wanted = repetition(resource);
+  if (found == wanted) return diagnostics;
+  const char* advice = wanted == Repetition::kCount ? "uses count. End the address with an index, such as [0]"
+                       : wanted == Repetition::kForEach
+                           ? "uses for_each. End the address with a key, such as [\"name\"]"
+                           : "uses neither count nor for_each. Remove the key from the address";
+  diagnostics.error("Invalid import 'to' expression",
+                    fmt::format("The import block names {}, but that resource {}.", address, advice), range);
+  return diagnostics;
+}
+
+Diagnostics Configured::check_import_keys() const {
+  Diagnostics diagnostics;
+  for (const auto& [resource, imports] : imports_) {
+    for (const auto& [path, import] : imports) {
+      const hcl::Traversal* to = import->for_each ? nullptr : hcl::as_traversal(*import->to);
+      if (to) diagnostics.append(check_import_key(resource, lang::traversal_text(*to), import->to->range));
+    }
+  }
+  return diagnostics;
+}
+
+Diagnostics Configured::check_imports() const {
+  Diagnostics diagnostics = check_import_keys();
   for (const config::ModulePath& path : graph_.paths()) {
     for (const config::Import& import : path.module->imports) {
       if (find_unit(in_module(path.address, import.resource))) continue;
@@ -81,46 +150,63 @@ std::string Configured::address_text(const hcl::Expression& expression, config::
   return collection;
 }
 
-const Configured::ImportTargets& Configured::import_targets(const config::Import& import,
+const Configured::ExpandedImport& Configured::expand_import(const config::Import& import,
                                                             config::ModuleInstance& module, Diagnostics& diagnostics) {
-  auto [place, is_new] = import_targets_.try_emplace({&import, &module});
-  ImportTargets& targets = place->second;
-  if (!is_new) return targets;
-  targets.expansion = evaluation_->expand(nullptr, import.for_each, module, diagnostics);
-  if (targets.expansion.kind == config::Expansion::Kind::kUnknown) return targets;
-  for (size_t i = 0; i < targets.expansion.size(); ++i) {
-    config::InstanceKey key = targets.expansion.key(i);
-    config::InstanceContext context;
-    if (import.for_each) {
-      context.key = &key;
-      context.each_value = &targets.expansion.each[i].second;
+  auto [place, is_new] = expanded_imports_.try_emplace({&import, &module});
+  ExpandedImport& expanded = place->second;
+  if (!is_new) return expanded;
+  Diagnostics reported;
+  std::vector<std::pair<config::InstanceKey, Value>> elements(1);
+  if (import.for_each) {
+    const Value all = evaluation_->evaluate(*import.for_each, module, {}, reported);
+    elements.clear();
+    if (!reported.has_errors()) elements = import_elements(all, import.for_each->range, reported);
+  }
+  for (const auto& element : elements) {
+    const std::string address =
+        in_module(module.address, address_text(*import.to, module, context_of(import, element), reported));
+    if (reported.has_errors()) break;
+    if (!expanded.emplace(address, element).second)
+      reported.error("Duplicate import configuration",
+                     fmt::format("Two elements of for_each import to {}. Use each.key in the address.", address),
+                     import.to->range);
+  }
+  diagnostics.append(std::move(reported));
+  return expanded;
+}
+
+Checked<std::vector<ImportTarget>> Configured::import_targets(uint32_t resource) {
+  Checked<std::vector<ImportTarget>> targets;
+  const auto imports = imports_.find(resource);
+  if (imports == imports_.end()) return targets;
+  for (const auto& [path, import] : imports->second) {
+    for (config::ModuleInstance* module : instances_of(path, targets.diagnostics)) {
+      for (const auto& [address, element] : expand_import(*import, *module, targets.diagnostics)) {
+        targets.diagnostics.append(check_import_key(resource, address, import->to->range));
+        if (targets.diagnostics.has_errors()) return targets;
+        targets.value.push_back({address, import->to->range});
+      }
     }
-    targets.by_address[in_module(module.address, address_text(*import.to, module, context, diagnostics))] = i;
   }
   return targets;
 }
 
 Checked<Value> Configured::import_id(uint32_t resource, const DesiredInstance& instance) {
   Checked<Value> result;
+  const auto imports = imports_.find(resource);
+  if (imports == imports_.end()) return result;
   config::ModuleInstance* own = modules_[instance.module];
+  const std::string address =
+      in_module(own->address, sources_[resource].resource->address()) + state::key_text(instance.key);
   // The block in the outermost module wins.
-  for (config::ModuleInstance* module = own; module != nullptr; module = module->parent) {
-    for (const config::Import& import : module->module->imports) {
-      if (in_module(module->static_address, import.resource) != resources_[resource].config_address) continue;
-      const ImportTargets& targets = import_targets(import, *module, result.diagnostics);
-      auto target = targets.by_address.find(in_module(own->address, sources_[resource].resource->address()) +
-                                            state::key_text(instance.key));
-      if (target == targets.by_address.end()) continue;
-      config::InstanceKey key = targets.expansion.key(target->second);
-      config::InstanceContext context;
-      if (import.for_each) {
-        context.key = &key;
-        context.each_value = &targets.expansion.each[target->second].second;
-      }
-      result.value = evaluation_->evaluate(*import.id, *module, context, result.diagnostics);
-      result = checked_id(import, std::move(result));
-      break;
-    }
+  for (const auto& [path, import] : imports->second) {
+    config::ModuleInstance* module = own;
+    while (module->static_address != graph_.paths()[path].address) module = module->parent;
+    const ExpandedImport& expanded = expand_import(*import, *module, result.diagnostics);
+    const auto target = expanded.find(address);
+    if (target == expanded.end()) continue;
+    result.value = evaluation_->evaluate(*import->id, *module, context_of(*import, target->second), result.diagnostics);
+    return checked_id(*import, std::move(result));
   }
   return result;
 }

@@ -33,7 +33,10 @@ struct MetaArguments {
     bool own_key = false;  // [count.index] or [each.key]: the instance with the key of the one that is replaced
     state::InstanceKey key;
   };
-  std::vector<uint32_t> explicit_needs;  // the needs of depends_on, its modules' included
+  // A data source is read during the apply if one of these changes: the resources that its block names, and those
+  // that it reaches through depends_on of modules or through conditions, the latter with all that they need.
+  std::vector<uint32_t> explicit_needs;
+  std::vector<uint32_t> deep_needs;
   std::vector<lang::Path> ignore_changes;
   std::vector<Trigger> replace_triggered_by;
   std::vector<DesiredProvisioner> provisioners;
@@ -51,6 +54,7 @@ struct DesiredResource {
   // Stands for a local, a variable or the like that many resources use and that uses many: it has nothing but needs,
   // and keeps the edges from being multiplied out.
   bool relay = false;
+  bool is_module = false;  // a relay for all of a module; its address begins with the module's path and a dot
   bool create_before_destroy = false;
   bool prevent_destroy = false;  // may be: Desired::prevents_destroy() tells
   bool destroy = true;           // false: its objects leave the state and stay
@@ -111,6 +115,12 @@ struct Removal {
   SourceRange range;
 };
 
+// An instance that an `import` block names.
+struct ImportTarget {
+  std::string address;
+  SourceRange range;
+};
+
 enum class Repetition : uint8_t { kSingle, kCount, kForEach };
 
 class Desired {
@@ -143,6 +153,8 @@ class Desired {
   // Does the module instance around an expanded resource with count or for_each still exist?
   virtual bool has_module(uint32_t /*resource*/, const std::string& /*module*/) const { return true; }
   virtual const std::string& module_address(uint32_t module) const = 0;
+  // The instances of the resource that `import` blocks name. Keys of the wrong type are errors.
+  virtual Checked<std::vector<ImportTarget>> import_targets(uint32_t /*resource*/) { return {}; }
   // What an `import` block gives to the instance: the id as a string, the identity as an object, or null.
   virtual Checked<lang::Value> import_id(uint32_t /*resource*/, const DesiredInstance& /*instance*/) { return {}; }
   // lifecycle.prevent_destroy in a module instance, which the configuration may no longer have.

@@ -8,7 +8,8 @@
 
 namespace terrace::plan {
 
-// `changes_of`: for each unit, the indices of its changes.
-void make_edges(Plan& plan, const Units& units, const std::vector<std::vector<uint32_t>>& changes_of);
+// `changes_of`: for each unit, the indices of its changes, which are sorted. `has_outside_users`: see PlanOptions.
+void make_edges(Plan& plan, const Units& units, const std::vector<std::vector<uint32_t>>& changes_of,
+                bool has_outside_users);
 
 }  // namespace terrace::plan

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "plan/plan.h"
 
 namespace terrace::plan {
@@ -47,6 +49,42 @@ bool ExecutionGraph::has_cycle() const {
     }
   }
   return left > 0;
+}
+
+// Kosaraju's algorithm: a depth-first search along the edges, then searches against them in the reverse order.
+std::vector<uint32_t> ExecutionGraph::components() const {
+  std::vector<std::vector<uint32_t>> users(size());
+  std::vector<uint32_t> finished, path;
+  std::vector<size_t> followed(size());
+  std::vector<bool> is_open(size(), true);
+  for (uint32_t first = 0; first < size(); ++first) {
+    if (is_open[first]) path.push_back(first);
+    while (!path.empty()) {
+      const uint32_t node = path.back();
+      is_open[node] = false;
+      if (followed[node] == needs(node).size()) {
+        finished.push_back(node);
+        path.pop_back();
+        continue;
+      }
+      const uint32_t needed = needs(node)[followed[node]++];
+      users[needed].push_back(node);
+      if (is_open[needed]) path.push_back(needed);
+    }
+  }
+  std::vector<uint32_t> component(size());
+  is_open.flip();
+  for (const uint32_t first : std::views::reverse(finished)) {
+    for (path = {first}; !path.empty();) {
+      const uint32_t node = path.back();
+      path.pop_back();
+      if (!is_open[node]) continue;
+      is_open[node] = false;
+      component[node] = first;
+      path.insert(path.end(), users[node].begin(), users[node].end());
+    }
+  }
+  return component;
 }
 
 std::string print_graph(const Plan& plan) {

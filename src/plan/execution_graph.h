@@ -46,6 +46,8 @@ class ExecutionGraph {
   const std::vector<uint32_t>& needs(uint32_t node) const { return needs_[node]; }
   // Such a plan could never be carried out.
   bool has_cycle() const;
+  // Returns a number for each node. Two nodes have the same number if they are part of one cycle.
+  std::vector<uint32_t> components() const;
 
  private:
   std::vector<Node> nodes_;

@@ -345,9 +345,12 @@ Checked<MovedObjects> move_objects(const Desired& desired, state::State& state) 
   std::size_t explicit_rules = rules.size();
   for (Move& move : implied_moves(desired, state)) {
     Rule implied(std::move(move));
+    // A `moved` block for any instance of the resource takes its place.
+    Pattern resource = implied.from();
+    resource.key.reset();
     bool said = false;
     for (std::size_t i = 0; i < explicit_rules && !said; ++i)
-      said = rules[i].from().meets(implied.from()) || rules[i].to().meets(implied.to());
+      said = !rules[i].move().from.is_module() && (rules[i].from().meets(resource) || rules[i].to().meets(resource));
     if (!said) rules.push_back(std::move(implied));
   }
   if (result.diagnostics.has_errors() || rules.empty()) return result;

@@ -30,22 +30,84 @@ Diagnostics check_failed(Desired& desired, uint32_t unit, const DesiredInstance&
   return warnings;
 }
 
-std::set<std::string> Planner::pending_modules(uint32_t unit) const {
-  std::set<std::string> modules;
-  // Relays are seen through.
-  std::vector<uint32_t> waiting = desired_.resources()[unit].meta->explicit_needs;
-  std::set<uint32_t> seen;
-  while (!waiting.empty()) {
-    uint32_t need = waiting.back();
+std::set<std::string, std::less<>> Planner::pending_scopes(uint32_t unit) const {
+  const MetaArguments& meta = *desired_.resources()[unit].meta;
+  std::set<uint32_t> awaited;
+  for (std::vector<uint32_t> waiting = meta.deep_needs; !waiting.empty();) {
+    const uint32_t need = waiting.back();
     waiting.pop_back();
-    if (!seen.insert(need).second) continue;
-    if (units_[need].relay) waiting.insert(waiting.end(), units_[need].needs.begin(), units_[need].needs.end());
-    for (uint32_t index : changes_of_[need]) {
+    if (awaited.insert(need).second)
+      waiting.insert(waiting.end(), units_[need].needs.begin(), units_[need].needs.end());
+  }
+  awaited.insert(meta.explicit_needs.begin(), meta.explicit_needs.end());
+  std::set<std::string, std::less<>> scopes;
+  for (const uint32_t need : awaited) {
+    if (units_[need].is_data) continue;  // reading changes nothing
+    // Their deletion is planned last.
+    for (const uint32_t orphan : *units_[need].orphans) {
+      if (!active_[orphan] || options_.mode != Mode::kNormal) continue;
+      for (const StoredResource* stored : units_[orphan].in_state) {
+        if (std::ranges::any_of(stored->second.instances, [](const auto& each) { return !each.second.empty(); }))
+          scopes.insert(shared_scope(stored->first.module, units_[unit]));
+      }
+    }
+    for (const uint32_t index : changes_of_[need]) {
       const ResourceChange& change = plan_.changes[index];
-      if (change.action != Action::kNoOp) modules.insert(plan_.resource_of(change).address.module);
+      if (change.action == Action::kNoOp) continue;
+      scopes.insert(shared_scope(plan_.resource_of(change).address.module, units_[unit]));
+      if (scopes.contains("")) return scopes;
     }
   }
-  return modules;
+  return scopes;
+}
+
+void Planner::find_provider_inputs() {
+  std::set<std::string_view> in_use;
+  for (const auto& [unit, stored] : units_.stored()) {
+    if (active_[unit] && !units_[unit].is_data)
+      in_use.insert(units_[unit].in_config ? provider_of(unit) : stored->second.provider);
+  }
+  std::vector<uint32_t> waiting;
+  for (const DesiredProvider& provider : desired_.providers()) {
+    if (in_use.contains(provider.address)) waiting.insert(waiting.end(), provider.needs.begin(), provider.needs.end());
+  }
+  while (!waiting.empty()) {
+    const uint32_t unit = waiting.back();
+    waiting.pop_back();
+    if (provider_inputs_.insert(unit).second)
+      waiting.insert(waiting.end(), units_[unit].needs.begin(), units_[unit].needs.end());
+  }
+}
+
+// An instance keeps its stored result if its block can't be evaluated, as after a destroy that stopped half way.
+Task<void> Planner::read_again(uint32_t unit) {
+  const DesiredResource& desired = desired_.resources()[unit];
+  const schema::TypeSchema* type =
+      run_.providers_.type_schema(desired_.providers()[desired.provider].source, desired.mode, desired.type);
+  if (!type) co_return;
+  const Checked<Expansion> expansion = desired_.expand(unit);
+  for (const DesiredInstance& instance : expansion.value.instances) {
+    const Checked<Value> config = desired_.evaluate(unit, instance);
+    if (config.diagnostics.has_errors() || !config.value.is_wholly_known()) continue;
+    Diagnostics reported;
+    Task<schema::Provider*> getting = run_.providers_.get(provider_of(unit), reported);
+    schema::Provider* provider = co_await getting;
+    say(std::move(reported), "", desired.range);
+    if (!provider || !run_.providers_.configured(provider_of(unit))) co_return;
+    const ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
+    Task<void> reading =
+        read_instance(unit, planned_resource(unit, address, provider_of(unit)), instance, false, provider, *type);
+    co_await reading;
+  }
+}
+
+void Planner::drop_destroyed_data() {
+  for (const auto& [unit, stored] : units_.stored()) {
+    if (!units_[unit].is_data || provider_inputs_.contains(unit)) continue;
+    for (auto& [key, instance] : stored->second.instances) {
+      if (wanted(unit, stored->first.instance_text(key))) instance = {};
+    }
+  }
 }
 
 void Planner::drop_stored(uint32_t unit) {
@@ -68,7 +130,7 @@ Task<void> Planner::plan_data(uint32_t unit, const Expansion& expansion, schema:
                               const schema::TypeSchema* type) {
   const DesiredResource& desired = desired_.resources()[unit];
   drop_stored(unit);
-  const std::set<std::string> changing = pending_modules(unit);
+  const std::set<std::string, std::less<>> pending = pending_scopes(unit);
   TaskGroup group(loop_);
   for (const DesiredInstance& instance : expansion.instances) {
     ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
@@ -76,12 +138,8 @@ Task<void> Planner::plan_data(uint32_t unit, const Expansion& expansion, schema:
       keep_stored(unit, Place{address, instance.key, ""}, provider, *type);
       continue;
     }
-    const bool pending =
-        changing.contains(address.module) || std::ranges::any_of(changing, [&](const std::string& module) {
-          return !in_sibling_instances(module, address.module);
-        });
     uint32_t resource = planned_resource(unit, address, provider_of(unit));
-    group.add(read_instance(unit, resource, instance, pending, provider, *type));
+    group.add(read_instance(unit, resource, instance, is_in_one_of(pending, address.module), provider, *type));
   }
   Task<void> joined = group.join();
   co_await joined;
@@ -92,7 +150,8 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   const DesiredResource& desired = desired_.resources()[unit];
   const ResourceAddress address = plan_.resources[resource].address;
   std::string name = address.instance_text(instance.key);
-  Checked<Value> evaluated{{}, desired_.check_request(unit, instance)};
+  const bool checks = options_.mode != Mode::kDestroy;
+  Checked<Value> evaluated{{}, checks ? desired_.check_request(unit, instance) : Diagnostics()};
   if (!evaluated.diagnostics.has_errors()) evaluated = desired_.evaluate(unit, instance);
   std::vector<lang::PathMarks> marks;
   Value config = lang::unmark_deep(evaluated.value, marks);
@@ -115,6 +174,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
     change.after = schema::mark_sensitive(type.block, lang::mark_paths(planned, marks));
     change.config = config;
     values_.set(unit, type, address.module, instance.key, change.after);
+    if (options_.mode != Mode::kNormal) return;  // only that apply has steps for data sources
     changes_of_[unit].push_back(static_cast<uint32_t>(plan_.changes.size()));
     plan_.changes.push_back(std::move(change));
   };
@@ -147,7 +207,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
     observer_->read_completed(name, lang::text_of(response.state, "id"), loop_.clock().monotonic() - start);
   values_.set(unit, type, address.module, instance.key,
               schema::mark_sensitive(type.block, lang::mark_paths(response.state, marks)));
-  say(desired_.check_result(unit, instance, response.state), name, desired.range);
+  if (checks) say(desired_.check_result(unit, instance, response.state), name, desired.range);
   // A sibling stack's planned outputs can be unknown: then there is nothing to store yet.
   if (desired.in_check || !response.state.is_wholly_known()) {
     read_later(desired.in_check ? ActionReason::kReadBecauseCheckNested : ActionReason::kReadBecauseConfigUnknown,

@@ -40,6 +40,7 @@ Task<void> Planner::plan_managed(uint32_t unit, const Expansion& expansion, sche
   const DesiredResource& desired = desired_.resources()[unit];
   if (expansion.instances.size() > plan_.changes.capacity())
     plan_.changes.reserve(plan_.changes.capacity() + expansion.instances.size());
+  check_import_targets(unit, expansion);
   std::vector<const state::Instance*> kept;
   ResourceAddress address{"", desired.mode, desired.type, desired.name};
   for (const DesiredInstance& instance : expansion.instances) {
@@ -51,6 +52,29 @@ Task<void> Planner::plan_managed(uint32_t unit, const Expansion& expansion, sche
   }
   warn_of_incomplete_replaces(unit, expansion);
   plan_orphans(unit, std::move(kept));
+}
+
+void Planner::check_import_targets(uint32_t unit, const Expansion& expansion) {
+  const DesiredResource& desired = desired_.resources()[unit];
+  Checked<std::vector<ImportTarget>> targets = desired_.import_targets(unit);
+  say(std::move(targets.diagnostics), "", desired.range);
+  if (targets.value.empty()) return;
+  std::set<std::string> known;
+  for (const DesiredInstance& instance : expansion.instances) {
+    const ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
+    known.insert(address.instance_text(instance.key));
+  }
+  for (const StoredResource* stored : units_[unit].in_state) {
+    for (const auto& [key, instance] : stored->second.instances) known.insert(stored->first.instance_text(key));
+  }
+  for (const ImportTarget& target : targets.value) {
+    if (known.contains(target.address)) continue;
+    diagnostics_.error("Configuration for import target does not exist",
+                       fmt::format("The import block names {}, but the configuration has no such instance. Check the "
+                                   "keys in the address against count and for_each.",
+                                   target.address),
+                       target.range);
+  }
 }
 
 void Planner::warn_of_incomplete_replaces(uint32_t unit, const Expansion& expansion) {
@@ -79,22 +103,28 @@ void Planner::warn_of_incomplete_replaces(uint32_t unit, const Expansion& expans
   }
 }
 
+const Planner::TriggerIndex& Planner::trigger_index(uint32_t unit) {
+  const auto [place, is_new] = trigger_indexes_.try_emplace(unit);
+  for (size_t i = 0; is_new && i < changes_of_[unit].size(); ++i) {
+    const ResourceChange& change = plan_.changes[changes_of_[unit][i]];
+    place->second.try_emplace({plan_.resource_of(change).address.module, change.key}, changes_of_[unit][i]);
+  }
+  return place->second;
+}
+
 bool Planner::triggered(uint32_t unit, const std::string& module, const InstanceKey& key) {
   const DesiredResource& desired = desired_.resources()[unit];
   for (const MetaArguments::Trigger& trigger : desired.meta->replace_triggered_by) {
     const InstanceKey& meant = trigger.own_key ? key : trigger.key;
     bool found = false;
-    for (uint32_t index : changes_of_[trigger.resource]) {
-      const ResourceChange& change = plan_.changes[index];
-      if (plan_.resources[change.resource].address.module != module) continue;
-      if (trigger.has_key && change.key != meant) continue;
+    const TriggerIndex& index = trigger_index(trigger.resource);
+    for (auto each = index.lower_bound({module, trigger.has_key ? meant : InstanceKey()});
+         each != index.end() && each->first.first == module && (!trigger.has_key || each->first.second == meant);
+         ++each) {
+      const ResourceChange& change = plan_.changes[each->second];
       found = true;
-      if (change.action == Action::kNoOp) continue;
-      if (trigger.path.empty()) {
-        if (change.action == Action::kUpdate || is_replace(change.action)) return true;
-        continue;
-      }
-      if (!change.before.has_content()) continue;
+      if (change.action != Action::kUpdate && !is_replace(change.action)) continue;
+      if (trigger.path.empty()) return true;
       std::optional<Value> before = lang::value_at(change.before, trigger.path);
       std::optional<Value> after = lang::value_at(change.after, trigger.path);
       if (before.has_value() != after.has_value() || (before && !before->identical(*after))) return true;
@@ -157,12 +187,12 @@ Task<bool> Planner::import_prior(Draft& draft, Value id) {
 
 // Why another object is wanted, whatever the provider says. Triggers are said of a new object, too, as Terraform does.
 ActionReason Planner::forced_replacement(const Draft& draft) {
-  const bool is_triggered = triggered(draft.unit, draft.address.module, draft.instance.key);
+  if (triggered(draft.unit, draft.address.module, draft.instance.key)) return ActionReason::kReplaceByTriggers;
   const std::vector<std::string>& asked = options_.replaces;
   if (draft.before && draft.before->object->tainted) return ActionReason::kReplaceBecauseTainted;
   if (draft.before && std::find(asked.begin(), asked.end(), draft.name) != asked.end())
     return ActionReason::kReplaceByRequest;
-  return is_triggered ? ActionReason::kReplaceByTriggers : ActionReason::kNone;
+  return ActionReason::kNone;
 }
 
 // What the provider makes of the object that exists, and whether that takes another one.
@@ -258,7 +288,8 @@ Task<void> Planner::plan_instance(Draft& draft) {
   find_prior(draft);
   // An object that could not be read has its error already. Nobody may think that it would be made again.
   bool ok = draft.before || !draft.stored || !draft.stored->current;
-  if (ok && !draft.before && wanted(unit, draft.name)) {
+  // An object that was imported and has been deleted since is created.
+  if (ok && !draft.stored && wanted(unit, draft.name)) {
     Checked<Value> id = desired_.import_id(unit, instance);
     ok = passes(draft, std::move(id.diagnostics));
     if (ok && !id.value.is_null()) ok = co_await import_prior(draft, id.value);

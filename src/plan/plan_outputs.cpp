@@ -1,6 +1,8 @@
 // Plans the outputs of the root module.
 #include "plan/planner.h"
 
+#include <algorithm>
+
 #include "state/value_json.h"
 
 namespace terrace::plan {
@@ -12,6 +14,17 @@ using state::InstanceKey;
 using state::Object;
 using state::ObjectPtr;
 using state::ResourceAddress;
+
+bool Planner::leaves_out_orphans(uint32_t unit) const {
+  for (const uint32_t orphan : *units_[unit].orphans) {
+    for (const StoredResource* stored : units_[orphan].in_state) {
+      for (const auto& [key, instance] : stored->second.instances) {
+        if (!wanted(orphan, stored->first.instance_text(key))) return true;
+      }
+    }
+  }
+  return false;
+}
 
 void Planner::plan_outputs() {
   std::map<std::string, OutputChange>& outputs = plan_.outputs;
@@ -29,16 +42,24 @@ void Planner::plan_outputs() {
     outputs[name] = std::move(change);
   }
   if (options_.mode == Mode::kDestroy) return;
+  // By unit, seen through relays.
+  std::vector<bool> is_planned(units_.size()), has_resources(units_.size());
+  const auto are_planned = [&](const std::vector<uint32_t>& needs) {
+    return std::ranges::all_of(needs, [&](uint32_t need) { return is_planned[need]; });
+  };
+  const auto have_resources = [&](const std::vector<uint32_t>& needs) {
+    return std::ranges::any_of(needs, [&](uint32_t need) { return has_resources[need]; });
+  };
+  for (const uint32_t index : units_.order()) {
+    const Unit& unit = units_[index];
+    const bool is_selected = unit.relay ? are_planned(unit.needs) && !leaves_out_orphans(index) : active_[index];
+    is_planned[index] = is_selected && !failed_[index] && !with_excludes_.contains(index);
+    has_resources[index] = !unit.relay || have_resources(unit.needs) || !unit.orphans->empty();
+  }
   const std::vector<DesiredOutput>& desired = desired_.outputs();
   for (uint32_t i = 0; i < desired.size(); ++i) {
     // With targets, only what they alone decide.
-    bool needed = options_.targets.empty() || !desired[i].needs.empty();
-    bool broken = false;
-    for (uint32_t need : desired[i].needs) {
-      needed = needed && active_[need];
-      broken = broken || failed_[need];
-    }
-    if (!needed || broken) continue;
+    if (!are_planned(desired[i].needs) || (!options_.targets.empty() && !have_resources(desired[i].needs))) continue;
     Checked<Value> value = desired_.evaluate_output(i);
     bool wrong = value.diagnostics.has_errors();
     if (options_.keeps_unfinished_outputs && (wrong || !value.value.is_wholly_known())) {

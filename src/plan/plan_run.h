@@ -35,6 +35,8 @@ struct PlanOptions {
   std::vector<std::string> replaces;  // addresses of instances
   // With Mode::kRefreshOnly: an output that needs objects which do not exist yet keeps its value, and is no error.
   bool keeps_unfinished_outputs = false;
+  // Other stacks may use the objects. No create or update then waits for a deletion unless it has to.
+  bool has_outside_users = false;
   std::map<std::string, Variable> variables;
 };
 

@@ -10,25 +10,13 @@ bool target_matches(std::string_view target, std::string_view address) {
   return address.size() == target.size() || address[target.size()] == '.' || address[target.size()] == '[';
 }
 
-bool in_sibling_instances(std::string_view module, std::string_view other) {
-  if (module.empty() || other.empty() || module == other) return false;
-  const std::vector<state::ModuleStep> left = state::module_steps(module), right = state::module_steps(other);
-  const auto [one, another] = std::ranges::mismatch(left, right);
-  return one != left.end() && another != right.end() && one->name == another->name;
+bool is_in_one_of(const std::set<std::string, std::less<>>& scopes, std::string_view address) {
+  for (size_t end = 0; end != std::string_view::npos; end = address.find_first_of(".[", end + 1)) {
+    if (scopes.contains(address.substr(0, end))) return true;
+  }
+  return scopes.contains(address);
 }
 
-namespace {
-
-bool matches_one_of(const auto& targets, std::string_view address) {
-  return std::ranges::any_of(targets, [&](const std::string& target) { return target_matches(target, address); });
-}
-
-bool is_in_scope(const Scopes& scopes, uint32_t unit, std::string_view address) {
-  const auto found = scopes.find(unit);
-  return found != scopes.end() && (found->second.contains("") || matches_one_of(found->second, address));
-}
-
-// Returns the prefix of a module instance's address that also contains the unit.
 std::string shared_scope(const std::string& module, const Unit& unit) {
   std::vector<state::ModuleStep> shared;
   std::string path;
@@ -40,25 +28,99 @@ std::string shared_scope(const std::string& module, const Unit& unit) {
   return state::module_text(shared);
 }
 
+namespace {
+
+bool matches_one_of(const auto& targets, std::string_view address) {
+  return std::ranges::any_of(targets, [&](const std::string& target) { return target_matches(target, address); });
+}
+
+bool is_in_scope(const Scopes& scopes, uint32_t unit, std::string_view address) {
+  const auto found = scopes.find(unit);
+  return found != scopes.end() && is_in_one_of(found->second, address);
+}
+
 // A unit in a module instance.
 using ScopedUnit = std::pair<uint32_t, std::string>;
 
-// Returns the units reachable from `waiting` over the links that `next` returns. A link stays inside the instances of
-// the modules that contain both of its ends.
-Scopes follow_links(const Units& units, std::vector<ScopedUnit> waiting, const auto& next) {
+// Returns the resources of the configuration that depend on `waiting`. A reference stays inside the instances of the
+// modules that contain both of its ends.
+Scopes configured_users(const Units& units, std::vector<ScopedUnit> waiting) {
   Scopes reached;
   while (!waiting.empty()) {
     const auto [unit, module] = std::move(waiting.back());
     waiting.pop_back();
-    for (const uint32_t other : next(units[unit])) {
-      std::string scope = units[other].relay ? module : shared_scope(module, units[other]);
-      if (reached[other].insert(scope).second) waiting.emplace_back(other, std::move(scope));
+    for (const uint32_t user : units[unit].dependents) {
+      if (!units[unit].in_config || !units[user].in_config) continue;
+      std::string scope = units[user].relay ? module : shared_scope(module, units[user]);
+      if (reached[user].insert(scope).second) waiting.emplace_back(user, std::move(scope));
     }
   }
   return reached;
 }
 
+// An instance in the state. One depends on another if one of its `needs` is among the other's `places`.
+struct StoredInstance {
+  uint32_t unit;
+  std::string address;
+  std::vector<ScopedUnit> places;  // its unit, in each module instance around it
+  std::vector<ScopedUnit> needs;   // when it was last applied
+};
+using Ends = std::vector<ScopedUnit> StoredInstance::*;
+
+void add_needs(const Units& units, const state::ObjectPtr& object, StoredInstance& instance) {
+  if (!object || !object->dependencies) return;
+  for (const std::string* address : *object->dependencies) {
+    if (const std::optional<uint32_t> need = units.find(*address))
+      instance.needs.emplace_back(*need, shared_scope(instance.places[0].second, units[*need]));
+  }
+}
+
+std::vector<StoredInstance> stored_instances(const Units& units) {
+  std::vector<StoredInstance> all;
+  for (const auto& [unit, stored] : units.stored()) {
+    std::vector<ScopedUnit> places = {{unit, stored->first.module}};
+    for (std::vector<state::ModuleStep> steps = state::module_steps(stored->first.module); !steps.empty();) {
+      steps.pop_back();
+      places.emplace_back(unit, state::module_text(steps));
+    }
+    for (const auto& [key, instance] : stored->second.instances) {
+      all.push_back({unit, stored->first.instance_text(key), places, {}});
+      add_needs(units, instance.current, all.back());
+      for (const auto& [deposed, object] : instance.deposed) add_needs(units, object, all.back());
+    }
+  }
+  return all;
+}
+
+// Adds to `reached` the instances that `is_first` selects, and those whose `to` meets the `from` of a reached one.
+// Only units that `may_follow` allows are added.
+void follow_state(const Units& units, Ends from, Ends to, const auto& is_first, const auto& may_follow,
+                  Scopes& reached) {
+  const std::vector<StoredInstance> all = stored_instances(units);
+  std::map<ScopedUnit, std::vector<const StoredInstance*>> next;
+  std::vector<const StoredInstance*> waiting;
+  for (const StoredInstance& instance : all) {
+    if (is_first(instance)) {
+      waiting.push_back(&instance);
+    } else if (may_follow(instance.unit)) {
+      for (const ScopedUnit& end : instance.*to) next[end].push_back(&instance);
+    }
+  }
+  while (!waiting.empty()) {
+    const StoredInstance& instance = *waiting.back();
+    waiting.pop_back();
+    if (!reached[instance.unit].insert(instance.address).second) continue;
+    for (const ScopedUnit& end : instance.*from) {
+      if (auto found = next.extract(end)) waiting.insert(waiting.end(), found.mapped().begin(), found.mapped().end());
+    }
+  }
+}
+
 }  // namespace
+
+bool Planner::is_destroyed(uint32_t unit) const {
+  return options_.mode == Mode::kDestroy || !units_[unit].in_config;
+}
 
 bool Planner::wanted(uint32_t unit, const std::string& instance_address) const {
   if (!active_[unit] || is_excluded(instance_address) || is_in_scope(with_excludes_, unit, instance_address))
@@ -67,36 +129,27 @@ bool Planner::wanted(uint32_t unit, const std::string& instance_address) const {
          is_in_scope(with_targets_, unit, instance_address);
 }
 
-// A target includes its dependencies or, if it is destroyed, its dependents.
+// A target includes its dependencies in the configuration or, if it is destroyed, its dependents in the state.
 void Planner::choose_targets() {
   active_.assign(units_.size(), options_.targets.empty());
   if (options_.targets.empty()) return;
-  const bool destroys = options_.mode == Mode::kDestroy;
   std::vector<std::string> plain;
   for (const std::string& target : options_.targets) plain.push_back(Units::without_keys(target));
   std::vector<uint32_t> kept;
-  std::vector<ScopedUnit> destroyed;
   for (uint32_t unit = 0; unit < units_.size(); ++unit) {
-    if (!matches_one_of(plain, units_[unit].config_address)) continue;
+    if (units_[unit].relay || !matches_one_of(plain, units_[unit].config_address)) continue;
     active_[unit] = true;
-    if (!destroys && units_[unit].in_config) {
-      kept.push_back(unit);
-      continue;
-    }
-    for (const StoredResource* stored : units_[unit].in_state) {
-      for (const auto& [key, instance] : stored->second.instances) {
-        if (matches_one_of(options_.targets, stored->first.instance_text(key)))
-          destroyed.emplace_back(unit, stored->first.module);
-      }
-    }
+    if (!is_destroyed(unit)) kept.push_back(unit);
   }
-  with_targets_ = follow_links(units_, std::move(destroyed), [&](const Unit& unit) {
-    std::vector<uint32_t> dependents = unit.dependents;
-    if (!destroys) std::erase_if(dependents, [this](uint32_t other) { return units_[other].in_config; });
-    return dependents;
-  });
-  for (const auto& [unit, scopes] : with_targets_) active_[unit] = true;
   choose_needs(std::move(kept));
+  follow_state(
+      units_, &StoredInstance::places, &StoredInstance::needs,
+      [this](const StoredInstance& each) {
+        return is_destroyed(each.unit) &&
+               (matches_one_of(options_.targets, each.address) || with_targets_.contains(each.unit));
+      },
+      [this](uint32_t unit) { return is_destroyed(unit); }, with_targets_);
+  for (const auto& [unit, scopes] : with_targets_) active_[unit] = true;
 }
 
 // As in Terraform, a dependency is included with all its instances, unless a target names some of them.
@@ -104,6 +157,7 @@ void Planner::choose_needs(std::vector<uint32_t> targeted) {
   while (!targeted.empty()) {
     const uint32_t unit = targeted.back();
     targeted.pop_back();
+    for (const uint32_t orphan : *units_[unit].orphans) with_targets_[orphan].insert("");
     for (const uint32_t need : units_[unit].needs) {
       if (active_[need]) continue;
       active_[need] = true;
@@ -134,15 +188,17 @@ void Planner::choose_excludes() {
           "Nothing to exclude",
           "-exclude=" + exclude + " matches no resource in the configuration or the state. Check the address.");
   }
-  const bool destroys = options_.mode == Mode::kDestroy;
-  with_excludes_ = follow_links(units_, std::move(excluded), [&](const Unit& unit) {
-    std::vector<uint32_t> left_out;
-    if (!destroys && unit.in_config) left_out = unit.dependents;
-    for (const uint32_t need : *unit.destroy_needs) {
-      if (destroys || !units_[need].in_config) left_out.push_back(need);
-    }
-    return left_out;
-  });
+  if (excluded.empty()) return;
+  if (options_.mode != Mode::kDestroy) with_excludes_ = configured_users(units_, excluded);
+  for (const auto& [unit, scope] : excluded) with_excludes_.try_emplace(unit);
+  Scopes kept;
+  follow_state(
+      units_, &StoredInstance::needs, &StoredInstance::places,
+      [this](const StoredInstance& each) {
+        return is_excluded(each.address) || is_in_scope(with_excludes_, each.unit, each.address);
+      },
+      [this](uint32_t unit) { return is_destroyed(unit); }, kept);
+  for (auto& [unit, addresses] : kept) with_excludes_[unit].merge(addresses);
   for (const auto& [unit, scopes] : with_excludes_) {
     if (scopes.contains("")) active_[unit] = false;
   }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "plan/configured.h"
 #include "plan/edges.h"
@@ -19,21 +20,6 @@ using state::InstanceKey;
 using state::Object;
 using state::ObjectPtr;
 using state::ResourceAddress;
-
-namespace {
-
-// How many modules are around a resource of the configuration: 2 for module.a.module.b.aws_vpc.main.
-size_t module_depth(std::string_view config_address) {
-  size_t depth = 0;
-  while (config_address.starts_with("module.")) {
-    config_address.remove_prefix(7);
-    config_address.remove_prefix(std::min(config_address.find('.') + 1, config_address.size()));
-    ++depth;
-  }
-  return depth;
-}
-
-}  // namespace
 
 void Planner::say(Diagnostics diagnostics, const std::string& address, SourceRange range) {
   for (Diagnostic& diagnostic : diagnostics.items()) {
@@ -56,6 +42,14 @@ uint32_t Planner::planned_resource(uint32_t unit, const ResourceAddress& address
   made.unit = unit;
   plan_.resources.push_back(std::move(made));
   return *index;
+}
+
+// What a create-before-destroy resource needs must be replaced in the same order, or the orders would contradict.
+void Planner::spread_create_before_destroy() {
+  for (const uint32_t unit : std::views::reverse(units_.order())) {
+    if (!units_[unit].create_before_destroy || !active_[unit]) continue;
+    for (const uint32_t need : units_[unit].needs) units_.at(need).create_before_destroy = true;
+  }
 }
 
 // ---- the walk ----
@@ -110,6 +104,7 @@ Task<void> Planner::walk() {
     if (!units_[unit].is_data || options_.mode == Mode::kDestroy) continue;
     drop_stored(unit);
   }
+  if (options_.mode == Mode::kDestroy && plan_.is_partial()) drop_destroyed_data();
 }
 
 Task<void> Planner::read_unit(uint32_t unit, std::vector<uint32_t>& done, std::unique_ptr<Event>& news,
@@ -156,7 +151,7 @@ void Planner::check_stored(uint32_t unit) {
 Task<void> Planner::open_unit(uint32_t unit, bool follows_failure) {
   failed_[unit] = follows_failure;
   // A destroy needs them for providers alone, whatever its targets are.
-  if (follows_failure || (options_.mode != Mode::kDestroy && (!active_[unit] || !pending_modules(unit).empty())))
+  if (follows_failure || (options_.mode != Mode::kDestroy && (!active_[unit] || !pending_scopes(unit).empty())))
     co_return;
   Task<Diagnostics> opening = run_.ephemerals_.open(unit, values_);
   Diagnostics said = co_await opening;
@@ -181,16 +176,16 @@ Task<void> Planner::plan_unit(uint32_t unit) {
     Task<void> refreshing = refresh_of_provider(provider_of(unit));
     co_await refreshing;
   }
-  if (!active_[unit]) {
+  if (options_.mode == Mode::kDestroy) {
     values_from_state(unit);
-    co_return;
+    if (managed) plan_orphans(unit, {});
+    if (managed || !options_.refresh || !provider_inputs_.contains(unit)) co_return;
+    Task<void> reading = read_again(unit);
+    co_return co_await reading;
   }
-  if (options_.mode == Mode::kDestroy || (options_.mode == Mode::kRefreshOnly && managed)) {
+  if (!active_[unit] || (options_.mode == Mode::kRefreshOnly && managed)) {
     values_from_state(unit);
-    if (options_.mode == Mode::kRefreshOnly)
-      check_stored(unit);
-    else if (managed)
-      plan_orphans(unit, {});
+    if (active_[unit]) check_stored(unit);
     co_return;
   }
   // From values that a failure left unknown, a plan would replace what is in order.
@@ -243,7 +238,7 @@ void Planner::sort_changes() {
   // Those of outer modules come first.
   std::vector<std::pair<size_t, const ResourceAddress*>> places;
   for (const PlannedResource& resource : plan_.resources)
-    places.emplace_back(module_depth(units_[resource.unit].config_address), &resource.address);
+    places.emplace_back(std::ranges::count(units_[resource.unit].module_path, '.'), &resource.address);
   const auto is_before = [this, &places](uint32_t a, uint32_t b) {
     const ResourceChange& left = plan_.changes[a];
     const ResourceChange& right = plan_.changes[b];
@@ -309,6 +304,9 @@ Task<Diagnostics> Planner::make() {
   plan_.changes.reserve(units_.size());
   choose_targets();
   choose_excludes();
+  spread_create_before_destroy();
+  if (options_.mode == Mode::kDestroy) find_provider_inputs();
+  adopt_configured_providers();
   for (const auto& [address, origin] : moved_.other_types) {
     if (!active_[units_.of(state::parse_instance_address(address)->resource)])
       diagnostics_.error(
@@ -320,22 +318,13 @@ Task<Diagnostics> Planner::make() {
   co_await refreshing;
   Task<void> walking = walk();
   co_await walking;
-  for (auto resource = plan_.prior_state.resources.begin(); resource != plan_.prior_state.resources.end();) {
-    for (auto instance = resource->second.instances.begin(); instance != resource->second.instances.end();) {
-      if (instance->second.empty())
-        instance = resource->second.instances.erase(instance);
-      else
-        ++instance;
-    }
-    if (resource->second.instances.empty())
-      resource = plan_.prior_state.resources.erase(resource);
-    else
-      ++resource;
-  }
   diagnostics_.append(check_moves(desired_, plan_));
   warn_of_blocked_moves();
   if (options_.mode == Mode::kRefreshOnly) show_moves_as_drift();
   plan_outputs();
+  for (auto& [address, resource] : plan_.prior_state.resources)
+    std::erase_if(resource.instances, [](const auto& each) { return each.second.empty(); });
+  std::erase_if(plan_.prior_state.resources, [](const auto& each) { return each.second.instances.empty(); });
   bool whole = options_.mode != Mode::kDestroy && !plan_.is_partial();
   if (whole && !diagnostics_.has_errors()) diagnostics_.append(desired_.check_modules());
   plan_.checks = desired_.checks();
@@ -358,7 +347,7 @@ Task<Diagnostics> Planner::make() {
   diagnostics_.append(co_await closing);
   plan_.errored = diagnostics_.has_errors();
   values_.release();  // room for the graph
-  if (!plan_.errored) make_edges(plan_, units_, changes_of_);
+  if (!plan_.errored) make_edges(plan_, units_, changes_of_, options_.has_outside_users);
   co_return std::move(diagnostics_);
 }
 
@@ -384,13 +373,20 @@ Diagnostics PlanRun::restore(Plan plan) {
         "the plan was created.");
     return diagnostics;
   }
-  for (const PlannedResource& resource : plan.resources) {
-    if (resource.in_config && resource.unit >= desired_.resources().size()) {
+  // Another version of terrace may have numbered the resources in another order.
+  std::unordered_map<std::string_view, uint32_t> units;
+  for (uint32_t unit = 0; unit < desired_.resources().size(); ++unit)
+    units.emplace(desired_.resources()[unit].config_address, unit);
+  for (PlannedResource& resource : plan.resources) {
+    if (!resource.in_config) continue;
+    const auto found = units.find(config_address(resource.address));
+    if (found == units.end()) {
       diagnostics.error("Failed to load plan file",
                         fmt::format("The plan is damaged: its configuration has no {}. Make a new plan.",
                                     config_address(resource.address)));
       return diagnostics;
     }
+    resource.unit = found->second;
   }
   plan_ = std::move(plan);
   has_dependencies_ = true;
@@ -402,7 +398,8 @@ void PlanRun::add_dependencies() {
   state::State none;
   const std::vector<state::Dependencies> lists = dependencies_of(make_units(desired_, none), *plan_.prior_state.pool);
   for (PlannedResource& resource : plan_.resources) {
-    if (resource.in_config) resource.dependencies = lists[resource.unit];
+    if (resource.in_config && resource.address.mode == state::Mode::kManaged)
+      resource.dependencies = lists[resource.unit];
   }
 }
 

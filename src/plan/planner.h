@@ -19,12 +19,15 @@ namespace terrace::plan {
 // Does the target name the instance, its resource, or a module around it?
 bool target_matches(std::string_view target, std::string_view address);
 
-// Are the two module instances in different instances of one module call, as module.a[0] and module.a[1].module.b are?
-// Then nothing in one depends directly on anything in the other.
-bool in_sibling_instances(std::string_view module, std::string_view other);
+// Is the address in one of the scopes? A scope is a module instance, a resource, an instance, or "" for everything.
+bool is_in_one_of(const std::set<std::string, std::less<>>& scopes, std::string_view address);
 
-// By unit, the module instances in which it is selected, each with all instances below it; "" stands for all.
-using Scopes = std::map<uint32_t, std::set<std::string>>;
+// Returns the prefix of a module instance's address that also contains the unit. An object in that module instance
+// can depend on the unit's objects in this scope only, and the other way round.
+std::string shared_scope(const std::string& module, const Unit& unit);
+
+// By unit, the scopes in which it is selected.
+using Scopes = std::map<uint32_t, std::set<std::string, std::less<>>>;
 
 // An object of the state as its type's value, without marks.
 struct Prior {
@@ -58,6 +61,9 @@ class Planner {
   // settle and refresh
   Task<void> recover();
   Task<void> recover_one(state::Intent intent);
+  // An object that is in the configuration belongs to the provider configuration that its block names.
+  void adopt_configured_providers();
+  bool is_read(uint32_t unit) const { return active_[unit] || provider_inputs_.contains(unit); }
   Task<void> refresh_all();
   Task<void> refresh_of_provider(std::string provider);
   // Decodes a stored object and, unless the options say otherwise, reads it. `is_changing`: for -minimal-refresh.
@@ -75,9 +81,12 @@ class Planner {
   // the walk
   // A -replace without the instance key that its resource has names no instance.
   void warn_of_incomplete_replaces(uint32_t unit, const Expansion& expansion);
+  // Whether the plan can do nothing with the unit's objects but destroy them.
+  bool is_destroyed(uint32_t unit) const;
   void choose_targets();
   void choose_needs(std::vector<uint32_t> targeted);
   void choose_excludes();
+  void spread_create_before_destroy();
   bool is_excluded(const std::string& address) const;
   bool wanted(uint32_t unit, const std::string& instance_address) const;
   Task<void> walk();
@@ -89,6 +98,8 @@ class Planner {
   struct Draft;
   Task<void> plan_instance(Draft& draft);
   bool passes(const Draft& draft, Diagnostics diagnostics);
+  // An `import` block for an instance that is neither in the configuration nor in the state is an error.
+  void check_import_targets(uint32_t unit, const Expansion& expansion);
   void find_prior(Draft& draft);
   Task<bool> import_prior(Draft& draft, lang::Value id);
   ActionReason forced_replacement(const Draft& draft);
@@ -103,6 +114,10 @@ class Planner {
                        const schema::TypeSchema* type);
   Task<void> read_instance(uint32_t unit, uint32_t resource, DesiredInstance instance, bool pending,
                            schema::Provider* provider, const schema::TypeSchema& type);
+  // A destroy evaluates only what configures the providers of its objects.
+  void find_provider_inputs();
+  Task<void> read_again(uint32_t unit);
+  void drop_destroyed_data();
   // What data sources said last time leaves the state that the plan starts from.
   void drop_stored(uint32_t unit);
   // Puts back what a data source said in an instance that -target or -exclude leave out.
@@ -114,6 +129,9 @@ class Planner {
   void plan_orphans(uint32_t unit, std::vector<const state::Instance*> kept);
   void plan_delete(uint32_t resource, const state::InstanceKey& key, const std::string& deposed, ActionReason reason);
   ActionReason orphan_reason(uint32_t unit, const std::string& module, const state::InstanceKey& key, bool moved) const;
+  // Plan::changes of a planned unit, by module instance and key.
+  using TriggerIndex = std::map<std::pair<std::string, state::InstanceKey>, uint32_t>;
+  const TriggerIndex& trigger_index(uint32_t unit);
   // Does replace_triggered_by ask for another object? A place in it that there is not is an error.
   bool triggered(uint32_t unit, const std::string& module, const state::InstanceKey& key);
   // Where the instance was before a `moved` block, or empty.
@@ -125,8 +143,9 @@ class Planner {
   // Does `destroy = false` let the unit's objects stay when they leave the state?
   bool forgotten(uint32_t unit) const;
   void check_removals();
-  // The module instances with planned changes of what the unit has to wait for.
-  std::set<std::string> pending_modules(uint32_t unit) const;
+  // The scopes in which a data source waits for the apply, because something that it depends on changes there.
+  std::set<std::string, std::less<>> pending_scopes(uint32_t unit) const;
+  bool leaves_out_orphans(uint32_t unit) const;
   void plan_outputs();
   void sort_changes();
   uint32_t planned_resource(uint32_t unit, const state::ResourceAddress& address, const std::string& provider);
@@ -152,6 +171,7 @@ class Planner {
   std::vector<bool> active_;                       // by unit; all without targets
   Scopes with_targets_;                            // what the targets take with them
   Scopes with_excludes_;                           // what is left out with the excluded
+  std::set<uint32_t> provider_inputs_;             // units, in a destroy
   std::vector<bool> failed_;                       // by unit
   std::vector<std::vector<uint32_t>> changes_of_;  // by unit: Plan::changes
   // Plan::resources: by unit in the root module, by unit and module instance in others.
@@ -159,6 +179,7 @@ class Planner {
   std::map<std::pair<uint32_t, std::string>, std::optional<uint32_t>> module_resources_;
   std::map<std::string, std::vector<std::pair<uint32_t, StoredResource*>>> waiting_refresh_;  // by provider, with units
   std::unordered_map<const state::Object*, Prior> priors_;
+  std::map<uint32_t, TriggerIndex> trigger_indexes_;  // by unit
 };
 
 }  // namespace terrace::plan

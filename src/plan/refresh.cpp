@@ -73,6 +73,8 @@ Task<void> Planner::recover_one(state::Intent intent) {
     request.planned = state::make_unknown(*planned, *unknown);
   else
     request.planned = Value::null(type->implied_type);
+  const std::vector<lang::PathMarks> marks = state::sensitive_marks(intent.sensitive);
+  request.planned = lang::mark_paths(request.planned, marks);
   Task<schema::ReadResponse> recovering = provider->recover_create(request);
   schema::ReadResponse found = co_await recovering;
   bool wrong = found.diagnostics.has_errors();
@@ -87,6 +89,7 @@ Task<void> Planner::recover_one(state::Intent intent) {
   auto object = std::make_shared<Object>();
   object->schema_version = type->version;
   object->attributes = state::encode_value(found.new_state.without_marks_deep(), type->implied_type);
+  object->sensitive_attributes = intent.sensitive;
   object->private_data = found.private_data;
   // Whether the create was finished is not known, so the object is read, compared and mended like any other; its
   // provisioners have not run.
@@ -287,13 +290,21 @@ Task<void> Planner::refresh_of_provider(std::string provider_address) {
   co_await joined;
 }
 
+void Planner::adopt_configured_providers() {
+  for (const auto& [unit, stored] : units_.stored()) {
+    std::string& provider = stored->second.provider;
+    if (!units_[unit].in_config || !is_read(unit) || provider == provider_of(unit)) continue;
+    if (provider_source(provider) == provider_source(provider_of(unit))) provider = provider_of(unit);
+  }
+}
+
 Task<void> Planner::refresh_all() {
   priors_.reserve(units_.stored().size());
   for (const auto& [unit, stored] : units_.stored()) {
     const auto& [address, resource] = *stored;
     // What data sources said is read anew, except where only their stored values are wanted.
     if (address.mode == state::Mode::kData && options_.mode != Mode::kDestroy) continue;
-    if (active_[unit] && !resource.instances.empty()) waiting_refresh_[resource.provider].emplace_back(unit, stored);
+    if (is_read(unit) && !resource.instances.empty()) waiting_refresh_[resource.provider].emplace_back(unit, stored);
   }
   std::vector<std::string> independent;
   for (const auto& [provider, objects] : waiting_refresh_) {

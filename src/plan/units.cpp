@@ -1,7 +1,7 @@
 #include "plan/units.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "plan/plan_run.h"
 
@@ -9,18 +9,18 @@ namespace terrace::plan {
 
 namespace {
 
-using Links = const std::vector<uint32_t>& (*)(const Unit&);
+constexpr uint32_t kDeepest = 100;
 
-// Every unit after its `needs`; `dependents` is the other way round.
-std::vector<uint32_t> topological(const std::vector<Unit>& units, Links needs, Links dependents) {
+// Every unit after its needs.
+std::vector<uint32_t> topological(const std::vector<Unit>& units) {
   std::vector<uint32_t> order;
   std::vector<uint32_t> waiting(units.size());
   for (uint32_t unit = 0; unit < units.size(); ++unit) {
-    waiting[unit] = static_cast<uint32_t>(needs(units[unit]).size());
+    waiting[unit] = static_cast<uint32_t>(units[unit].needs.size());
     if (waiting[unit] == 0) order.push_back(unit);
   }
   for (size_t i = 0; i < order.size(); ++i) {
-    for (uint32_t dependent : dependents(units[order[i]])) {
+    for (uint32_t dependent : units[order[i]].dependents) {
       if (--waiting[dependent] == 0) order.push_back(dependent);
     }
   }
@@ -31,38 +31,26 @@ std::vector<uint32_t> topological(const std::vector<Unit>& units, Links needs, L
   return order;
 }
 
-// Where the state and the configuration agree on what a resource needs, directly or not, the configuration's few direct
-// needs say the same as the state's long list.
-void set_destroy_needs(std::vector<Unit>& units, const std::unordered_map<std::string_view, uint32_t>& by_address,
-                       const std::vector<state::Dependencies>& configured) {
-  for (uint32_t index = 0; index < units.size(); ++index) {
-    Unit& unit = units[index];
-    std::set<uint32_t> former;
-    bool agree = true;
-    const state::Dependencies wanted = unit.in_state.empty() ? nullptr : configured[index];
-    state::Dependencies last = wanted;
-    for (const StoredResource* stored : unit.in_state) {
-      if (!unit.in_config || unit.is_data) break;
-      for (const auto& [key, instance] : stored->second.instances) {
-        if (!instance.current || instance.current->dependencies == last) continue;
-        last = instance.current->dependencies;
-        if (last && wanted && *last == *wanted) continue;
-        agree = false;
-        if (!last) continue;
-        for (const std::string* dependency : *last) {
-          auto need = by_address.find(*dependency);
-          if (need != by_address.end() && need->second != index) former.insert(need->second);
-        }
-      }
-    }
-    bool no_objects = unit.in_config && !unit.is_data && !unit.relay && unit.in_state.empty();
-    if (!agree)
-      unit.destroy_needs.edit().assign(former.begin(), former.end());
-    else if (!no_objects && !unit.needs.empty())
-      unit.destroy_needs.edit() = unit.needs;
+std::string_view module_path_of(std::string_view config_address) {
+  size_t end = 0;
+  while (config_address.substr(end).starts_with("module.")) {
+    const size_t dot = config_address.find('.', end + 7);
+    if (dot == std::string_view::npos) break;
+    end = dot + 1;
   }
-  for (uint32_t unit = 0; unit < units.size(); ++unit) {
-    for (uint32_t need : *units[unit].destroy_needs) units[need].destroy_dependents.edit().push_back(unit);
+  return config_address.substr(0, end);
+}
+
+// Gives each resource that has left the configuration to the innermost module around it that is still there.
+void assign_orphans(const std::vector<DesiredResource>& resources, std::vector<Unit>& units) {
+  std::map<std::string_view, uint32_t> modules;
+  for (uint32_t unit = 0; unit < resources.size(); ++unit) {
+    if (resources[unit].is_module) modules.emplace(units[unit].module_path, unit);
+  }
+  for (auto orphan = static_cast<uint32_t>(resources.size()); orphan < units.size(); ++orphan) {
+    std::string_view path = units[orphan].module_path;
+    while (!path.empty() && !modules.contains(path)) path = module_path_of(path.substr(0, path.size() - 1));
+    if (!path.empty() && !units[orphan].is_data) units[modules.at(path)].orphans.edit().push_back(orphan);
   }
 }
 
@@ -81,6 +69,15 @@ uint32_t Units::of(const state::ResourceAddress& address) const {
   return by_address_.at(config_address(address));
 }
 
+std::optional<uint32_t> Units::find(std::string_view config_address) const {
+  const auto found = by_address_.find(config_address);
+  return found == by_address_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool Units::has_long_chains() const {
+  return std::ranges::any_of(units_, [](const Unit& unit) { return unit.depth > kDeepest; });
+}
+
 // Each unit's needs, direct or not, as sorted ranks; units with the same ones share the list. Along a chain these lists
 // grow with the square of its length. Beyond kDeepest links they end at objects that have their own list in the state.
 std::vector<state::Dependencies> dependencies_of(const Units& units, state::StringPool& pool) {
@@ -92,17 +89,14 @@ std::vector<state::Dependencies> dependencies_of(const Units& units, state::Stri
             [&units](uint32_t a, uint32_t b) { return units[a].config_address < units[b].config_address; });
   std::vector<uint32_t> rank(units.size());
   for (uint32_t i = 0; i < by_text.size(); ++i) rank[by_text[i]] = i;
-  constexpr uint32_t kDeepest = 100;
-  std::vector<uint32_t> depth(units.size());
   using Ranks = std::shared_ptr<const std::vector<uint32_t>>;
   std::vector<Ranks> all(units.size());
   std::vector<const std::string*> names(units.size());  // by rank, of those that are needed
   for (uint32_t unit : units.order()) {
     if (!units[unit].in_config || units[unit].needs.empty()) continue;
     uint32_t first = units[unit].needs[0];
-    for (uint32_t need : units[unit].needs) depth[unit] = std::max(depth[unit], depth[need] + 1);
     const auto goes_through = [&](uint32_t need) {
-      return all[need] && (depth[unit] <= kDeepest || !units[need].is_single);
+      return all[need] && (units[unit].depth <= kDeepest || !units[need].is_single);
     };
     if (units[unit].needs.size() == 1 && units[first].relay) {
       all[unit] = all[first];
@@ -130,9 +124,6 @@ std::vector<state::Dependencies> dependencies_of(const Units& units, state::Stri
       all[unit] = std::make_shared<const std::vector<uint32_t>>(std::move(ranks));
       lists[unit] = std::move(list);
     }
-  }
-  for (uint32_t unit = 0; unit < units.size(); ++unit) {
-    if (units[unit].is_data || units[unit].relay) lists[unit] = nullptr;
   }
   return lists;
 }
@@ -172,11 +163,6 @@ Units make_units(Desired& desired, state::State& state) {
     Unit& unit = units[place->second];
     unit.in_state.push_back(&stored);
     result.stored_.emplace_back(place->second, &stored);
-    if (unit.in_config) continue;
-    // Only the state can tell what an object without a configuration needs.
-    for (const auto& [key, instance] : resource.instances) {
-      if (instance.current && instance.current->create_before_destroy) unit.create_before_destroy = true;
-    }
   }
   for (const auto& [index, stored] : result.stored_) {
     if (units[index].in_config) continue;
@@ -196,22 +182,14 @@ Units make_units(Desired& desired, state::State& state) {
   for (uint32_t unit = 0; unit < units.size(); ++unit) {
     for (uint32_t need : units[unit].needs) units[need].dependents.push_back(unit);
   }
-  result.order_ = topological(
-      units, [](const Unit& unit) -> auto& { return unit.needs; },
-      [](const Unit& unit) -> auto& { return unit.dependents; });
-  // What a create-before-destroy resource needs must be replaced in the same order, or the orders would contradict.
-  for (size_t i = result.order_.size(); i-- > 0;) {
-    const Unit& unit = units[result.order_[i]];
-    if (!unit.create_before_destroy || !unit.in_config) continue;
-    for (uint32_t need : unit.needs) units[need].create_before_destroy = true;
+  result.order_ = topological(units);
+  for (const uint32_t index : result.order_) {
+    Unit& unit = units[index];
+    unit.module_path = module_path_of(unit.config_address);
+    if (!unit.in_config) continue;
+    for (const uint32_t need : unit.needs) unit.depth = std::max(unit.depth, units[need].depth + 1);
   }
-  set_destroy_needs(
-      units, result.by_address_,
-      state.resources.empty() ? std::vector<state::Dependencies>() : dependencies_of(result, *state.pool));
-  result.destroy_order_ = topological(
-      units, [](const Unit& unit) -> auto& { return *unit.destroy_needs; },
-      [](const Unit& unit) -> auto& { return *unit.destroy_dependents; });
-  std::reverse(result.destroy_order_.begin(), result.destroy_order_.end());
+  assign_orphans(resources, units);
   return result;
 }
 

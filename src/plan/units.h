@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -17,19 +18,19 @@ using StoredResource = std::pair<const state::ResourceAddress, state::Resource>;
 
 struct Unit {
   std::string_view config_address;  // Desired or the state's pool has the text
+  std::string_view module_path;     // its start: "module.a.module.b.", or empty
   bool in_config = false;
   bool is_data = false;    // or ephemeral: it is only read
   bool is_single = false;  // managed, and always exactly one object
   bool in_check = false;   // DesiredResource::in_check
   bool relay = false;      // DesiredResource::relay
   bool create_before_destroy = false;
-  uint32_t config_needs = 0;         // how many of the needs the walk waits for
-  std::vector<uint32_t> needs;       // by the configuration; by the state where it is not in the configuration
-  std::vector<uint32_t> dependents;  // the other way round
-  // What its existing objects were made with, which is what the order of destruction follows, and the other way round.
-  RarelySet<std::vector<uint32_t>> destroy_needs;
-  RarelySet<std::vector<uint32_t>> destroy_dependents;
-  std::vector<StoredResource*> in_state;  // by module instance
+  uint32_t config_needs = 0;                 // how many of the needs the walk waits for
+  uint32_t depth = 0;                        // the length of the longest chain of needs
+  std::vector<uint32_t> needs;               // by the configuration; by the state where it is not in the configuration
+  std::vector<uint32_t> dependents;          // the other way round
+  RarelySet<std::vector<uint32_t>> orphans;  // of a module's relay: its resources that only the state has
+  std::vector<StoredResource*> in_state;     // by module instance
 };
 
 class Units {
@@ -39,12 +40,14 @@ class Units {
   uint32_t size() const { return static_cast<uint32_t>(units_.size()); }
   // The unit of a resource in the state that the units were made from.
   uint32_t of(const state::ResourceAddress& address) const;
+  // The unit of an address in the dependencies of a stored object, if there still is one.
+  std::optional<uint32_t> find(std::string_view config_address) const;
   // Those resources in the state's order, each with its unit.
   const std::vector<std::pair<uint32_t, StoredResource*>>& stored() const { return stored_; }
   // Needs before dependents; the configuration's come in its own order.
   const std::vector<uint32_t>& order() const { return order_; }
-  // Existing objects before what they were made with.
-  const std::vector<uint32_t>& destroy_order() const { return destroy_order_; }
+  // Whether dependencies_of() leaves out distant dependencies.
+  bool has_long_chains() const;
   static std::string without_keys(const std::string& address);
 
  private:
@@ -53,7 +56,6 @@ class Units {
   std::unordered_map<std::string_view, uint32_t> by_address_;  // empty where the state is
   std::vector<std::pair<uint32_t, StoredResource*>> stored_;
   std::vector<uint32_t> order_;
-  std::vector<uint32_t> destroy_order_;
 };
 
 Units make_units(Desired& desired, state::State& state);

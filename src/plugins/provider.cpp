@@ -37,6 +37,7 @@ std::string known_by(const schema::Block& block, const Value& planned) {
   for (const schema::Attribute& attribute : block.attributes) {
     const Value& value = planned.attribute(attribute.name);
     if (!is_name(attribute.name) || attribute.sensitive || attribute.write_only || !value.has_content()) continue;
+    if (value.has(lang::Marks::kSensitive)) continue;
     if (value.type().kind() == lang::TypeKind::kString && !value.as_string().empty())
       text += fmt::format("\n  {} = \"{}\"", attribute.name, value.as_string());
   }

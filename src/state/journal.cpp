@@ -92,6 +92,8 @@ Intent read_intent(JsonCursor& cursor) {
       intent.planned = cursor.raw();
     else if (name == "unknown")
       intent.unknown = cursor.raw();
+    else if (name == "sensitive")
+      intent.sensitive = cursor.raw();
     else if (name == "deposes")
       intent.deposes = cursor.boolean();
     else
@@ -171,6 +173,7 @@ Task<Status<FileError>> Journal::intend(Intent intent) {
   body.raw("time", std::to_string(intent.time_s));
   body.raw("planned", intent.planned);
   body.raw("unknown", intent.unknown.empty() ? "[]" : intent.unknown);
+  if (!intent.sensitive.empty()) body.raw("sensitive", intent.sensitive);
   if (intent.deposes) body.raw("deposes", "true");
   Line line;
   line.raw("intent", std::move(body).end());

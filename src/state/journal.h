@@ -19,12 +19,13 @@ namespace terrace::state {
 struct Intent {
   ResourceAddress address;
   InstanceKey key;
-  std::string provider;  // as the state writes it
-  std::string token;     // a UUID, given to the provider
-  int64_t time_s = 0;    // wall clock, seconds since 1970
-  std::string planned;   // the planned object as stored attributes are; null where unknown
-  std::string unknown;   // JSON array of the paths that are unknown
-  bool deposes = false;  // the object then takes the place of one that is deposed: create before destroy
+  std::string provider;   // as the state writes it
+  std::string token;      // a UUID, given to the provider
+  int64_t time_s = 0;     // wall clock, seconds since 1970
+  std::string planned;    // the planned object as stored attributes are; null where unknown
+  std::string unknown;    // JSON array of the paths that are unknown
+  std::string sensitive;  // the same for those that are sensitive; empty means none
+  bool deposes = false;   // the object then takes the place of one that is deposed: create before destroy
 };
 
 // An object at its place after a change; no object where it is gone.

@@ -19,6 +19,10 @@ constexpr int64_t kStateVersion = 4;
 
 // OpenTofu's registry has hashicorp's providers under its own name, and writes that into states.
 std::string known_provider(std::string provider) {
+  if (const size_t start = provider.find("provider[\""); start != std::string::npos) {
+    const std::string source = provider.substr(start, provider.find(']', start) - start);
+    provider.replace(start, source.size(), ascii_lower(source));
+  }
   constexpr std::string_view theirs = "\"registry.opentofu.org/hashicorp/", ours = "\"registry.terraform.io/hashicorp/";
   const size_t place = provider.find(theirs);
   return place == std::string::npos ? provider : provider.replace(place, theirs.size(), ours);
@@ -468,7 +472,15 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
       reader.applied_values();
     else if (key == "terrace_history")
       state.history = cursor.string();
-    else
+    else if (key == "encrypted_data") {
+      result.diagnostics.error(
+          "The state is encrypted",
+          fmt::format("OpenTofu encrypted {}, and terrace can't decrypt it. The state was left as it is. To store it "
+                      "without encryption, run \"tofu apply\" with the method \"unencrypted\", and with the present "
+                      "method as its fallback.",
+                      name));
+      return result;
+    } else
       cursor.skip();
   }
   if (!cursor.failed() && version > kStateVersion) {

@@ -5,9 +5,13 @@
 namespace terrace::state {
 
 std::vector<lang::PathMarks> stored_marks(const Object& object) {
+  return sensitive_marks(object.sensitive_attributes);
+}
+
+std::vector<lang::PathMarks> sensitive_marks(const std::string& stored_paths) {
   std::vector<lang::PathMarks> marks;
-  if (object.sensitive_attributes.empty()) return marks;
-  Result<std::vector<lang::Path>, std::string> paths = decode_paths(object.sensitive_attributes);
+  if (stored_paths.empty()) return marks;
+  Result<std::vector<lang::Path>, std::string> paths = decode_paths(stored_paths);
   if (!paths) return marks;
   for (lang::Path& path : *paths) marks.push_back({std::move(path), lang::Marks::kSensitive});
   return marks;

@@ -356,7 +356,7 @@ class AwsProvider final : public schema::Provider {
 
   Task<schema::ReadResponse> recover_create(schema::RecoverRequest request) override {
     schema::ReadResponse response;
-    Json planned = to_json(request.planned);
+    Json planned = to_json(request.planned.without_marks_deep());
     Context context = make_context(request.type, planned);
     context.planned = planned;
     context.config = planned;

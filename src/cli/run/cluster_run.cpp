@@ -237,6 +237,7 @@ Task<void> ClusterRun::plan_one(std::string name, std::string operation) {
     run.made = true;
     plan::PlanOptions options = flags_.plan_options();
     options.keeps_unfinished_outputs = flags_.refresh_only;
+    options.has_outside_users = true;
     Diagnostics planned = co_await run.operation->plan(std::move(options));
     // What a failed object or stack would have given is unknown; errors that say only this are left out.
     Diagnostics causes = plan::without_unknown_counts(planned);

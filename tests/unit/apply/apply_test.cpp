@@ -114,7 +114,7 @@ TEST(Apply, ReferencesThatTurnRoundAreNoCircle) {
   });
   World::Run run = world.run(turned, true);
   EXPECT_FALSE(run.applied.diagnostics.has_errors());
-  EXPECT_EQ(world.cloud.log, (Steps{"delete c", "create c2", "delete b", "delete a", "create a2"}));
+  EXPECT_EQ(world.cloud.log, (Steps{"delete c", "delete b", "delete a", "create c2", "create a2"}));
 }
 
 TEST(Apply, KeepsAtMostTheParallelismRunning) {

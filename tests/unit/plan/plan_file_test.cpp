@@ -106,6 +106,7 @@ TEST(PlanFile, AsksForProvidersThatAreNotThereYet) {
   providers::Registry later;
   int asked = 0;
   const auto prepare = [&](const std::vector<schema::TypeUse>& uses) {
+    if (uses[0].kind == schema::TypeUse::Kind::kSavedPlan) return Diagnostics();
     ++asked;
     later.add(uses[0].source, [&] { return setup.registry.make(kThingSource); });
     return Diagnostics();

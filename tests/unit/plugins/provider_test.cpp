@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "base/curl_network.h"
+#include "plugins/combined.h"
 #include "plugins/host.h"
 #include "plugins/program.h"
 #include "providers/table_provider.h"
@@ -221,7 +222,7 @@ TEST_F(PluginProviderTest, OtherProgramsAreRejected) {
 TEST_F(PluginProviderTest, ASettingThatTheExternalHalfLacksIsAnError) {
   start();
   providers::Tables none;
-  provider_ = combine(providers::make_table_provider(std::move(none)), make_plugin_provider(program_, *host_));
+  provider_ = combine(providers::make_table_provider(std::move(none)), make_plugin_provider(program_, *host_), {});
   const Value absent = Value::null(provider_->schema().resources.at("example_thing").implied_type);
   for (const Value& role : {Value::string("admin"), Value::null(Type::string())}) {
     (void)loop_.run(provider_->configure(Value::object({{"folder", Value::string(folder_)}, {"role", role}})));
