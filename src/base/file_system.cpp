@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <map>
+#include <mutex>
 #include <utility>
 
 #include <dirent.h>
@@ -36,6 +38,34 @@ int write_all(int fd, std::string_view bytes) {
 // could keep the program waiting for ever.
 bool is_handed_over(const std::string& path) {
   return path == "/dev/stdin" || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
+}
+
+Result<std::string, FileError> read_to_end(const std::string& path) {
+  // O_NONBLOCK: opening a pipe that nobody writes would never end. It means nothing to regular files.
+  Descriptor fd = open_file(path, O_RDONLY | (is_handed_over(path) ? 0 : O_NONBLOCK));
+  if (!fd.valid()) return Failure(file_error("open", path, errno));
+  struct stat status {};
+  if (::fstat(fd.get(), &status) != 0) return Failure(file_error("stat", path, errno));
+  if (S_ISDIR(status.st_mode)) return Failure(file_error("read", path, EISDIR));
+  const bool is_endless = !S_ISREG(status.st_mode);
+  if (is_endless && !S_ISCHR(status.st_mode) && !is_handed_over(path))
+    return Failure(FileError{EINVAL, "read " + path + ": it is not a regular file"});
+  constexpr std::size_t kMostOfStream = std::size_t{256} << 20;
+  std::string content;
+  std::size_t size = 0;
+  content.resize(static_cast<std::size_t>(status.st_size) + 1);
+  while (true) {
+    if (is_endless && size > kMostOfStream)
+      return Failure(FileError{EFBIG, "read " + path + ": it is not a regular file, and does not end"});
+    if (size == content.size()) content.resize(content.size() * 2);
+    ssize_t got = ::read(fd.get(), content.data() + size, content.size() - size);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return Failure(file_error("read", path, errno));
+    if (got == 0) break;
+    size += static_cast<std::size_t>(got);
+  }
+  content.resize(size);
+  return content;
 }
 
 // Makes a rename in `directory` outlive a crash of the machine. Some file systems refuse it; that is no error.
@@ -79,30 +109,16 @@ bool FileError::no_space() const {
 }
 
 Result<std::string, FileError> SystemFileSystem::read(const std::string& path) {
-  // O_NONBLOCK: opening a pipe that nobody writes would never end. It means nothing to regular files.
-  Descriptor fd = open_file(path, O_RDONLY | (is_handed_over(path) ? 0 : O_NONBLOCK));
-  if (!fd.valid()) return Failure(file_error("open", path, errno));
   struct stat status {};
-  if (::fstat(fd.get(), &status) != 0) return Failure(file_error("stat", path, errno));
-  if (S_ISDIR(status.st_mode)) return Failure(file_error("read", path, EISDIR));
-  const bool is_endless = !S_ISREG(status.st_mode);
-  if (is_endless && !S_ISCHR(status.st_mode) && !is_handed_over(path))
-    return Failure(FileError{EINVAL, "read " + path + ": it is not a regular file"});
-  constexpr std::size_t kMostOfStream = std::size_t{256} << 20;
-  std::string content;
-  std::size_t size = 0;
-  content.resize(static_cast<std::size_t>(status.st_size) + 1);
-  while (true) {
-    if (is_endless && size > kMostOfStream)
-      return Failure(FileError{EFBIG, "read " + path + ": it is not a regular file, and does not end"});
-    if (size == content.size()) content.resize(content.size() * 2);
-    ssize_t got = ::read(fd.get(), content.data() + size, content.size() - size);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return Failure(file_error("read", path, errno));
-    if (got == 0) break;
-    size += static_cast<std::size_t>(got);
-  }
-  content.resize(size);
+  if (!is_handed_over(path) || ::stat(path.c_str(), &status) != 0 || S_ISREG(status.st_mode)) return read_to_end(path);
+  // A pipe gives its content to the process only once, and a command may read a file several times.
+  static std::mutex mutex;
+  static std::map<std::pair<dev_t, ino_t>, std::string> drained;
+  const std::scoped_lock lock(mutex);
+  const std::pair identity(status.st_dev, status.st_ino);
+  if (const auto found = drained.find(identity); found != drained.end()) return found->second;
+  Result<std::string, FileError> content = read_to_end(path);
+  if (content) drained.emplace(identity, *content);
   return content;
 }
 
