@@ -10,6 +10,7 @@
 #include "apply/directory_view.h"
 #include "aws/objects.h"
 #include "aws/provider/advice.h"
+#include "backends/s3_state_store.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/shell.h"
@@ -84,9 +85,18 @@ class FolderlessSearch {
           std::ranges::count(found_.value, entry.name, &cluster::FolderlessState::name) > 0)
         continue;
       state::LocalStateStore store(context_.files, context_.loop, context_.random, {}, {path, "", ""});
-      if (std::optional<state::State> state = read(store))
-        add(entry.name, path, fmt::format("mv {} {}", shell_argument(path), shell_argument(path + ".kept")),
-            std::move(*state));
+      state::StateSession session(store, context_.files, context_.loop, context_.random);
+      const Diagnostics opened = context_.loop.run(session.open());
+      if (opened.has_errors()) {
+        warn(path, opened.items().front().detail);
+        continue;
+      }
+      std::vector<std::string> moves;
+      for (const std::string& file : {path, store.journal().name()}) {
+        if (context_.files.exists(file))
+          moves.push_back(fmt::format("mv {} {}", shell_argument(file), shell_argument(file + ".kept")));
+      }
+      add(entry.name, moves, session);
     }
   }
 
@@ -101,23 +111,33 @@ class FolderlessSearch {
     if (!*keys) return warn("s3://" + place.bucket, aws::with_advice(keys->error()));
     // Another bucket than the cluster's own may also hold the states of other projects.
     const bool is_own_bucket = place.bucket == access_.values().bucket(backend.account_id, "states");
-    for (const std::string& key : **keys) {
+    // A stack whose first apply was killed has a journal, but no state.
+    std::set<std::string> state_keys;
+    for (const std::string& key : **keys) state_keys.insert(key.substr(0, key.rfind(".journal/")));
+    const std::string move = cluster::aws_command("s3 mv", place.region, place.profile);
+    for (const std::string& key : state_keys) {
       const std::string name = stack_of_state_path(key);
       const std::string url = fmt::format("s3://{}/{}", place.bucket, key);
       if (key != name + std::string(kStateFileSuffix) || name.starts_with('.') || is_used(url) ||
           access_.stacks().stacks().contains(name))
         continue;
-      const auto object = run_until_signal(context_, aws::read_object(backend, place.bucket, key));
-      if (!object) return;
-      if (!*object && is_own_bucket) warn(url, aws::with_advice(object->error()));
-      if (!*object || !(*object)->has_value()) continue;
-      Checked<state::State> state = state::parse_state((**object)->body, url);
-      if (is_own_bucket && state.diagnostics.has_errors()) warn(url, state.diagnostics.items().front().detail);
-      if (!is_own_bucket && !has_cluster_tag(state.value, access_.values().name)) continue;
-      add(name, url,
-          fmt::format("{} {} {}", cluster::aws_command("s3 mv", place.region, place.profile), shell_argument(url),
-                      shell_argument(url + ".kept")),
-          std::move(state.value));
+      backends::S3Place stored;
+      stored.aws = opened->value;
+      stored.bucket = place.bucket;
+      stored.key = key;
+      backends::S3StateStore store(context_.loop, context_.random, {}, "", std::move(stored));
+      state::StateSession session(store, context_.files, context_.loop, context_.random);
+      const std::optional<Diagnostics> read = run_until_signal(context_, session.open());
+      if (!read) return;
+      if (read->has_errors() && is_own_bucket) warn(url, read->items().front().detail);
+      if (read->has_errors() || (!is_own_bucket && !has_cluster_tag(session.state(), access_.values().name))) continue;
+      std::vector<std::string> moves;
+      if (std::ranges::count(**keys, key) > 0)
+        moves.push_back(fmt::format("{} {} {}", move, shell_argument(url), shell_argument(url + ".kept")));
+      if (session.has_leftovers())
+        moves.push_back(fmt::format("{} --recursive {} {}", move, shell_argument(url + ".journal/"),
+                                    shell_argument(url + ".kept.journal/")));
+      add(name, moves, session);
     }
   }
 
@@ -125,20 +145,13 @@ class FolderlessSearch {
     return std::ranges::any_of(access_.stacks().stacks(), [&](const auto& each) { return each.second.state == state; });
   }
 
-  std::optional<state::State> read(state::StateStore& store) {
-    state::StateSession session(store, context_.files, context_.loop, context_.random);
-    const Diagnostics opened = context_.loop.run(session.open());
-    if (!opened.has_errors()) return session.state();
-    warn(store.name(), opened.items().front().detail);
-    return std::nullopt;
-  }
-
-  void add(const std::string& name, std::string place, std::string keep_command, state::State state) {
-    const std::size_t objects = cluster::ids_of(state).size();
+  // `moves` are the commands that rename the state and its journal.
+  void add(const std::string& name, const std::vector<std::string>& moves, state::StateSession& session) {
+    // A create without an outcome may have succeeded.
+    const std::size_t objects = cluster::ids_of(session.state()).size() + session.open_intents().size();
     if (objects == 0) return;
-    std::vector<std::string> needs = stacks_read_by(state);
-    found_.value.push_back({name, std::move(place), objects, std::move(needs), "terrace down " + shell_argument(name),
-                            std::move(keep_command), std::move(state)});
+    found_.value.push_back({name, session.store().name(), objects, stacks_read_by(session.state()),
+                            "terrace down " + shell_argument(name), joined(moves, " && "), session.state()});
   }
 
   void warn(const std::string& place, const std::string& cause) {

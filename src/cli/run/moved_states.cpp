@@ -63,6 +63,10 @@ std::optional<MovedStates> find_move_into(Context& context, ClusterAccess& acces
   std::vector<std::string> newer;
   for (const std::string& stack : access.stacks().order()) {
     const std::string key = stack + "/terraform.tfstate";
+    // The objects of a killed run are only in its journal.
+    has_objects = has_objects || std::ranges::any_of(keys, [&](const std::string& each) {
+                    return each.starts_with(key + ".journal/");
+                  });
     if (std::ranges::count(keys, key) == 0) continue;
     const std::optional<aws::StoredObject> object =
         answer_or_empty(context, aws::read_object(access.aws(), bucket, key));
