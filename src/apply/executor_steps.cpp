@@ -373,7 +373,7 @@ Task<Executor::Outcomes> Executor::read(const ResourceChange& change) {
   }
   add_diagnostics(std::move(diagnostics), change);
   if (wrong || !state.has_content()) co_return failed;
-  Value value = without_unknowns(state.without_marks_deep(), address);
+  Value value = without_unknowns(lang::unmark_deep(state, marks), address);
   put(change, "", make_object(change, *type, value, marks, ""), "");
   values_.set(resource.unit, *type, resource.address.module, change.key,
               schema::mark_sensitive(type->block, lang::mark_paths(value, marks)));

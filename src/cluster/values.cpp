@@ -85,7 +85,8 @@ Diagnostics unused_values(FileSystem& files, const stacks::StackGraph& stacks,
   };
   Diagnostics diagnostics;
   if (Result<std::string, FileError> text = files.read(kValuesFile)) {
-    auto source = std::make_shared<SourceFile>(SourceFile{kValuesFile, *std::move(text)});
+    // No excerpts: a value without a declaration may be a secret.
+    auto source = std::make_shared<SourceFile>(SourceFile{kValuesFile, *std::move(text), true});
     kept.push_back(source);
     const Checked<hcl::File> parsed = hcl::parse_file(source);
     if (parsed.diagnostics.has_errors()) return diagnostics;

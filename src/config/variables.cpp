@@ -76,6 +76,10 @@ class Collector {
     }
     auto source = std::make_shared<SourceFile>(SourceFile{path, *std::move(text)});
     kept_.push_back(source);
+    // An excerpt shows whole lines, also of a file that does not parse.
+    source->hidden = std::ranges::any_of(module_.variables, [&](const auto& each) {
+      return (each.second.sensitive || each.second.ephemeral) && source->text.find(each.first) != std::string::npos;
+    });
     Checked<hcl::File> parsed = path.ends_with(".json") ? hcl::parse_json_file(source, true) : hcl::parse_file(source);
     bool failed = parsed.diagnostics.has_errors();
     diagnostics_.append(std::move(parsed.diagnostics));
@@ -85,7 +89,9 @@ class Collector {
     diagnostics_.append(std::move(attributes.diagnostics));
     for (const hcl::Attribute& attribute : attributes.value) {
       if (module_.variables.count(attribute.name) == 0) {
-        if (!undeclared_allowed_) undeclared(attribute, path);
+        if (undeclared_allowed_) continue;
+        source->hidden = true;  // the value may be a secret of another configuration
+        undeclared(attribute, path);
         continue;
       }
       if (std::optional<Value> value = lang::constant(*attribute.expression, diagnostics_))

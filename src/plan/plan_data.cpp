@@ -203,6 +203,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
     failed_[unit] = true;
     co_return;
   }
+  response.state = lang::unmark_deep(response.state, marks);
   if (observer_)
     observer_->read_completed(name, lang::text_of(response.state, "id"), loop_.clock().monotonic() - start);
   values_.set(unit, type, address.module, instance.key,
@@ -216,7 +217,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   }
   auto object = std::make_shared<Object>();
   object->schema_version = type.version;
-  object->attributes = state::encode_value(response.state.without_marks_deep(), type.implied_type);
+  object->attributes = state::encode_value(response.state, type.implied_type);
   std::vector<Path> sensitive;
   for (const lang::PathMarks& mark : marks) {
     if (any(mark.marks & lang::Marks::kSensitive)) sensitive.push_back(mark.path);

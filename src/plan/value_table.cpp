@@ -8,6 +8,10 @@ void ValueTable::set(uint32_t resource, const schema::TypeSchema& type, const st
                      const state::InstanceKey& key, Value value) {
   resources_[resource].begun = true;
   value = schema::referenced(type, std::move(value));
+  // Plans and `show` hide another state's sensitive outputs. Expressions get them unmarked, as in Terraform.
+  if (desired_.resources()[resource].type == "terraform_remote_state" && value.has_content() &&
+      value.type().attribute_index("outputs") >= 0)
+    value = value.with_attribute("outputs", value.attribute("outputs").without_marks_deep());
   if (module.empty() && std::holds_alternative<std::monostate>(key)) {
     resources_[resource].only = std::move(value);
     return;

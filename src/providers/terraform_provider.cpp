@@ -251,7 +251,7 @@ class TerraformProvider final : public schema::Provider {
       }
       Result<Value, std::string> value = state::decode_value(output.value, *type);
       if (value.ok())
-        members.emplace_back(name, std::move(*value));
+        members.emplace_back(name, output.sensitive ? value->with_marks(lang::Marks::kSensitive) : std::move(*value));
       else
         diagnostics.error("Unsupported state file format",
                           fmt::format("The output {} of {}: {}.", name, path, value.error()));

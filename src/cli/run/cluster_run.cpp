@@ -19,12 +19,15 @@ namespace terrace::cli {
 
 namespace {
 
-// A state does not store outputs that are null: nobody may build on one that only a plan has.
-lang::Value without_nulls(const lang::Value& outputs) {
+// Returns the planned outputs as a state will have them: without those that are null, and sensitive ones marked.
+lang::Value outputs_to_store(const plan::Plan& plan) {
+  const lang::Value outputs = plan::planned_outputs(plan);
   std::vector<lang::Value::Member> members;
   for (std::size_t i = 0; i < outputs.length(); ++i) {
-    if (!outputs.elements()[i].is_null())
-      members.emplace_back(outputs.type().attributes()[i].name, outputs.elements()[i]);
+    const std::string& name = outputs.type().attributes()[i].name;
+    const lang::Value& value = outputs.elements()[i];
+    if (value.is_null()) continue;
+    members.emplace_back(name, plan.outputs.at(name).sensitive ? value.with_marks(lang::Marks::kSensitive) : value);
   }
   return lang::Value::object(std::move(members));
 }
@@ -274,7 +277,7 @@ std::optional<lang::Value> ClusterRun::planned_outputs_of(const StackRun& run) c
   // What went wrong in the other stack is said there; here nothing can be known.
   if (run.failed) return lang::Value::dynamic();
   if (flags_.destroy || flags_.refresh_only) return std::nullopt;
-  return without_nulls(plan::planned_outputs(run.operation->run().plan()));
+  return outputs_to_store(run.operation->run().plan());
 }
 
 }  // namespace terrace::cli

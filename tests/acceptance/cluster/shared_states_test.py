@@ -253,6 +253,50 @@ class TwoCopiesTest(unittest.TestCase):
         self.ada("backend", "s3", "-auto-approve", "-bucket=elsewhere")
         self.assertNotIn("have moved", self.put(self.bob, "common", "z"))
 
+    def test_a_plan_shows_no_secret_of_another_stack_or_of_an_unused_value(self) -> None:
+        self.file(self.ada, "outputs", "iam").write_text(
+            'resource "terraform_data" "a" {}\noutput "id" { value = terraform_data.a.id }\n'
+            'output "key" {\nvalue = "hush"\nsensitive = true\n}\n'
+        )
+        self.file(self.ada, "reader").write_text(
+            'data "terraform_remote_state" "iam" {\nbackend = "local"\n'
+            'config = { path = "../iam/terraform.tfstate" }\n}\n'
+            'output "n" { value = length(data.terraform_remote_state.iam.outputs.key) }\n'
+        )
+        values = self.cluster.directory / "cluster.tfvars"
+        values.write_text('former_password = "hush"\n' + values.read_text())
+        output = self.ada("plan", "all")
+        self.assertRegex(output, r"(?s)will be read during apply.*key += \(sensitive value\)")
+        self.assertIn("former_password", output)
+        self.assertNotIn("hush", output)
+
+    def kill_first_apply(self, stack: str) -> None:
+        """Leaves a journal with a parameter in the bucket."""
+        self.file(self.ada, "killed", stack).write_text(
+            'resource "aws_ssm_parameter" "a" {\nname = "/harbor/killed"\ntype = "String"\nvalue = "x"\n}\n'
+            'resource "terraform_data" "b" {\ninput = aws_ssm_parameter.a.id\n'
+            'provisioner "local-exec" { command = "kill -9 $PPID" }\n}\n'
+        )
+        self.ada("up", "-auto-approve", stack, expect=-9)
+
+    def test_a_journal_without_a_state_or_a_folder_is_found(self) -> None:
+        self.ada("backend", "s3", "-auto-approve")
+        self.kill_first_apply("iam")
+        shutil.rmtree(self.cluster.directory / "stacks/iam")
+        output = self.ada("plan", "vpc")
+        self.assertIn("The stack iam has a state, but no folder", output)
+        self.assertIn(f"--recursive s3://{BUCKET}/iam/terraform.tfstate.journal/ ", output)
+        self.ada("down", "-auto-approve", "iam")
+        self.assertNotIn("no folder", self.ada("plan", "vpc"))
+        parameters = world.session(self.moto.endpoint)("ssm").describe_parameters()["Parameters"]
+        self.assertNotIn("/harbor/killed", [each["Name"] for each in parameters])
+
+    def test_a_bucket_whose_objects_are_all_in_a_journal_is_in_use(self) -> None:
+        self.ada("backend", "s3", "-auto-approve")
+        self.ada("down", "-auto-approve", "vpc")
+        self.kill_first_apply("iam")
+        self.assertIn("The states have moved to a bucket", self.bob("plan", "vpc"))
+
     def test_one_command_removes_the_locks_of_one_run_of_an_older_release(self) -> None:
         self.ada("backend", "s3", "-auto-approve")
 

@@ -80,6 +80,48 @@ class RootTest(unittest.TestCase):
         self.assertIn("Ignoring variable", output)
         self.assertIn('"live"', json.dumps(self.state()))
 
+    def test_a_variables_file_may_be_a_pipe(self) -> None:
+        self.write('variable "a" {}\noutput "a" { value = var.a }\n')
+        for command in ("plan -out=saved", "apply saved", "apply -auto-approve", "destroy -auto-approve"):
+            reading, writing = os.pipe()
+            os.write(writing, b"a = 1\n")
+            os.close(writing)
+            name, *rest = command.split()
+            process = self.terrace.start(name, f"-var-file=/dev/fd/{reading}", *rest, pass_fds=[reading])
+            os.close(reading)
+            output, _ = process.communicate(timeout=60)
+            self.assertEqual(process.returncode, 0, output)
+
+    def test_diagnostics_do_not_quote_secrets_of_a_variables_file(self) -> None:
+        for kind in ("sensitive", "ephemeral"):
+            self.write(f'variable "key" {{\ntype = string\n{kind} = true\ndefault = ""\n}}\n'
+                       'variable "n" {\ntype = number\ndefault = 1\n}\n')
+            for text in ('kye = "hush"', 'key = "hush', 'key = ["hush"]', 'key = "a"\nkey = "hush"',
+                         '{"key": "hush", "n": "x"}'):
+                name = "a.json" if text.startswith("{") else "a.tfvars"
+                self.write(text + "\n", name)
+                for form in ("-no-color", "-json"):
+                    output = self.terrace("plan", form, f"-var-file={name}", expect=None)
+                    self.assertIn(name, output)
+                    self.assertNotIn("hush", output)
+        self.write('n = "x"\n', "a.tfvars")
+        self.refused('1: n = "x"', command=("plan", "-var-file=a.tfvars"))
+
+    def test_sensitive_outputs_of_another_state_are_hidden_and_stay_usable(self) -> None:
+        self.write('output "key" {\nvalue = "hush"\nsensitive = true\n}\noutput "name" { value = "plain" }\n')
+        self.terrace("apply", "-auto-approve", "-state=other.json")
+        source = 'data "terraform_remote_state" "%s" {\nbackend = "local"\nconfig = {path = "other.json"}\n%s\n}\n'
+        self.write(source % ("now", "") + source % ("later", "depends_on = [terraform_data.a]")
+                   + DATA % ("a", "length(data.terraform_remote_state.now.outputs.key)")
+                   + 'check "c" {\n' + source % ("checked", "") + 'assert {\nerror_message = "empty"\n'
+                   'condition = data.terraform_remote_state.checked.outputs.key != ""\n}\n}\n'
+                   + 'output "n" { value = length(data.terraform_remote_state.later.outputs.key) }\n')
+        for command in ("plan -out=saved", "show saved", "apply saved", "show", "plan", "apply -auto-approve", "show"):
+            self.assertNotIn("hush", self.terrace(*command.split()), command)
+        self.assertIn('"plain"', self.terrace("state", "show", "data.terraform_remote_state.later"))
+        self.assertEqual(self.terrace("output", "n"), "4\n")
+        self.assertNotIn("terraform_data.a will", self.terrace("plan"))
+
     def test_who_holds_a_lock_is_said_while_it_is_waited_for(self):
         self.write(DATA % ("a", '"x"'))
         self.terrace("apply", "-auto-approve")
