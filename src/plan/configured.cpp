@@ -425,8 +425,16 @@ uint32_t Configured::module_index(config::ModuleInstance* module) {
   return place->second;
 }
 
-bool Configured::has_module(uint32_t resource, const std::string& module) const {
-  return sources_[resource].expansions->contains(module);
+bool Configured::has_module(const std::string& module) {
+  config::ModuleInstance* place = &evaluation_->root();
+  for (const state::ModuleStep& step : state::module_steps(module)) {
+    Diagnostics of_others;
+    const auto& children = evaluation_->children(*place, place->module->calls.at(step.name), of_others);
+    const std::optional<size_t> index = children.expansion.find(step.key);
+    if (!index) return false;
+    place = children.instances[*index].get();
+  }
+  return true;
 }
 
 Checked<Expansion> Configured::expand(uint32_t resource) {

@@ -51,7 +51,7 @@ class Configured final : public Desired {
   Diagnostics check_modules() override;
   std::vector<state::CheckResult> checks() const override;
   Checked<Expansion> expand(uint32_t resource) override;
-  bool has_module(uint32_t resource, const std::string& module) const override;
+  bool has_module(const std::string& module) override;
   const std::string& module_address(uint32_t module) const override { return modules_[module]->address; }
   Checked<lang::Value> evaluate(uint32_t resource, const DesiredInstance& instance) override;
   Diagnostics check_request(uint32_t resource, const DesiredInstance& instance) override;

@@ -124,6 +124,7 @@ Diagnostics Configured::check_imports() const {
                       "first: all import blocks must have an associated resource in the configuration.",
                       import.resource),
           import.to->range);
+      diagnostics.items().back().address = in_module(path.address, import.resource);
     }
   }
   return diagnostics;

@@ -133,7 +133,7 @@ class Desired {
   virtual Repetition repetition(uint32_t resource) const = 0;
 
   virtual std::vector<Removal> removals() const { return {}; }
-  // `import` blocks for what the configuration does not have are errors.
+  // `import` blocks for what the configuration does not have are errors, with the missing resource as their address.
   virtual Diagnostics check_imports() const { return {}; }
   // Addresses that are none are errors.
   virtual Checked<std::vector<Move>> moves() const { return {}; }
@@ -150,8 +150,8 @@ class Desired {
   virtual std::vector<state::CheckResult> checks() const { return {}; }
   // count and for_each, evaluated once; unknown ones are errors.
   virtual Checked<Expansion> expand(uint32_t resource) = 0;
-  // Does the module instance around an expanded resource with count or for_each still exist?
-  virtual bool has_module(uint32_t /*resource*/, const std::string& /*module*/) const { return true; }
+  // Does the module instance still exist? The calls that lead to it must be in the configuration.
+  virtual bool has_module(const std::string& /*module*/) { return true; }
   virtual const std::string& module_address(uint32_t module) const = 0;
   // The instances of the resource that `import` blocks name. Keys of the wrong type are errors.
   virtual Checked<std::vector<ImportTarget>> import_targets(uint32_t /*resource*/) { return {}; }

@@ -36,6 +36,11 @@ bool is_map(const Value& value) {
 // Returns the index of the attribute, key or element that `step` names.
 std::optional<size_t> place_of(const Value& value, const lang::PathStep& step) {
   if (!value.has_content() || value.type().is_primitive()) return std::nullopt;
+  if (value.type().kind() == lang::TypeKind::kSet) {  // an element is its own key
+    const auto found =
+        std::ranges::find_if(value.elements(), [&](const Value& each) { return each.identical(step.key); });
+    if (found != value.elements().end()) return static_cast<size_t>(found - value.elements().begin());
+  }
   if (const std::optional<std::string> name = name_of(step)) {
     const Value* found = is_map(value)              ? value.find_key(*name)
                          : value.type().is_object() ? value.find_attribute(*name)
@@ -90,7 +95,7 @@ std::optional<Value> copy_at(const Value& value, const Value& prior, Path& path,
     }
   }
   const std::optional<size_t> place = place_of(value, step), prior_place = place_of(prior, step);
-  if (!place || !prior_place) return std::nullopt;
+  if (!place || !prior_place || value.type().kind() == lang::TypeKind::kSet) return std::nullopt;
   std::optional<Value> part = copy_at(value.elements()[*place], prior.elements()[*prior_place], path, depth + 1);
   if (!part) return std::nullopt;
   if (value.type().is_object()) return value.with_attribute(value.type().attributes()[*place].name, *std::move(part));

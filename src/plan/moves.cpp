@@ -58,6 +58,12 @@ struct Pattern {
     return !resource || !other.resource || (*resource == *other.resource && unify(key, other.key));
   }
 
+  // Is it a part of the other: inside that module, or an instance of that resource?
+  bool is_within(const Pattern& other) const {
+    if (!meets(other)) return false;
+    return other.resource ? resource && key && !other.key : resource || modules.size() > other.modules.size();
+  }
+
   std::string text() const {
     auto key_of = [](const std::optional<InstanceKey>& one) { return one ? state::key_text(*one) : "[*]"; };
     std::string text;
@@ -86,6 +92,11 @@ class Rule {
   bool all_instances() const { return all_instances_; }
   Pattern from() const { return pattern(move_.from, from_modules_); }
   Pattern to() const { return pattern(move_.to, to_modules_); }
+  // Does it only change the key of a module, in which `other` may be declared?
+  bool changes_key_around(const Rule& other) const {
+    return move_.from.is_module() && around_.size() < other.around_.size() &&
+           std::ranges::equal(from_modules_, to_modules_, {}, &ModuleStep::name, &ModuleStep::name);
+  }
   std::string from_text() const { return absolute(move_.from); }
   std::string to_text() const { return absolute(move_.to); }
 
@@ -189,20 +200,25 @@ Diagnostics contradictions(const std::vector<Rule>& rules) {
   return diagnostics;
 }
 
-// A move that brings something to where another takes it from comes first.
+// A move that brings something to where another takes it from comes first. So does one that takes a part out of what
+// another moves, and one that moves the whole into which another brings a part.
 std::vector<Rule> in_order(std::vector<Rule> rules, Diagnostics& diagnostics) {
   std::vector<Pattern> from, to;
   for (const Rule& rule : rules) {
     from.push_back(rule.from());
     to.push_back(rule.to());
   }
+  const auto waits_for = [&](std::size_t i, std::size_t j) {
+    return i != j && (to[j].meets(from[i]) || from[j].is_within(from[i]) || to[i].is_within(to[j])) &&
+           !rules[i].changes_key_around(rules[j]);
+  };
   std::vector<Rule> ordered;
   std::vector<bool> done(rules.size());
   for (bool found = true; found && ordered.size() < rules.size();) {
     found = false;
     for (std::size_t i = 0; i < rules.size(); ++i) {
       bool ready = !done[i];
-      for (std::size_t j = 0; ready && j < rules.size(); ++j) ready = done[j] || i == j || !to[j].meets(from[i]);
+      for (std::size_t j = 0; ready && j < rules.size(); ++j) ready = done[j] || !waits_for(i, j);
       if (!ready) continue;
       done[i] = found = true;
       ordered.push_back(rules[i]);

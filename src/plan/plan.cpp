@@ -1,5 +1,7 @@
 #include "plan/plan.h"
 
+#include <algorithm>
+
 namespace terrace::plan {
 
 const char* action_reason(ActionReason reason) {
@@ -58,7 +60,9 @@ bool has_changes(const Plan& plan) {
   for (const auto& [name, output] : plan.outputs) {
     if (output.action != Action::kNoOp) return true;
   }
-  return plan.mode == Mode::kRefreshOnly && !plan.drift.empty();
+  return plan.mode == Mode::kRefreshOnly && std::any_of(plan.drift.begin(), plan.drift.end(), [](const Drift& drift) {
+           return drift.action != Action::kNoOp;
+         });
 }
 
 bool applyable(const Plan& plan) {

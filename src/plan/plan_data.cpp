@@ -102,10 +102,12 @@ Task<void> Planner::read_again(uint32_t unit) {
 }
 
 void Planner::drop_destroyed_data() {
-  for (const auto& [unit, stored] : units_.stored()) {
-    if (!units_[unit].is_data || provider_inputs_.contains(unit)) continue;
-    for (auto& [key, instance] : stored->second.instances) {
-      if (wanted(unit, stored->first.instance_text(key))) instance = {};
+  for (uint32_t unit = 0; unit < units_.size(); ++unit) {
+    if (!units_[unit].is_data || !is_destroyed(unit) || provider_inputs_.contains(unit)) continue;
+    for (StoredResource* stored : units_[unit].in_state) {
+      for (auto& [key, instance] : stored->second.instances) {
+        if (wanted(unit, stored->first.instance_text(key))) instance = {};
+      }
     }
   }
 }

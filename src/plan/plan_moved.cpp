@@ -58,9 +58,7 @@ void Planner::check_moved_targets() {
             "Moved resource instances excluded by targeting",
             fmt::format("{} has moved to {}, so it can't be left out. Remove the -exclude option that names it.", from,
                         to));
-      bool covered = std::any_of(options_.targets.begin(), options_.targets.end(),
-                                 [&address](const std::string& target) { return target_matches(target, address); });
-      if (!covered) missing.insert(address);
+      if (!is_targeted(address)) missing.insert(address);
     }
   }
   if (options_.targets.empty() || missing.empty()) return;

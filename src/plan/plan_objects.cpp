@@ -54,6 +54,18 @@ Task<void> Planner::plan_managed(uint32_t unit, const Expansion& expansion, sche
   plan_orphans(unit, std::move(kept));
 }
 
+void Planner::check_imports() {
+  Diagnostics found = desired_.check_imports();
+  for (Diagnostic& each : found.items()) {
+    const std::string resource = std::exchange(each.address, "");
+    const auto names_it = [&](const std::string& target) {
+      return target_matches(Units::without_keys(target), resource);
+    };
+    if (resource.empty() || options_.targets.empty() || std::ranges::any_of(options_.targets, names_it))
+      diagnostics_.add(std::move(each));
+  }
+}
+
 void Planner::check_import_targets(uint32_t unit, const Expansion& expansion) {
   const DesiredResource& desired = desired_.resources()[unit];
   Checked<std::vector<ImportTarget>> targets = desired_.import_targets(unit);

@@ -24,6 +24,7 @@ bool Planner::forgotten(uint32_t unit) const {
 }
 
 void Planner::check_removals() {
+  if (options_.mode == Mode::kRefreshOnly) return;
   for (const Removal& removal : removals_) {
     for (uint32_t unit = 0; unit < units_.size(); ++unit) {
       if (!units_[unit].in_config || !target_matches(removal.address, units_[unit].config_address)) continue;
@@ -55,13 +56,12 @@ ActionReason Planner::orphan_reason(uint32_t unit, const std::string& module, co
   if (options_.mode == Mode::kDestroy) return ActionReason::kNone;
   if (!units_[unit].in_config)
     return moved ? ActionReason::kDeleteBecauseNoMoveTarget : ActionReason::kDeleteBecauseNoResourceConfig;
+  if (!desired_.has_module(module)) return ActionReason::kDeleteBecauseNoModule;
   const Repetition repetition = desired_.repetition(unit);
   const bool fits = repetition == Repetition::kCount     ? std::holds_alternative<int64_t>(key)
                     : repetition == Repetition::kForEach ? std::holds_alternative<std::string>(key)
                                                          : std::holds_alternative<std::monostate>(key);
   if (!fits) return ActionReason::kDeleteBecauseWrongRepetition;
-  if (repetition == Repetition::kSingle || !desired_.has_module(unit, module))
-    return ActionReason::kDeleteBecauseNoModule;
   return repetition == Repetition::kCount ? ActionReason::kDeleteBecauseCountIndex
                                           : ActionReason::kDeleteBecauseEachKey;
 }
@@ -86,6 +86,8 @@ void Planner::plan_delete(uint32_t resource, const InstanceKey& key, const std::
       run_.providers_.type_schema(provider_source(*planned.provider), planned.address.mode, planned.address.type);
   if (!before || !type) return;
   uint32_t unit = planned.unit;
+  // What a target only needs keeps its deposed objects.
+  if (!deposed.empty() && !is_destroyed(unit) && !is_targeted(planned.address.instance_text(key))) return;
   if (units_[unit].in_config && deposed.empty())
     check_destroy(unit, planned.address.module, planned.address.instance_text(key));
   ResourceChange change;

@@ -125,8 +125,11 @@ bool Planner::is_destroyed(uint32_t unit) const {
 bool Planner::wanted(uint32_t unit, const std::string& instance_address) const {
   if (!active_[unit] || is_excluded(instance_address) || is_in_scope(with_excludes_, unit, instance_address))
     return false;
-  return options_.targets.empty() || matches_one_of(options_.targets, instance_address) ||
-         is_in_scope(with_targets_, unit, instance_address);
+  return is_targeted(instance_address) || is_in_scope(with_targets_, unit, instance_address);
+}
+
+bool Planner::is_targeted(const std::string& address) const {
+  return options_.targets.empty() || matches_one_of(options_.targets, address);
 }
 
 // A target includes its dependencies in the configuration or, if it is destroyed, its dependents in the state.

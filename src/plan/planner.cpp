@@ -101,10 +101,9 @@ Task<void> Planner::walk() {
   for (uint32_t unit = 0; unit < units_.size(); ++unit) {
     if (units_[unit].in_config || !active_[unit]) continue;
     if (!units_[unit].is_data && options_.mode != Mode::kRefreshOnly) plan_orphans(unit, {});
-    if (!units_[unit].is_data || options_.mode == Mode::kDestroy) continue;
-    drop_stored(unit);
   }
-  if (options_.mode == Mode::kDestroy && plan_.is_partial()) drop_destroyed_data();
+  // A destroy of everything needs its data sources until the apply ends.
+  if (options_.mode != Mode::kDestroy || plan_.is_partial()) drop_destroyed_data();
 }
 
 Task<void> Planner::read_unit(uint32_t unit, std::vector<uint32_t>& done, std::unique_ptr<Event>& news,
@@ -291,7 +290,7 @@ Task<Diagnostics> Planner::make() {
   diagnostics_.append(std::move(moved.diagnostics));
   check_moved_targets();
   removals_ = desired_.removals();
-  if (options_.mode == Mode::kNormal) diagnostics_.append(desired_.check_imports());
+  if (options_.mode == Mode::kNormal) check_imports();
   if (diagnostics_.has_errors()) {
     plan_.errored = true;
     co_return std::move(diagnostics_);

@@ -87,6 +87,7 @@ class Planner {
   void choose_needs(std::vector<uint32_t> targeted);
   void choose_excludes();
   void spread_create_before_destroy();
+  bool is_targeted(const std::string& address) const;
   bool is_excluded(const std::string& address) const;
   bool wanted(uint32_t unit, const std::string& instance_address) const;
   Task<void> walk();
@@ -98,6 +99,7 @@ class Planner {
   struct Draft;
   Task<void> plan_instance(Draft& draft);
   bool passes(const Draft& draft, Diagnostics diagnostics);
+  void check_imports();
   // An `import` block for an instance that is neither in the configuration nor in the state is an error.
   void check_import_targets(uint32_t unit, const Expansion& expansion);
   void find_prior(Draft& draft);

@@ -133,7 +133,7 @@ Units make_units(Desired& desired, state::State& state) {
   std::vector<Unit>& units = result.units_;
   const std::vector<DesiredResource>& resources = desired.resources();
   units.reserve(resources.size());
-  result.by_address_.reserve(state.resources.size());
+  result.by_address_.reserve(std::max(resources.size(), state.resources.size()));
   for (const DesiredResource& resource : resources) {
     Unit unit;
     unit.config_address = resource.config_address;
@@ -146,7 +146,7 @@ Units make_units(Desired& desired, state::State& state) {
     unit.create_before_destroy = resource.create_before_destroy;
     unit.needs = resource.needs;
     unit.config_needs = static_cast<uint32_t>(resource.needs.size());
-    if (!state.resources.empty()) result.by_address_[unit.config_address] = static_cast<uint32_t>(units.size());
+    result.by_address_[unit.config_address] = static_cast<uint32_t>(units.size());
     units.push_back(std::move(unit));
   }
   for (StoredResource& stored : state.resources) {

@@ -52,8 +52,8 @@ class Units {
 
  private:
   friend Units make_units(Desired& desired, state::State& state);
-  std::vector<Unit> units_;                                    // those of Desired::resources() first, by the same index
-  std::unordered_map<std::string_view, uint32_t> by_address_;  // empty where the state is
+  std::vector<Unit> units_;  // those of Desired::resources() first, by the same index
+  std::unordered_map<std::string_view, uint32_t> by_address_;
   std::vector<std::pair<uint32_t, StoredResource*>> stored_;
   std::vector<uint32_t> order_;
 };

@@ -157,6 +157,40 @@ TEST(ImportBlocks, DoNotImportAgainWhatWasDeleted) {
   EXPECT_THAT(stack.run(false).summary, Contains("create thing.a"));
 }
 
+// Applies a root module that calls the module m, then plans another version of both.
+World::Run plan_moves(const std::string& root, const std::string& root_after, const std::string& module_after) {
+  Stack stack;
+  stack.write(root);
+  stack.world.files.put("m/main.tf", "resource \"terraform_data\" \"a\" {}\n");
+  EXPECT_EQ(first_error(stack.run(true)), "");
+  stack.write(root_after);
+  stack.world.files.put("m/main.tf", module_after);
+  return stack.run(false);
+}
+
+std::string moved_block(std::string_view from, std::string_view to) {
+  return fmt::format("moved {{\n from = {}\n to = {}\n}}\n", from, to);
+}
+
+TEST(Moves, AModuleGetsAKeyWhileItsResourceIsRenamed) {
+  const World::Run run =
+      plan_moves("module \"m\" { source = \"./m\" }\n",
+                 "module \"m\" {\n source = \"./m\"\n count = 1\n}\n" + moved_block("module.m", "module.m[0]"),
+                 "resource \"terraform_data\" \"b\" {}\n" + moved_block("terraform_data.a", "terraform_data.b"));
+  EXPECT_EQ(first_error(run), "");
+  EXPECT_THAT(run.summary, IsEmpty());
+}
+
+TEST(Moves, AResourceLeavesAModuleThatIsRenamed) {
+  const World::Run run =
+      plan_moves("module \"m\" { source = \"./m\" }\n",
+                 "module \"n\" { source = \"./m\" }\nresource \"terraform_data\" \"a\" {}\n" +
+                     moved_block("module.m", "module.n") + moved_block("module.m.terraform_data.a", "terraform_data.a"),
+                 "");
+  EXPECT_EQ(first_error(run), "");
+  EXPECT_THAT(run.summary, IsEmpty());
+}
+
 TEST(IgnoreChanges, FollowsEveryKindOfValue) {
   const auto changes = [](const char* before, const char* after, const char* ignored) {
     Stack stack;

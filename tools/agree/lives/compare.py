@@ -86,11 +86,11 @@ def compare_exclusions(world: World, expected: Observation, found: Observation) 
     return compare_facts("plan with -exclude", left, right)
 
 
-def compare_order(expected: Observation, found: Observation) -> Iterator[Difference]:
+def compare_order(world: World, expected: Observation, found: Observation) -> Iterator[Difference]:
     """terrace's graph must have every order of Terraform's, and its apply must follow that graph."""
     for step, needs in expected.graph.items():
         for needed in set(needs) - order.reachable(found.graph, step):
-            if not deliberate.excuses_order(expected, found, step, needed):
+            if not deliberate.excuses_order(world, expected, found, step, needed):
                 yield Difference("order", step, f"after {needed}", "no such order")
     for step, needs in found.graph.items():
         if ["apply_start", step] in found.events and step.startswith("apply"):
@@ -106,8 +106,6 @@ def compare(step: Step, world: World, expected: Observation, found: Observation)
         return
     both = (expected, found)
     if all(seen.plan_code in (0, 2) for seen in both):
-        if deliberate.crosses_module_instances(step, expected, found):
-            return
         if step.excludes():
             yield from compare_exclusions(world, expected, found)
             return
@@ -128,7 +126,7 @@ def compare(step: Step, world: World, expected: Observation, found: Observation)
             and value not in expected.output
         ):
             yield Difference("output", "the commands", "no secret", value)
-    yield from compare_order(expected, found)
+    yield from compare_order(world, expected, found)
     states = [deliberate.comparable_state(step, expected, found, state_facts(world, seen.world)) for seen in both]
     deliberate.drop_stale_records(world, step, *states)
     yield from compare_facts("state", *states)

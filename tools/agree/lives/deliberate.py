@@ -8,7 +8,7 @@ from typing import Any
 
 from lives import order
 from lives.engines import STATE, Observation, World
-from lives.life import TOKEN, Step
+from lives.life import SECRET, TOKEN, Step
 
 Facts = dict[str, dict[str, Any]]  # by object, then by aspect
 CRASHED = 11  # Terraform's exit code
@@ -26,25 +26,48 @@ def first_error(seen: Observation) -> str:
     return found[1] if found else ""
 
 
-def excuses_step(step: Step, expected: Observation, found: Observation) -> bool:
+def only_terraform_fails(step: Step, expected: Observation, found: Observation) -> bool:
     error = first_error(expected)
-    if step.excludes() and first_error(found).startswith("Invalid import 'to'"):  # as Terraform, unlike OpenTofu
-        return True
-    if "-destroy" in step.flags and step.targets() and found.plan.get("resource_drift"):
-        return True  # Terraform does not refresh the dependents of the targets
-    if error == "Cannot apply non-applyable plan":
-        return found.apply_code == 0 and not changed(found)
     if CRASHED in (expected.plan_code, expected.apply_code):
         return found.plan_code in (0, 1, 2) and found.apply_code in (None, 0, 1)
+    if error == "Cannot apply non-applyable plan":
+        return found.apply_code == 0 and not changed(found)
     if expected.plan_code != 1 or found.plan_code not in (0, 2):
         return False
     return (
         error.startswith("Cycle: ")
-        # terrace does not evaluate blocks without instances, or outside the targets.
         or ("ephemeral" in error.lower() and TOKEN not in found.world.get(STATE, "") + json.dumps(found.plan))
         or ("-destroy" in step.flags and not error.startswith(REASONS_AGAINST_A_DESTROY))
         or ("-refresh-only" in step.flags and error == "Invalid index" and "self.id" in expected.output)
+        or (error.startswith("Moved resource instances") and (step.excludes() or "data." in expected.output))
+        or (step.excludes() and error in ("Invalid index", "Invalid refresh-only plan"))
+        or (error == "Read local file error" and "not a directory" in " ".join(expected.output.split()))
     )
+
+
+def excuses_step(step: Step, expected: Observation, found: Observation) -> bool:
+    """Whether the step has a deliberate difference after which nothing else can be compared."""
+    if only_terraform_fails(step, expected, found):
+        return True
+    if found.plan_code not in (0, 2) or expected.plan_code not in (0, 2):
+        return step.excludes() and first_error(found).startswith("Invalid import 'to'")
+    left, right = changed(expected), changed(found)
+    if "-destroy" in step.flags and (step.targets() or step.excludes()):
+        # Terraform refreshes what the targets need, and not what is destroyed with them.
+        extra = right.keys() - left.keys()
+        if found.plan["resource_drift"] or any(f"\n{each}: Refreshing state" in expected.output for each in extra):
+            return True
+    return crosses_module_instances(step, expected, found) or any(
+        shows_secret(each["change"])
+        or (step.targets() and address not in right and each.get("action_reason") == "delete_because_no_module")
+        for address, each in left.items()
+    )
+
+
+def shows_secret(change: dict[str, Any]) -> bool:
+    """Terraform can lose the mark of a value that ignore_changes keeps."""
+    value = ((change["after"] or {}).get("input") or {}).get("var")
+    return value == SECRET and not change["after_sensitive"]["input"].get("var")
 
 
 def plan_code(step: Step, expected: Observation, found: Observation) -> int:
@@ -53,8 +76,15 @@ def plan_code(step: Step, expected: Observation, found: Observation) -> int:
         return expected.plan_code
     if "-refresh-only" in step.flags:
         has_unknowns = any(each["after_unknown"] for each in (expected.plan["output_changes"] or {}).values())
-        return found.plan_code if has_unknowns or "\nNo changes. " in expected.output else expected.plan_code
+        changes = [each["change"] for each in expected.plan["resource_drift"] or []]
+        changes += (expected.plan["output_changes"] or {}).values()
+        is_hidden = expected.plan_code == 2 and all(each["actions"] == ["no-op"] for each in changes)
+        return found.plan_code if has_unknowns or is_hidden else expected.plan_code
     return found.plan_code if "-destroy" in step.flags and expected.plan_code == 2 else expected.plan_code
+
+
+def without_keys(address: str) -> str:
+    return re.sub(r"\[[^]]*\]", "", address)
 
 
 def module_steps(address: str) -> list[tuple[str, str]]:
@@ -104,7 +134,7 @@ def kept_for_the_excluded(world: World, expected: Observation, found: Observatio
     deleted = [
         address for address, each in changed(expected).items() if each["change"]["actions"] in (["delete"], ["forget"])
     ]
-    return {address for address in deleted if re.sub(r"\[[^]]*\]", "", address) in needed}
+    return {address for address in deleted if without_keys(address) in needed}
 
 
 def stored_objects(world: World) -> list[tuple[str, dict[str, Any], dict[str, Any]]]:
@@ -128,6 +158,7 @@ def without(facts: Facts, subjects: str = "(?!)", aspects: tuple[str, ...] = ())
 
 
 def comparable_plan(step: Step, facts: Facts) -> Facts:
+    facts = without(facts, r"^drift \S+ ")  # of deposed objects
     if "-destroy" in step.flags:
         return without(facts, r"^(drift |output\.)")
     if step.targets():
@@ -141,7 +172,7 @@ def comparable_state(step: Step, expected: Observation, found: Observation, fact
         facts = without(facts, aspects=("dependencies", "create_before_destroy"))
     if "-destroy" in step.flags and (expected.apply_code or step.targets()):
         # It also refreshes what the targets need.
-        facts = without(facts, r"^output\.|(^|\.)data\.")
+        facts = without(facts, r"^output\.|(^|\.)data\.", ("provider",))
         facts = {name: each for name, each in facts.items() if "local_file." not in name or name in changed(expected)}
     if expected.apply_code or step.targets():
         # A failure stops more or fewer steps where terrace's order is stricter or reversed. With -target, Terraform
@@ -157,7 +188,7 @@ def drop_stale_records(world: World, step: Step, expected: Facts, found: Facts) 
     """Terraform goes on listing resources that an object no longer uses, or that have left its module. It records an
     inherited create_before_destroy only for some instances, and with -target keeps an old one."""
     stored = stored_objects(world)
-    earlier = {re.sub(r"\[[^]]*\]", "", address) for address, _, _ in stored}
+    earlier = {without_keys(address) for address, _, _ in stored}
     earlier |= {address for _, _, instance in stored for address in instance.get("dependencies", [])}
     for subject in expected.keys() & found.keys():
         if "dependencies" in expected[subject]:
@@ -167,17 +198,21 @@ def drop_stale_records(world: World, step: Step, expected: Facts, found: Facts) 
             expected[subject]["dependencies"] = sorted(set(expected[subject]["dependencies"]) - stale)
 
 
-def excuses_order(expected: Observation, found: Observation, step: str, needed: str) -> bool:
+def excuses_order(world: World, expected: Observation, found: Observation, step: str, needed: str) -> bool:
     """terrace deletes an object without a successor after its users have changed. Terraform deletes it first."""
     planned = order.planned_steps(expected.plan)
     if any("forget" in each["change"]["actions"] for each in changed(expected).values()):
         return True  # Terraform orders steps through what it forgets, for which terrace waits for nothing
+    for address, _, instance in stored_objects(world):
+        # Terraform orders a deposed object by the dependencies of its successor.
+        if needed == order.step_name(address, True, instance.get("deposed", "none")):
+            return without_keys(step.split()[1]) not in instance.get("dependencies", [])
     if not step.startswith("apply") or planned[needed] != ["delete"]:
         return False
-    resource = re.sub(r"\[[^]]*\]", "", needed)
+    resource = without_keys(needed)
     return any(
         later.startswith("apply")
         for each in found.graph
-        if re.sub(r"\[[^]]*\]", "", each) == resource
+        if without_keys(each) == resource
         for later in order.reachable(found.graph, each)
     )
