@@ -45,7 +45,7 @@ std::set<std::string, std::less<>> Planner::pending_scopes(uint32_t unit) const 
     if (units_[need].is_data) continue;  // reading changes nothing
     // Their deletion is planned last.
     for (const uint32_t orphan : *units_[need].orphans) {
-      if (!active_[orphan] || options_.mode != Mode::kNormal) continue;
+      if (!active_[orphan] || units_[orphan].is_data || options_.mode != Mode::kNormal) continue;
       for (const StoredResource* stored : units_[orphan].in_state) {
         if (std::ranges::any_of(stored->second.instances, [](const auto& each) { return !each.second.empty(); }))
           scopes.insert(shared_scope(stored->first.module, units_[unit]));

@@ -50,7 +50,7 @@ void assign_orphans(const std::vector<DesiredResource>& resources, std::vector<U
   for (auto orphan = static_cast<uint32_t>(resources.size()); orphan < units.size(); ++orphan) {
     std::string_view path = units[orphan].module_path;
     while (!path.empty() && !modules.contains(path)) path = module_path_of(path.substr(0, path.size() - 1));
-    if (!path.empty() && !units[orphan].is_data) units[modules.at(path)].orphans.edit().push_back(orphan);
+    if (!path.empty()) units[modules.at(path)].orphans.edit().push_back(orphan);
   }
 }
 

@@ -15,6 +15,7 @@ class Lives(unittest.TestCase):
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout[-20000:] + done.stderr[-5000:])
         self.assertIn(f"Lives: {count} of {count} ", done.stdout)
+        self.assertNotIn("; 0 applies", done.stdout)
         print(done.stdout)
 
     def test_terrace_agrees_with_terraform(self):

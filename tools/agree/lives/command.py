@@ -21,15 +21,13 @@ import sys
 
 import referee
 
-from lives.compare import Difference
+from lives.compare import Difference, Result
 from lives.engines import Engine, install_providers
 from lives.generator import generate
 from lives.judge import Judge
 from lives.kills import Killer
 from lives.life import Life, describe
 from lives.shrink import shrink
-
-Result = tuple[int, Difference] | None
 
 
 def find_judge(terrace: Engine) -> Judge | str:
@@ -42,23 +40,27 @@ def find_judge(terrace: Engine) -> Judge | str:
 
 
 def play(player: Judge | Engine, seed: int, life: Life) -> Result:
-    return (player if isinstance(player, Judge) else Killer(player, seed)).first_difference(life)
+    return (player if isinstance(player, Judge) else Killer(player, seed)).play(life)
 
 
-def play_seed(player: Judge | Engine, seed: int) -> tuple[Life, Result]:
-    life = generate(seed, has_objects=isinstance(player, Engine))
-    return life, play(player, seed, life)
+def life_of(player: Judge | Engine, seed: int) -> Life:
+    return generate(seed, has_objects=isinstance(player, Engine))
 
 
-def report(player: Judge | Engine, seed: int, life: Life, difference: Difference, shrinks: bool) -> None:
+def play_seed(player: Judge | Engine, seed: int) -> Result:
+    return play(player, seed, life_of(player, seed))
+
+
+def report(player: Judge | Engine, seed: int, steps: int, difference: Difference, shrinks: bool) -> None:
     def differs(smaller: Life) -> bool:
-        result = play(player, seed, smaller)
-        return result is not None and result[1].aspect == difference.aspect
+        found = play(player, seed, smaller).difference
+        return found is not None and found.aspect == difference.aspect
 
+    life = life_of(player, seed)[:steps]
     if shrinks:
         print(f"Shrinking life {seed}", flush=True)
         life = shrink(life, differs)
-    print(describe(life), (play(player, seed, life) or (0, difference))[1], sep="")
+    print(describe(life), play(player, seed, life).difference or difference, sep="")
 
 
 def main(arguments: list[str], program: pathlib.Path) -> int:
@@ -76,18 +78,23 @@ def main(arguments: list[str], program: pathlib.Path) -> int:
     if isinstance(player := terrace if options.kill else find_judge(terrace), str):
         print(f"agree: lives need Terraform, but {player}.", file=sys.stderr)
         return 1
-    seeds, failures, steps = range(options.seed, options.seed + options.count), [], 0
+    seeds, results, failures = range(options.seed, options.seed + options.count), [], []
     with concurrent.futures.ProcessPoolExecutor(int(os.environ.get("JOBS", 0)) or None) as pool:
-        for seed, (life, result) in zip(seeds, pool.map(functools.partial(play_seed, player), seeds), strict=True):
-            steps += len(life)
-            if result:
-                failures.append((seed, life[: result[0] + 1], result[1]))
-                print(f"Life {seed}, step {result[0] + 1}: {result[1]}", flush=True)
-            if (seed - options.seed + 1) % 100 == 0:
-                print(f"{seed - options.seed + 1} of {options.count} lives done", flush=True)
+        for seed, result in zip(seeds, pool.map(functools.partial(play_seed, player), seeds), strict=True):
+            results.append(result)
+            if result.difference:
+                failures.append((seed, result.steps, result.difference))
+                print(f"Life {seed}, step {result.steps}: {result.difference}", flush=True)
+            if len(results) % 100 == 0:
+                print(f"{len(results)} of {options.count} lives done", flush=True)
     if failures:
         report(player, *failures[0], shrinks=not options.no_shrink)
-    print(
-        f"Lives: {len(seeds) - len(failures)} of {len(seeds)} {'converge' if options.kill else 'agree'} ({steps} steps)"
-    )
+    steps, checked = sum(each.steps for each in results), sum(each.checked for each in results)
+    lives = f"Lives: {len(seeds) - len(failures)} of {len(seeds)}"
+    if options.kill:
+        print(f"{lives} converge; {checked} applies got a signal")
+    else:
+        print(
+            f"{lives} agree; {steps - checked} of {steps} steps were not compared further after a deliberate difference"
+        )
     return 1 if failures else 0

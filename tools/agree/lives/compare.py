@@ -26,6 +26,14 @@ class Difference(NamedTuple):
         return f"{self.aspect} of {self.subject}: expected {expected}, found {found}"
 
 
+class Result(NamedTuple):
+    """What came of a life. It ends at its first difference."""
+
+    steps: int  # that were played
+    checked: int  # of those: compared to the end, or ended by a signal
+    difference: Difference | None = None
+
+
 def in_any_order(paths: list[Any]) -> list[str]:
     return sorted(json.dumps(each, sort_keys=True) for each in paths)
 
@@ -46,7 +54,7 @@ def plan_facts(plan: dict[str, Any]) -> Facts:
 def state_facts(before: World, after: World) -> Facts:
     """Names what is random by its place: new IDs by the address of their object, new deposed keys "new"."""
     old, outputs = before.get(STATE, ""), json.loads(after.get(STATE) or "{}").get("outputs", {})
-    facts: Facts = {f"output.{name}": output for name, output in outputs.items()}
+    facts: Facts = {f"output.{name}": output for name, output in outputs.items() if output["value"] is not None}
     owners = {}
     for address, resource, each in stored_objects(after):
         address += f" {each['deposed'] if each['deposed'] in old else 'new'}" if "deposed" in each else ""
@@ -102,8 +110,6 @@ def compare_order(world: World, expected: Observation, found: Observation) -> It
 
 def compare(step: Step, world: World, expected: Observation, found: Observation) -> Iterator[Difference]:
     """Yields the differences, those of the earliest stage first. `world` is what the step started from."""
-    if deliberate.excuses_step(step, expected, found):
-        return
     both = (expected, found)
     if all(seen.plan_code in (0, 2) for seen in both):
         if step.excludes():

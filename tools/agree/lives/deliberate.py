@@ -8,7 +8,7 @@ from typing import Any
 
 from lives import order
 from lives.engines import STATE, Observation, World
-from lives.life import SECRET, TOKEN, Step
+from lives.life import TOKEN, Step
 
 Facts = dict[str, dict[str, Any]]  # by object, then by aspect
 CRASHED = 11  # Terraform's exit code
@@ -55,24 +55,24 @@ def excuses_step(step: Step, expected: Observation, found: Observation) -> bool:
     if "-destroy" in step.flags and (step.targets() or step.excludes()):
         # Terraform refreshes what the targets need, and not what is destroyed with them.
         extra = right.keys() - left.keys()
-        if found.plan["resource_drift"] or any(f"\n{each}: Refreshing state" in expected.output for each in extra):
+        if found.plan.get("resource_drift") or any(f"\n{each}: Refreshing state" in expected.output for each in extra):
             return True
     return crosses_module_instances(step, expected, found) or any(
-        shows_secret(each["change"])
+        (address in right and is_hidden(right[address]) and not is_hidden(each))
         or (step.targets() and address not in right and each.get("action_reason") == "delete_because_no_module")
         for address, each in left.items()
     )
 
 
-def shows_secret(change: dict[str, Any]) -> bool:
-    """Terraform can lose the mark of a value that ignore_changes keeps."""
-    value = ((change["after"] or {}).get("input") or {}).get("var")
-    return value == SECRET and not change["after_sensitive"]["input"].get("var")
+def is_hidden(planned: dict[str, Any]) -> bool:
+    """Terraform can lose this mark of a resource with ignore_changes."""
+    marks = planned["change"]["after_sensitive"]
+    return isinstance(marks, dict) and isinstance(marks.get("input"), dict) and "var" in marks["input"]
 
 
 def plan_code(step: Step, expected: Observation, found: Observation) -> int:
     """Terraform counts some changes of the state that it does not show, and no unknown output of a refresh."""
-    if {expected.plan_code, found.plan_code} != {0, 2} or changed(expected):
+    if {expected.plan_code, found.plan_code} != {0, 2} or changed(expected) or not expected.plan:
         return expected.plan_code
     if "-refresh-only" in step.flags:
         has_unknowns = any(each["after_unknown"] for each in (expected.plan["output_changes"] or {}).values())
@@ -158,7 +158,13 @@ def without(facts: Facts, subjects: str = "(?!)", aspects: tuple[str, ...] = ())
 
 
 def comparable_plan(step: Step, facts: Facts) -> Facts:
-    facts = without(facts, r"^drift \S+ ")  # of deposed objects
+    # Each program reports a deposed object that is gone in its own way.
+    facts = {
+        name: each
+        for name, each in facts.items()
+        if " " not in name or each["actions"] != ["no-op"] or "drift " in name
+    }
+    facts = without(facts, r"^drift \S+ ")
     if "-destroy" in step.flags:
         return without(facts, r"^(drift |output\.)")
     if step.targets():

@@ -14,7 +14,8 @@ import zlib
 
 import referee
 
-from lives.compare import Difference, compare
+from lives.compare import Result, compare
+from lives.deliberate import excuses_step
 from lives.engines import LOCAL, RANDOM, Engine, Observation, World
 from lives.life import Life, Step
 
@@ -46,12 +47,14 @@ class Judge:
             os.replace(draft.name, path)
         return Observation(**json.loads(zlib.decompress(path.read_bytes())))
 
-    def first_difference(self, life: Life) -> tuple[int, Difference] | None:
-        """Returns it with the index of its step."""
+    def play(self, life: Life) -> Result:
         world: World = {}
-        for index, step in enumerate(life):
-            expected = self.expected(step, world)
-            if difference := next(compare(step, world, expected, self.terrace.observe(step, world)), None):
-                return index, difference
+        checked = 0
+        for count, step in enumerate(life, 1):
+            expected, found = self.expected(step, world), self.terrace.observe(step, world)
+            if not excuses_step(step, expected, found):
+                checked += 1
+                if difference := next(compare(step, world, expected, found), None):
+                    return Result(count, checked, difference)
             world = expected.world
-        return None
+        return Result(len(life), checked)

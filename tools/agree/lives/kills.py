@@ -15,7 +15,7 @@ import signal
 import tempfile
 from collections.abc import Iterator
 
-from lives.compare import Difference
+from lives.compare import Difference, Result
 from lives.engines import STATE, Engine
 from lives.life import SECRET, TOKEN, Life, Node, Step, block, write_files
 
@@ -70,7 +70,7 @@ class Killer:
         self.signals += 1
         return self.terrace.run(folder, *APPLY, *step.flags, wrapper=(*tracer, "-e", injection))
 
-    def play(self, folder: pathlib.Path, step: Step, moment: random.Random) -> Iterator[Difference]:
+    def play_step(self, folder: pathlib.Path, step: Step, moment: random.Random) -> Iterator[Difference]:
         step.set_up(folder)
         before = orphans(folder)
         if self.terrace.run(folder, "plan", *step.flags)[0] or not (
@@ -97,7 +97,7 @@ class Killer:
         if TOKEN in output or SECRET in re.sub(rf'(?m)^ +[-+~]? *\w+ += "[^"]*{SECRET}.*$', "", output):
             yield Difference("output", "the commands", "no secret", output[-2000:])
 
-    def first_difference(self, life: Life) -> tuple[int, Difference] | None:
+    def play(self, life: Life) -> Result:
         """Odd seeds use the built-in provider for their objects, and even seeds an external one."""
         with tempfile.TemporaryDirectory(prefix="life-") as name:
             work = pathlib.Path(name)
@@ -107,6 +107,6 @@ class Killer:
             self.terrace = dataclasses.replace(self.terrace, settings=work / "cli.tfrc")
             for index, step in enumerate(life):
                 step = dataclasses.replace(step if self.seed % 2 else with_example_provider(step), obstacles=())
-                if difference := next(self.play(work / "life", step, random.Random(f"{self.seed} {index}")), None):
-                    return index, difference
-        return None
+                if difference := next(self.play_step(work / "life", step, random.Random(f"{self.seed} {index}")), None):
+                    return Result(index + 1, self.signals, difference)
+        return Result(len(life), self.signals)
