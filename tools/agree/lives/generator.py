@@ -136,7 +136,8 @@ class Generator:
             module.items.remove(item)
         if (item.is_managed or item.module) and self.chance(0.4):
             destroy = block("lifecycle", f"destroy = {json.dumps(self.chance(0.3))}")
-            module.statements.append(block("removed", f"from = {item.address}", destroy))
+            key = item.keys()[0] if item.keys() and item.number % 9 == 0 else ""  # a key is an error there
+            module.statements.append(block("removed", f"from = {item.address}{key}", destroy))
 
     def add_import(self, module: Module, depth: int) -> None:
         item, root = self.add(module, depth, "data"), self.configuration.root

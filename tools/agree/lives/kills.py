@@ -20,8 +20,9 @@ from lives.engines import STATE, Engine
 from lives.life import SECRET, TOKEN, Life, Node, Step, block, write_files
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "tests/harness/plugins_provider.py"
-CALLS = "write,writev,sendto,sendmsg,fsync,fdatasync,rename,unlink,clone,clone3,vfork"
+CALLS = "trace=write,writev,sendto,sendmsg,fsync,fdatasync,rename,unlink,clone,clone3,vfork"
 APPLY = ("apply", "-auto-approve", "-no-color")
+PLAN = ("plan", "-detailed-exitcode", "-no-color")
 REQUIRED = block("terraform", block("required_providers", 'example = { source = "example.test/test/example" }'))
 
 
@@ -49,52 +50,59 @@ def orphans(folder: pathlib.Path) -> set[str]:
     }
 
 
+def is_named(thing: pathlib.Path, output: str) -> bool:
+    """Whether a warning names this object of the tests' provider. A kill may have left its file empty."""
+    name = json.loads(thing.read_text() or '{"name": "objects/"}')["name"] if thing.exists() else None
+    return name is not None and re.search(rf'It was to have:\s+name = "{re.escape(name)}', output) is not None
+
+
+def tracer(folder: pathlib.Path) -> tuple[str, ...]:
+    # LeakSanitizer does not work under strace.
+    return ("strace", "-qq", "-o", str(folder.with_name("trace")), "-E", "LSAN_OPTIONS=detect_leaks=0", "-e", CALLS)
+
+
 @dataclasses.dataclass
 class Killer:
     terrace: Engine
     seed: int
     signals: int = 0  # how many applies got one
 
-    def signalled_apply(self, folder: pathlib.Path, step: Step, moment: random.Random) -> tuple[int, str] | None:
-        """Counts the system calls of an apply in a copy, then signals one of them. Returns None if the copy fails."""
-        trace, copy = folder.with_name("trace"), folder.with_name("copy")
-        # LeakSanitizer does not work under strace.
-        tracer = ("strace", "-qq", "-o", str(trace), "-E", "LSAN_OPTIONS=detect_leaks=0", "-e", f"trace={CALLS}")
-        shutil.rmtree(copy, ignore_errors=True)
-        shutil.copytree(folder, copy)
-        if self.terrace.run(copy, *APPLY, *step.flags, wrapper=tracer)[0] == 1:
-            return None
-        calls = collections.Counter(re.findall(r"^(\w+)\(", trace.read_text(), re.MULTILINE))
+    def signalled_apply(self, folder: pathlib.Path, step: Step, moment: random.Random) -> tuple[int, str]:
+        """Sends a signal at one of the system calls that the same apply has made in the copy."""
+        calls = collections.Counter(re.findall(r"^(\w+)\(", folder.with_name("trace").read_text(), re.MULTILINE))
         call = moment.choices(list(calls), [count**0.5 for count in calls.values()])[0]
         injection = f"inject={call}:signal={moment.choice(['KILL', 'TERM'])}:when={moment.randint(1, calls[call])}"
         self.signals += 1
-        return self.terrace.run(folder, *APPLY, *step.flags, wrapper=(*tracer, "-e", injection))
+        return self.terrace.run(folder, *APPLY, *step.flags, wrapper=(*tracer(folder), "-e", injection))
 
     def play_step(self, folder: pathlib.Path, step: Step, moment: random.Random) -> Iterator[Difference]:
         step.set_up(folder)
-        before = orphans(folder)
-        if self.terrace.run(folder, "plan", *step.flags)[0] or not (
-            first := self.signalled_apply(folder, step, moment)
-        ):
+        copy = folder.with_name("copy")  # where the apply gets no signal
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(folder, copy)
+        code, usual = self.terrace.run(copy, *APPLY, *step.flags, wrapper=tracer(copy))
+        if code == 1:
             return  # the step is wrong in itself
-        if first[0] not in (0, 1, -signal.SIGKILL, -signal.SIGTERM):
-            yield Difference("exit code", "the signalled apply", "no crash and no hang", first)
+        first = self.signalled_apply(folder, step, moment)
+        if code or first[0] not in (0, 1, -signal.SIGKILL, -signal.SIGTERM):
+            yield Difference("exit code", "the apply", "no crash and no hang", (code, usual) if code else first)
         # A replacement that was asked for is not asked for again.
         flags = [flag for flag in step.flags if not flag.startswith("-replace")]
         second = self.terrace.run(folder, *APPLY, *flags)
         if second[0]:
             yield Difference("exit code", "the next apply", 0, second)
-        third = self.terrace.run(folder, "plan", "-no-color", "-detailed-exitcode", *flags)
+        third = self.terrace.run(folder, *PLAN, *flags)
         # Some configurations change with each apply, also without a signal.
-        if third[0] and third[0] != self.terrace.run(folder.with_name("copy"), "plan", "-detailed-exitcode", *flags)[0]:
+        if third[0] and third[0] != self.terrace.run(copy, *PLAN, *flags)[0]:
             yield Difference("exit code", "the plan after it", 0, third)
         output = first[1] + second[1] + third[1]
-        for name in orphans(folder) - before - orphans(folder.with_name("copy")):
-            path = folder / "things" / f"{name}.json"
-            if not path.exists() or f'name = "{json.loads(path.read_text() or "{}").get("name", "")}' not in output:
+        for name in orphans(folder) - orphans(copy):
+            if not is_named(folder / "things" / f"{name}.json", output):
                 yield Difference("orphan", name, "an object in the state or in a warning", output[-2000:])
-        # The attribute `output` of terraform_data repeats its input without marks, as in Terraform.
-        if TOKEN in output or SECRET in re.sub(rf'(?m)^ +[-+~]? *\w+ += "[^"]*{SECRET}.*$', "", output):
+        # Some attributes repeat a secret without its mark, as in Terraform. A plan to destroy prints all of those.
+        if TOKEN in output or (
+            SECRET in output and SECRET not in usual + self.terrace.run(copy, "plan", "-destroy")[1]
+        ):
             yield Difference("output", "the commands", "no secret", output[-2000:])
 
     def play(self, life: Life) -> Result:
