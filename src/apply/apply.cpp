@@ -59,6 +59,13 @@ void Executor::prepare_values() {
     if (desired.resources()[i].mode != state::Mode::kEphemeral) values_.begin(i);
     by_address[desired.resources()[i].config_address] = i;
   }
+  // What a partial plan deletes is in the state, but references no longer see it.
+  std::set<std::string> leaving;
+  for (const ResourceChange& change : plan_.changes) {
+    const bool leaves = change.action == Action::kDelete || change.action == Action::kForget;
+    if (leaves && change.deposed.empty() && plan_.is_partial() && plan_.mode == plan::Mode::kNormal)
+      leaving.insert(plan_.address_of(change));
+  }
   // Objects that no change speaks of: data that was read while planning, what the targets left out.
   for (const auto& [address, resource] : state_.resources) {
     auto unit = by_address.find(plan::config_address(address));
@@ -68,7 +75,7 @@ void Executor::prepare_values() {
     bool covered = address.mode == state::Mode::kManaged && !plan_.is_partial() && plan_.mode == plan::Mode::kNormal;
     if (!type || covered) continue;
     for (const auto& [key, instance] : resource.instances) {
-      if (!instance.current) continue;
+      if (!instance.current || leaving.contains(address.instance_text(key))) continue;
       Value value = stored_value(instance.current, *type, address.instance_text(key));
       values_.set(unit->second, *type, address.module, key, schema::mark_sensitive(type->block, value));
     }

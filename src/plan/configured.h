@@ -69,8 +69,9 @@ class Configured final : public Desired {
   // Like begin(), but keeps what the last run evaluated, such as results of uuid() and ephemeral values.
   void resume(ResourceValues& values, bool applying);
 
-  // Checks the keys of those `import` blocks whose address needs no evaluation.
-  Diagnostics check_import_keys() const;
+  // The errors of `import` blocks that need no evaluation. A missing resource of the root module is none: a plan can
+  // generate its block.
+  Diagnostics validate_imports() const;
 
   // The evaluation of the run in progress: of begin() until the next one.
   config::Evaluation& evaluation() { return *evaluation_; }

@@ -75,6 +75,17 @@ std::vector<std::pair<config::InstanceKey, Value>> import_elements(const Value& 
   return elements;
 }
 
+Diagnostic missing_target(const config::Import& import) {
+  Diagnostic error;
+  error.summary = "Configuration for import target does not exist";
+  error.detail = fmt::format(
+      "The configuration for the given import target {} does not exist. Write a block for it "
+      "first: all import blocks must have an associated resource in the configuration.",
+      import.resource);
+  error.subject = import.to->range;
+  return error;
+}
+
 config::InstanceContext context_of(const config::Import& import, const std::pair<config::InstanceKey, Value>& element) {
   config::InstanceContext context;
   if (!import.for_each) return context;
@@ -102,30 +113,27 @@ Diagnostics Configured::check_import_key(uint32_t resource, const std::string& a
   return diagnostics;
 }
 
-Diagnostics Configured::check_import_keys() const {
+Diagnostics Configured::validate_imports() const {
   Diagnostics diagnostics;
-  for (const auto& [resource, imports] : imports_) {
-    for (const auto& [path, import] : imports) {
-      const hcl::Traversal* to = import->for_each ? nullptr : hcl::as_traversal(*import->to);
-      if (to) diagnostics.append(check_import_key(resource, lang::traversal_text(*to), import->to->range));
+  for (const config::ModulePath& path : graph_.paths()) {
+    for (const config::Import& import : path.module->imports) {
+      const std::string resource = in_module(path.address, import.resource);
+      const std::optional<uint32_t> unit = find_unit(resource);
+      const hcl::Traversal* to = import.for_each ? nullptr : hcl::as_traversal(*import.to);
+      if (unit && to) diagnostics.append(check_import_key(*unit, lang::traversal_text(*to), import.to->range));
+      if (!unit && resource.starts_with("module.")) diagnostics.add(missing_target(import));
     }
   }
   return diagnostics;
 }
 
 Diagnostics Configured::check_imports() const {
-  Diagnostics diagnostics = check_import_keys();
-  for (const config::ModulePath& path : graph_.paths()) {
-    for (const config::Import& import : path.module->imports) {
-      if (find_unit(in_module(path.address, import.resource))) continue;
-      diagnostics.error(
-          "Configuration for import target does not exist",
-          fmt::format("The configuration for the given import target {} does not exist. Write a block for it "
-                      "first: all import blocks must have an associated resource in the configuration.",
-                      import.resource),
-          import.to->range);
-      diagnostics.items().back().address = in_module(path.address, import.resource);
-    }
+  Diagnostics diagnostics = validate_imports();
+  for (const config::Import& import : configuration_.root->imports) {
+    if (import.resource.starts_with("module.") || find_unit(import.resource)) continue;
+    Diagnostic missing = missing_target(import);
+    missing.address = import.resource;
+    diagnostics.add(std::move(missing));
   }
   return diagnostics;
 }

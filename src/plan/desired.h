@@ -133,7 +133,8 @@ class Desired {
   virtual Repetition repetition(uint32_t resource) const = 0;
 
   virtual std::vector<Removal> removals() const { return {}; }
-  // `import` blocks for what the configuration does not have are errors, with the missing resource as their address.
+  // `import` blocks for what the configuration does not have are errors. Those that -target can leave out have an
+  // address.
   virtual Diagnostics check_imports() const { return {}; }
   // Addresses that are none are errors.
   virtual Checked<std::vector<Move>> moves() const { return {}; }

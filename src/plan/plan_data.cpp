@@ -47,13 +47,14 @@ std::set<std::string, std::less<>> Planner::pending_scopes(uint32_t unit) const 
     for (const uint32_t orphan : *units_[need].orphans) {
       if (!active_[orphan] || units_[orphan].is_data || options_.mode != Mode::kNormal) continue;
       for (const StoredResource* stored : units_[orphan].in_state) {
-        if (std::ranges::any_of(stored->second.instances, [](const auto& each) { return !each.second.empty(); }))
+        if (std::ranges::any_of(stored->second.instances,
+                                [](const auto& each) { return each.second.current != nullptr; }))
           scopes.insert(shared_scope(stored->first.module, units_[unit]));
       }
     }
     for (const uint32_t index : changes_of_[need]) {
       const ResourceChange& change = plan_.changes[index];
-      if (change.action == Action::kNoOp) continue;
+      if (change.action == Action::kNoOp || !change.deposed.empty()) continue;
       scopes.insert(shared_scope(plan_.resource_of(change).address.module, units_[unit]));
       if (scopes.contains("")) return scopes;
     }

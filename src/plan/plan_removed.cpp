@@ -110,7 +110,10 @@ void Planner::plan_orphans(uint32_t unit, std::vector<const state::Instance*> ke
     for (const auto& [key, instance] : resource.instances) {
       if (std::ranges::binary_search(kept, &instance)) continue;
       std::string name = address.instance_text(key);
-      if (!wanted(unit, name)) continue;
+      if (!wanted(unit, name)) {
+        if (units_[unit].in_config) value_from_state(unit, *stored, key, instance);  // it stays, and others see it
+        continue;
+      }
       uint32_t index = planned_resource(unit, address, resource.provider);
       if (instance.current)
         plan_delete(index, key, "", orphan_reason(unit, address.module, key, !previous_address(name).empty()));

@@ -118,16 +118,19 @@ Task<void> Planner::read_unit(uint32_t unit, std::vector<uint32_t>& done, std::u
 void Planner::values_from_state(uint32_t unit) {
   values_.begin(unit);
   for (const StoredResource* stored : units_[unit].in_state) {
-    const auto& [address, resource] = *stored;
-    const schema::TypeSchema* type =
-        run_.providers_.type_schema(provider_source(resource.provider), address.mode, address.type);
-    for (const auto& [key, instance] : resource.instances) {
-      const Prior* known = prior(instance.current);
-      if (!known || !type) continue;
-      values_.set(unit, *type, address.module, key,
-                  schema::mark_sensitive(type->block, lang::mark_paths(known->value, known->marks)));
-    }
+    for (const auto& [key, instance] : stored->second.instances) value_from_state(unit, *stored, key, instance);
   }
+}
+
+void Planner::value_from_state(uint32_t unit, const StoredResource& stored, const InstanceKey& key,
+                               const state::Instance& instance) {
+  const auto& [address, resource] = stored;
+  const schema::TypeSchema* type =
+      run_.providers_.type_schema(provider_source(resource.provider), address.mode, address.type);
+  const Prior* known = prior(instance.current);
+  if (!known || !type) return;
+  values_.set(unit, *type, address.module, key,
+              schema::mark_sensitive(type->block, lang::mark_paths(known->value, known->marks)));
 }
 
 void Planner::check_stored(uint32_t unit) {

@@ -125,6 +125,8 @@ class Planner {
   // Puts back what a data source said in an instance that -target or -exclude leave out.
   void keep_stored(uint32_t unit, const Place& place, schema::Provider* provider, const schema::TypeSchema& type);
   void values_from_state(uint32_t unit);
+  void value_from_state(uint32_t unit, const StoredResource& stored, const state::InstanceKey& key,
+                        const state::Instance& instance);
   // In a run that only refreshes, rules that do not hold for what is there are warnings.
   void check_stored(uint32_t unit);
   // Of the state's instances, all but `kept`.

@@ -87,7 +87,7 @@ Diagnostics check_blocks(Configured& desired, schema::ProviderRegistry& registry
     place(diagnostics, std::move(config.diagnostics), resource.range);
   }
   diagnostics.append(desired.moves().diagnostics);
-  diagnostics.append(desired.check_import_keys());
+  diagnostics.append(desired.validate_imports());
   for (uint32_t i = 0; i < desired.outputs().size(); ++i) {
     place(diagnostics, desired.evaluate_output(i).diagnostics, desired.outputs()[i].range);
   }

@@ -81,6 +81,17 @@ void validate_file(const Value& config, const std::vector<const char*>& contents
   }
 }
 
+// Uses no temporary file, which a killed run would leave behind. The next run writes a half-written file again.
+Status<FileError> write_in_place(FileSystem& files, const std::string& path, const std::string& bytes, uint32_t mode) {
+  if (Status<FileError> removed = files.remove(path); !removed.ok()) return removed;
+  Result<std::unique_ptr<AppendFile>, FileError> file = files.open_append(path, mode);
+  if (!file) return Failure(file.error());
+  Status<FileError> written = (*file)->append(bytes);
+  if (written.ok()) written = (*file)->sync();
+  if (!written.ok()) (void)files.remove(path);
+  return written;
+}
+
 Task<Checked<Value>> write_file(Disk disk, Value planned, std::string from_attribute) {
   std::string bytes = text_of(planned, from_attribute.c_str());
   if (planned.attribute("content_base64").has_content()) {
@@ -107,7 +118,7 @@ Task<Checked<Value>> write_file(Disk disk, Value planned, std::string from_attri
   }
   disk.made->insert(clean_path(path));
   Status<FileError> written =
-      disk.files->write_atomic(path, bytes, less_umask(mode_of(text_of(planned, "file_permission")).value_or(0777)));
+      write_in_place(*disk.files, path, bytes, less_umask(mode_of(text_of(planned, "file_permission")).value_or(0777)));
   if (!written.ok()) {
     co_return refusal("Create local file error",
                       "An unexpected error occurred while writing the file. " + written.error().message);

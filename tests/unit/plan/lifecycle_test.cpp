@@ -97,6 +97,18 @@ TEST(Order, ATargetedDestroyTakesTheUsersThatTheStateKnows) {
               ElementsAre("delete b", "delete a"));
 }
 
+TEST(Targets, TheApplyNoLongerSeesTheInstancesThatItDeletes) {
+  Stack stack;
+  plan::PlanOptions options;
+  options.targets = {"thing.user"};
+  for (const char* key : {"old", "new"}) {
+    stack.write(thing_block("a", "${each.key}", fmt::format("for_each = toset([\"{}\"])", key)) +
+                thing_block("user", "user", "size = join(\",\", values(thing.a)[*].id)"));
+    EXPECT_EQ(first_error(stack.run(true, options)), "");
+  }
+  EXPECT_EQ(stack.world.cloud.objects.at("id-2").at("size"), "id-3");
+}
+
 TEST(DataSources, WaitForChangesOfResourcesOnly) {
   const auto is_deferred = [](std::string_view rest) {
     Stack stack;

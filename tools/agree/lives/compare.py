@@ -87,7 +87,7 @@ def compare_exclusions(world: World, expected: Observation, found: Observation) 
         {
             address: {"actions": each["change"]["actions"]}
             for address, each in changed(seen).items()
-            if each["mode"] == "managed" and address not in kept
+            if each["mode"] == "managed" and "deposed" not in each and address not in kept
         }
         for seen in (expected, found)
     )

@@ -40,12 +40,19 @@ def only_terraform_fails(step: Step, expected: Observation, found: Observation) 
         or ("-destroy" in step.flags and not error.startswith(REASONS_AGAINST_A_DESTROY))
         or ("-refresh-only" in step.flags and error == "Invalid index" and "self.id" in expected.output)
         or (error.startswith("Moved resource instances") and (step.excludes() or "data." in expected.output))
+        or (error == "Provider configuration not present" and (step.targets() or step.excludes()))
         or (step.excludes() and error in ("Invalid index", "Invalid refresh-only plan"))
         or (error == "Read local file error" and "not a directory" in " ".join(expected.output.split()))
     )
 
 
-def excuses_step(step: Step, expected: Observation, found: Observation) -> bool:
+def reads_a_new_target(step: Step, world: World) -> bool:
+    """Before a destroy, Terraform reads a data source that the state lacks, and then destroys its dependents."""
+    stored = {f"-target={address}" for address, _, _ in stored_objects(world)}
+    return any(flag.startswith("-target") and "data." in flag and flag not in stored for flag in step.flags)
+
+
+def excuses_step(step: Step, world: World, expected: Observation, found: Observation) -> bool:
     """Whether the step has a deliberate difference after which nothing else can be compared."""
     if only_terraform_fails(step, expected, found):
         return True
@@ -55,19 +62,28 @@ def excuses_step(step: Step, expected: Observation, found: Observation) -> bool:
     if "-destroy" in step.flags and (step.targets() or step.excludes()):
         # Terraform refreshes what the targets need, and not what is destroyed with them.
         extra = right.keys() - left.keys()
+        if left.keys() - right.keys() and reads_a_new_target(step, world):
+            return True
         if found.plan.get("resource_drift") or any(f"\n{each}: Refreshing state" in expected.output for each in extra):
             return True
     return crosses_module_instances(step, expected, found) or any(
-        (address in right and is_hidden(right[address]) and not is_hidden(each))
+        (address in right and has_old_marks(each["change"], right[address]["change"]))
         or (step.targets() and address not in right and each.get("action_reason") == "delete_because_no_module")
         for address, each in left.items()
     )
 
 
-def is_hidden(planned: dict[str, Any]) -> bool:
-    """Terraform can lose this mark of a resource with ignore_changes."""
-    marks = planned["change"]["after_sensitive"]
-    return isinstance(marks, dict) and isinstance(marks.get("input"), dict) and "var" in marks["input"]
+def has_old_marks(expected: dict[str, Any], found: dict[str, Any]) -> bool:
+    """With ignore_changes, Terraform gives a replacement the sensitive marks of the old object."""
+
+    def marked(marks: Any) -> set[str]:
+        members = marks.get("input") if isinstance(marks, dict) else None
+        return {name for name, mark in members.items() if mark is True} if isinstance(members, dict) else set()
+
+    after = marked(expected["after_sensitive"])
+    return len(expected["actions"]) == 2 and marked(expected["before_sensitive"]) == after != marked(
+        found["after_sensitive"]
+    )
 
 
 def plan_code(step: Step, expected: Observation, found: Observation) -> int:
@@ -176,6 +192,10 @@ def comparable_state(step: Step, expected: Observation, found: Observation, fact
     """Terraform writes what it has planned for outputs and dependencies also where nothing was applied."""
     if expected.apply_code or {"-destroy", "-refresh-only"} & set(step.flags):
         facts = without(facts, aspects=("dependencies", "create_before_destroy"))
+    if "-refresh=false" in step.flags and any(
+        each["change"]["actions"] == ["update"] for each in changed(expected).values()
+    ):
+        facts = without(facts, aspects=("dependencies",))  # it keeps the old ones if an update turns out to be none
     if "-destroy" in step.flags and (expected.apply_code or step.targets()):
         # It also refreshes what the targets need.
         facts = without(facts, r"^output\.|(^|\.)data\.", ("provider",))
@@ -211,8 +231,11 @@ def excuses_order(world: World, expected: Observation, found: Observation, step:
         return True  # Terraform orders steps through what it forgets, for which terrace waits for nothing
     for address, _, instance in stored_objects(world):
         # Terraform orders a deposed object by the dependencies of its successor.
-        if needed == order.step_name(address, True, instance.get("deposed", "none")):
+        deposed = order.step_name(address, True, instance.get("deposed", "none"))
+        if needed == deposed:
             return without_keys(step.split()[1]) not in instance.get("dependencies", [])
+        if deposed in order.reachable(found.graph, needed) - order.reachable(expected.graph, needed):
+            return True
     if not step.startswith("apply") or planned[needed] != ["delete"]:
         return False
     resource = without_keys(needed)

@@ -52,7 +52,7 @@ class Judge:
         checked = 0
         for count, step in enumerate(life, 1):
             expected, found = self.expected(step, world), self.terrace.observe(step, world)
-            if not excuses_step(step, expected, found):
+            if not excuses_step(step, world, expected, found):
                 checked += 1
                 if difference := next(compare(step, world, expected, found), None):
                     return Result(count, checked, difference)
