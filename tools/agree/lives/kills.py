@@ -92,6 +92,10 @@ class Killer:
         if second[0]:
             yield Difference("exit code", "the next apply", 0, second)
         third = self.terrace.run(folder, *PLAN, *flags)
+        if re.search(r"local_file\.\S+ has been deleted", third[1]):
+            # An old and a new local_file can have one path. Deleting the old one in a later run removes the new one.
+            self.terrace.run(folder, *APPLY, *flags)
+            third = self.terrace.run(folder, *PLAN, *flags)
         # Some configurations change with each apply, also without a signal.
         if third[0] and third[0] != self.terrace.run(copy, *PLAN, *flags)[0]:
             yield Difference("exit code", "the plan after it", 0, third)
