@@ -11,7 +11,7 @@ bool target_matches(std::string_view target, std::string_view address) {
 }
 
 bool is_in_one_of(const std::set<std::string, std::less<>>& scopes, std::string_view address) {
-  for (size_t end = 0; end != std::string_view::npos; end = address.find_first_of(".[", end + 1)) {
+  for (size_t end = 0; end != std::string_view::npos; end = address.find('.', end + 1)) {
     if (scopes.contains(address.substr(0, end))) return true;
   }
   return scopes.contains(address);
@@ -37,6 +37,13 @@ bool matches_one_of(const auto& targets, std::string_view address) {
 bool is_in_scope(const Scopes& scopes, uint32_t unit, std::string_view address) {
   const auto found = scopes.find(unit);
   return found != scopes.end() && is_in_one_of(found->second, address);
+}
+
+// Returns the innermost module instance that contains all that the address names.
+std::string scope_of(const state::Address& address) {
+  std::vector<state::ModuleStep> steps = state::module_steps(address.resource.module);
+  if (address.is_module() && std::holds_alternative<std::monostate>(steps.back().key)) steps.pop_back();
+  return state::module_text(steps);
 }
 
 // A unit in a module instance.
@@ -184,7 +191,7 @@ void Planner::choose_excludes() {
     for (uint32_t unit = 0; unit < units_.size(); ++unit) {
       if (units_[unit].relay || !target_matches(plain, units_[unit].config_address)) continue;
       if (plain == exclude) active_[unit] = false;
-      excluded.emplace_back(unit, address && plain != exclude ? address->resource.module : "");
+      excluded.emplace_back(unit, address && plain != exclude ? scope_of(*address) : "");
     }
     if (excluded.size() == before)
       diagnostics_.warning(

@@ -19,7 +19,7 @@ namespace terrace::plan {
 // Does the target name the instance, its resource, or a module around it?
 bool target_matches(std::string_view target, std::string_view address);
 
-// Is the address in one of the scopes? A scope is a module instance, a resource, an instance, or "" for everything.
+// Is the address in one of the scopes? A scope is a module instance, an instance of a resource, or "" for everything.
 bool is_in_one_of(const std::set<std::string, std::less<>>& scopes, std::string_view address);
 
 // Returns the prefix of a module instance's address that also contains the unit. An object in that module instance

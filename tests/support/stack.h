@@ -46,7 +46,7 @@ struct Stack {
     state::StateSession session(store, world.files, loop, world.random);
     result.diagnostics.append(loop.run(session.open()));
     plan::PlanRun run(plan::Environment{loop, registry, nullptr}, desired, session);
-    result.diagnostics.append(loop.run(run.make(options)));
+    result.diagnostics.append(loop.run(run.make(std::move(options))));
     for (const plan::ResourceChange& change : run.plan().changes) {
       if (change.action == plan::Action::kNoOp) continue;
       result.summary.push_back(std::string(World::verb(change.action)) + " " + run.plan().address_of(change));
@@ -55,7 +55,7 @@ struct Stack {
     result.outputs = run.plan().outputs;
     result.changes = plan::has_changes(run.plan());
     if (and_apply && !result.diagnostics.has_errors()) {
-      result.applied = loop.run(apply::apply(run, session, loop, world.random, apply_options));
+      result.applied = loop.run(apply::apply(run, session, loop, world.random, std::move(apply_options)));
     }
     result.state = world.files.text("terraform.tfstate");
     return result;

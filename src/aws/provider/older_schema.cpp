@@ -178,7 +178,8 @@ Value from_successor(const Value& object, const schema::FormerArgument& former, 
 
 // Adds a "tag" block for each map in "tags" whose key has none.
 Value with_tag_blocks(const Value& group, Diagnostics& diagnostics) {
-  const Value tags = group.attribute("tags"), blocks = group.attribute("tag");
+  const Value& tags = group.attribute("tags");
+  const Value& blocks = group.attribute("tag");
   if (schema::is_empty(tags) || !blocks.is_known()) return group;
   if (!tags.is_wholly_known()) return group.with_attribute("tag", Value::unknown(blocks.type()));
   std::vector<Value> all = member_elements(group, "tag");

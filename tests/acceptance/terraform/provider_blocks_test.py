@@ -14,7 +14,8 @@ class ProviderBlocks(plugins_test.PluginCase):
         self.write(
             'data "local_file" "key" {\n  filename = terraform_data.place.output\n}\n'
             'resource "terraform_data" "place" {\n  input = "key"\n}\n'
-            f'provider "example" {{\n  alias = "{alias}"\n  folder = "{things}"\n  key = data.local_file.key.content\n}}\n'
+            f'provider "example" {{\n  alias = "{alias}"\n  folder = "{things}"\n'
+            "  key = data.local_file.key.content\n}\n"
             + THING % alias
         )
         (self.folder / "run/key").write_text(key)

@@ -207,6 +207,9 @@ def comparable_state(step: Step, expected: Observation, found: Observation, fact
         stopped = {name.split()[1] for name in steps}
         stopped |= {address for address, each in changed(expected).items() if "forget" in each["change"]["actions"]}
         facts = {name: each for name, each in facts.items() if name.split()[0] not in stopped}
+        # Its apply may also write an output that its plan leaves out.
+        planned = {f"output.{name}" for name in expected.plan.get("output_changes") or {}}
+        facts = {name: each for name, each in facts.items() if not name.startswith("output.") or name in planned}
     return without(facts, r"^output\.") if expected.apply_code else facts
 
 
