@@ -10,9 +10,9 @@ set(split_tests terraced lab containers partition apps)
 set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
   edits faults saved_plan variables team lost_states clone)
 # These have the label "extended". `check` leaves them to `lab-test`, to stay within a quarter of an hour.
-set(extended_tests life adopt stock older_providers faulty_provider)
+set(extended_tests life adopt referee stock older_providers faulty_provider)
 # These start before all others, and use the processors while the waiting tests wait.
-set(first_tests referee stock lives)
+set(first_tests referee stock recorded lives)
 
 set(python ${PROJECT_SOURCE_DIR}/.venv/bin/python)
 set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced>
