@@ -75,8 +75,9 @@ void Executor::prepare_values() {
     bool covered = address.mode == state::Mode::kManaged && !plan_.is_partial() && plan_.mode == plan::Mode::kNormal;
     if (!type || covered) continue;
     for (const auto& [key, instance] : resource.instances) {
-      if (!instance.current || leaving.contains(address.instance_text(key))) continue;
-      Value value = stored_value(instance.current, *type, address.instance_text(key));
+      const std::string name = address.instance_text(key);
+      if (!instance.current || leaving.contains(name)) continue;
+      Value value = stored_value(instance.current, *type, name);
       values_.set(unit->second, *type, address.module, key, schema::mark_sensitive(type->block, value));
     }
   }

@@ -211,7 +211,7 @@ Diagnostics Operation::collect_variables() {
     Checked<std::map<std::string, lang::Value>> options = compare_with_planned_variables();
     diagnostics = std::move(options.diagnostics);
     if (diagnostics.has_errors()) return diagnostics;
-    // A file of -var-file may be a pipe, which can be read only once.
+    // The options have just been read.
     sources.options.clear();
     for (auto& [name, value] : options.value) sources.assigned[name].value = std::move(value);
     for (const auto& [name, variable] : configuration_->root->variables) {

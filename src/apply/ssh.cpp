@@ -1,6 +1,5 @@
 #include "apply/ssh.h"
 
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -83,13 +82,8 @@ Ssh::Ssh(Processes& processes, SshConnection connection) : processes_(processes)
 
 Result<std::string, std::string> Ssh::keep(std::string_view content, mode_t mode) {
   const auto failure = [](const std::string& why) { return Failure{"a temporary file can't be created: " + why}; };
-  Descriptor file(::memfd_create("terrace-ssh", MFD_CLOEXEC));
+  Descriptor file = memory_file(content);
   if (!file.valid() || ::fchmod(file.get(), mode) != 0) return failure(std::strerror(errno));
-  while (!content.empty()) {
-    const ssize_t written = ::write(file.get(), content.data(), content.size());
-    if (written < 0) return failure(std::strerror(errno));
-    content.remove_prefix(static_cast<std::size_t>(written));
-  }
   // ssh closes the descriptors that it inherits, so it opens this process's. Only this user can do that.
   std::error_code error;
   const std::string process = std::filesystem::canonical("/proc/self", error);

@@ -1,7 +1,5 @@
 #include "backends/http_backend.h"
 
-#include <sys/mman.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -43,8 +41,8 @@ std::string path_in_memory(const std::string& text) {
   static std::map<std::string, Descriptor> files;
   auto found = files.find(text);
   if (found == files.end()) {
-    Descriptor file(::memfd_create("pem", MFD_CLOEXEC));
-    if (!file.valid() || ::write(file.get(), text.data(), text.size()) != std::ssize(text)) return {};
+    Descriptor file = memory_file(text);
+    if (!file.valid()) return {};
     found = files.emplace(text, std::move(file)).first;
   }
   return fmt::format("/proc/self/fd/{}", found->second.get());

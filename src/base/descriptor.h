@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace terrace {
@@ -35,5 +36,11 @@ inline Descriptor open_file(const std::string& path, int flags, mode_t mode = 0)
   } while (fd < 0 && errno == EINTR);
   return Descriptor(fd);
 }
+
+// Returns 0 or errno.
+int write_all(int fd, std::string_view bytes);
+
+// Creates a file that has `content` and is only in memory. On failure, returns an invalid descriptor and sets errno.
+Descriptor memory_file(std::string_view content);
 
 }  // namespace terrace

@@ -23,17 +23,6 @@ FileError file_error(std::string_view what, std::string_view path, int code) {
   return FileError{code, std::string(what) + " " + std::string(path) + ": " + std::strerror(code)};
 }
 
-// 0 or errno.
-int write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    ssize_t written = ::write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return errno;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return 0;
-}
-
 // A descriptor that whoever started this process has opened for it: /dev/fd/63 of a shell's `<(...)`. Any other pipe
 // could keep the program waiting for ever.
 bool is_handed_over(const std::string& path) {

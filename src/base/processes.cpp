@@ -23,11 +23,7 @@ constexpr Duration kKillGracePeriod = std::chrono::seconds(5);
 // A file in memory that begins with `text`.
 int make_memory_file(std::string_view text) {
   const int fd = ::memfd_create("terrace", MFD_CLOEXEC);
-  while (fd >= 0 && !text.empty()) {
-    const ssize_t written = ::write(fd, text.data(), text.size());
-    if (written <= 0) break;
-    text.remove_prefix(static_cast<size_t>(written));
-  }
+  if (fd >= 0) write_all(fd, text);
   ::lseek(fd, 0, SEEK_SET);
   return fd;
 }

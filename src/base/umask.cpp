@@ -12,10 +12,10 @@ uint32_t less_umask(uint32_t mode) {
 
 Status<FileError> UmaskFileSystem::write_atomic(const std::string& path, std::string_view content, uint32_t mode) {
   constexpr uint32_t kDefaultMode = 0644;
-  const Result<FileInfo, FileError> before = disk_.info(path);
-  if (!before) return disk_.write_atomic(path, content, less_umask(mode));
-  return disk_.write_atomic(path, content,
-                            mode == kDefaultMode ? before->mode & 0777 : less_umask(mode) | (mode & before->mode));
+  const Result<FileInfo, FileError> before = disk().info(path);
+  if (!before) return disk().write_atomic(path, content, less_umask(mode));
+  return disk().write_atomic(path, content,
+                             mode == kDefaultMode ? before->mode & 0777 : less_umask(mode) | (mode & before->mode));
 }
 
 }  // namespace terrace

@@ -17,7 +17,7 @@ using TypeName = std::pair<lang::ResourceMode, std::string>;
 struct ExternalArgument {
   std::string type;  // of a resource; empty for the provider block
   std::string name;
-  std::vector<std::string> values = {};  // of the provider block's argument: those that are not implemented
+  std::vector<std::string> values = {};  // of a provider argument: those that only the external one accepts
 };
 
 // Returns true unless `value` and everything in it is known to be null, empty or false.

@@ -39,6 +39,12 @@ std::string package_folder(const std::string& root, const std::string& source, c
 
 }  // namespace
 
+bool is_allowed(const std::string& constraints, const std::string& version) {
+  const auto wanted = config::parse_version_constraints(constraints);
+  const auto given = config::parse_version_constraints(version);
+  return constraints.empty() || !wanted || !given || config::allow(*wanted, given->front());
+}
+
 std::string installed_folder(const std::string& data_directory, const std::string& source, const std::string& version) {
   return package_folder(join_path(data_directory, "providers"), source, version);
 }
@@ -242,11 +248,7 @@ Task<Result<std::string, std::string>> ProviderInstaller::fetch(std::string sour
 Result<LockedProvider, std::string> ProviderInstaller::locked_for(const ProviderNeed& need) const {
   const auto known = locked_.find(need.source);
   if (known == locked_.end()) return LockedProvider();
-  const auto constraints = config::parse_version_constraints(need.constraints);
-  const auto version = config::parse_version_constraints(known->second.version);
-  if (need.constraints.empty() || !constraints || !version || version->empty() ||
-      config::allow(*constraints, version->front()))
-    return known->second;
+  if (is_allowed(need.constraints, known->second.version)) return known->second;
   return Failure{
       fmt::format("The lock file has {} {}, which does not match the version constraints {}. To choose another "
                   "version, run \"terrace init -upgrade\"",

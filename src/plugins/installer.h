@@ -27,6 +27,9 @@ struct ProviderNeed {
   SourceRange range;
 };
 
+// Returns false if the constraints, which may be empty, forbid `version`.
+bool is_allowed(const std::string& constraints, const std::string& version);
+
 struct InstallOptions {
   bool upgrade = false;
   bool lock_readonly = false;

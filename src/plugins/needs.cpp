@@ -116,12 +116,6 @@ bool may_set(const TypeUse& use, const schema::Block& block, const ExternalArgum
 
 }  // namespace
 
-bool is_allowed(const std::string& constraints, const std::string& version) {
-  const auto wanted = config::parse_version_constraints(constraints);
-  const auto given = config::parse_version_constraints(version);
-  return constraints.empty() || !wanted || !given || config::allow(*wanted, given->front());
-}
-
 void Needs::add(const std::vector<TypeUse>& uses) {
   for (auto& [source, need] : needs_) need.provider.range = {};
   std::map<std::string, SourceRange> constrained_at;

@@ -77,7 +77,4 @@ class Needs {
   std::map<std::string, ExternalNeed> needs_;
 };
 
-// Returns false if the constraints, which may be empty, forbid `version`.
-bool is_allowed(const std::string& constraints, const std::string& version);
-
 }  // namespace terrace::plugins

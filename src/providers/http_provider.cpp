@@ -1,12 +1,10 @@
 // hashicorp/http: fetches a URL.
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
 
+#include "base/descriptor.h"
 #include "base/encoding.h"
 #include "base/url.h"
 #include "diag/utf8.h"
@@ -26,22 +24,11 @@ constexpr int kMaxRedirects = 10;
 // Makes text from the configuration available under a path, without writing it to disk.
 class TextAsFile {
  public:
-  explicit TextAsFile(const std::string& text) {
-    if (text.empty()) return;
-    fd_ = ::memfd_create("pem", MFD_CLOEXEC);
-    if (::write(fd_, text.data(), text.size()) == static_cast<ssize_t>(text.size()))
-      path_ = fmt::format("/proc/self/fd/{}", fd_);
-  }
-  TextAsFile(const TextAsFile&) = delete;
-  TextAsFile& operator=(const TextAsFile&) = delete;
-  ~TextAsFile() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  const std::string& path() const { return path_; }
+  explicit TextAsFile(const std::string& text) : file_(text.empty() ? Descriptor(-1) : memory_file(text)) {}
+  std::string path() const { return file_.valid() ? fmt::format("/proc/self/fd/{}", file_.get()) : ""; }
 
  private:
-  int fd_ = -1;
-  std::string path_;
+  Descriptor file_;
 };
 
 // Returns the canonical header name, "Content-Type" for "content-type". Configurations index the headers by it.

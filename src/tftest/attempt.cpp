@@ -22,6 +22,15 @@ bool is_made_by_mock(const state::Instance& instance) {
   return instance.current && instance.current->private_data == kMockedObject;
 }
 
+// Calls `visit` with the name and the reference of each `var.NAME` in `body`.
+void for_each_variable(const hcl::Body& body, const auto& visit) {
+  body.for_each_expression([&](const std::string&, const hcl::Expression& expression) {
+    hcl::for_each_traversal(expression, [&](const hcl::Traversal& used) {
+      if (used.root == "var" && !used.steps.empty()) visit(used.steps[0].text, used);
+    });
+  });
+}
+
 }  // namespace
 
 // Resolves the names of the test file: its variables, earlier runs, and the module's objects if there is a module.
@@ -129,11 +138,8 @@ Checked<std::map<std::string, Value>> Attempt::collect(const config::Module& dec
 // The test file may refer to values from the command line, the environment or files that nothing declares.
 void Attempt::add_undeclared_variables() {
   config::Module mentioned;
-  runner_.file_.files.front().body->for_each_expression([&](const std::string&, const hcl::Expression& expression) {
-    hcl::for_each_traversal(expression, [&](const hcl::Traversal& used) {
-      if (used.root != "var" || used.steps.empty() || root_->variables.contains(used.steps[0].text)) return;
-      mentioned.variables[used.steps[0].text].name = used.steps[0].text;
-    });
+  for_each_variable(*runner_.file_.files.front().body, [&](const std::string& name, const hcl::Traversal&) {
+    if (!root_->variables.contains(name)) mentioned.variables[name].name = name;
   });
   names_.merge(collect(mentioned, {}).value);
 }
@@ -225,18 +231,13 @@ void Attempt::put_in_providers() {
 void Attempt::share_names_with_providers() {
   for (const TestProvider& provider : runner_.file_.providers) {
     if (provider.body == nullptr) continue;
-    provider.body->for_each_expression([&](const std::string&, const hcl::Expression& expression) {
-      hcl::for_each_traversal(expression, [&](const hcl::Traversal& used) {
-        if (used.root != "var" || used.steps.empty()) return;
-        const std::string& name = used.steps[0].text;
-        const auto known = names_.find(name);
-        if (root_->variables.contains(name) || (known == names_.end() && !runner_.file_.variables.contains(name)))
-          return;
-        config::Variable& variable = root_->variables[name];
-        variable.name = name;
-        variable.range = used.range();
-        variable.default_value = known == names_.end() ? Value::dynamic() : known->second;
-      });
+    for_each_variable(*provider.body, [&](const std::string& name, const hcl::Traversal& used) {
+      const auto known = names_.find(name);
+      if (root_->variables.contains(name) || (known == names_.end() && !runner_.file_.variables.contains(name))) return;
+      config::Variable& variable = root_->variables[name];
+      variable.name = name;
+      variable.range = used.range();
+      variable.default_value = known == names_.end() ? Value::dynamic() : known->second;
     });
   }
   std::vector<Value::Member> runs;

@@ -32,12 +32,11 @@ def install_packages(prefix: pathlib.Path, *packages: str) -> bool:
     return subprocess.run([*command, *packages], check=False).returncode == 0
 
 
-def write_settings(settings: pathlib.Path, executable: pathlib.Path) -> None:
-    """Writes a CLI configuration in which `executable` is hashicorp/aws."""
+def write_settings(settings: pathlib.Path, folders: dict[str, pathlib.Path]) -> None:
+    """Writes a CLI configuration in which each provider hashicorp/NAME is the executable in its folder."""
+    overrides = "".join(f'    "hashicorp/{name}" = "{folder}"\n' for name, folder in folders.items())
     draft = settings.with_suffix(".new")
-    draft.write_text(
-        f'provider_installation {{\n  dev_overrides {{\n    "hashicorp/aws" = "{executable.parent}"\n  }}\n}}\n'
-    )
+    draft.write_text(f"provider_installation {{\n  dev_overrides {{\n{overrides}  }}\n}}\n")
     draft.rename(settings)
 
 
@@ -47,7 +46,7 @@ def install(settings: pathlib.Path) -> bool:
     packages = [f"terraform={TERRAFORM}", f"opentofu={TOFU}", f"terraform-provider-aws={AWS}"]
     if not install_packages(CACHE / "env", *packages):
         return False
-    write_settings(settings, provider())
+    write_settings(settings, {"aws": provider().parent})
     return True
 
 
@@ -84,5 +83,6 @@ def find_older(version: str) -> OlderProvider | str:
         if not found.settings.exists():
             if not install_packages(prefix, f"terraform-provider-aws={version}"):
                 return f"micromamba could not install hashicorp/aws {version}"
-            write_settings(found.settings, next(found.mirror.glob("*/hashicorp/aws/*/*/terraform-provider-aws*")))
+            executable = next(found.mirror.glob("*/hashicorp/aws/*/*/terraform-provider-aws*"))
+            write_settings(found.settings, {"aws": executable.parent})
     return found

@@ -9,6 +9,7 @@
 #include "aws/provider/values.h"
 #include "base/text.h"
 #include "lang/convert.h"
+#include "lang/members.h"
 #include "schema/former.h"
 #include "schema/sameness.h"
 
@@ -137,11 +138,6 @@ Value member_of(const Value& object, std::string_view name) {
   return member == nullptr ? Value() : *member;
 }
 
-std::string member_text(const Value& object, std::string_view name) {
-  const Value member = member_of(object, name);
-  return member.has_content() && member.type() == Type::string() ? member.as_string() : std::string();
-}
-
 std::vector<Value> member_elements(const Value& object, std::string_view name) {
   const Value member = member_of(object, name);
   return member.has_content() ? std::vector(member.elements().begin(), member.elements().end()) : std::vector<Value>();
@@ -188,8 +184,9 @@ Value with_tag_blocks(const Value& group, Diagnostics& diagnostics) {
     if (!block || !block->has_content()) {
       diagnostics.error("Invalid value for \"tags\"",
                         "Each element needs key, value and propagate_at_launch, which is true or false.");
-    } else if (std::ranges::none_of(
-                   all, [&](const Value& each) { return member_text(each, "key") == member_text(*block, "key"); })) {
+    } else if (std::ranges::none_of(all, [&](const Value& each) {
+                 return lang::text_of(each, "key") == lang::text_of(*block, "key");
+               })) {
       all.push_back(*block);
     }
   }
@@ -202,7 +199,7 @@ Value with_interface(const Value& route, const std::vector<Value>& known) {
   Value target = route.attribute("instance_id");
   if (schema::is_empty(target)) return route;
   for (const Value& each : known) {
-    if (member_of(each, "instance_id").identical(target) && !member_text(each, "network_interface_id").empty())
+    if (member_of(each, "instance_id").identical(target) && !lang::text_of(each, "network_interface_id").empty())
       target = each.attribute("network_interface_id");
   }
   return route.with_attribute("network_interface_id", target)
@@ -213,11 +210,11 @@ Value with_interface(const Value& route, const std::vector<Value>& known) {
 Value with_instance(const Value& route, const std::vector<Value>& known) {
   const Value& interface = route.attribute("network_interface_id");
   if (!interface.is_known()) return route.with_attribute("instance_id", interface);
-  const std::string id = member_text(route, "network_interface_id");
+  const std::string id = lang::text_of(route, "network_interface_id");
   if (id.starts_with("i-"))
     return route.with_attribute("instance_id", interface).with_attribute("network_interface_id", Value::string(""));
   for (const Value& each : known) {
-    if (!id.empty() && member_text(each, "network_interface_id") == id)
+    if (!id.empty() && lang::text_of(each, "network_interface_id") == id)
       return route.with_attribute("instance_id", each.attribute("instance_id"));
   }
   return route.with_attribute("instance_id", Value::string(""));
@@ -231,7 +228,7 @@ bool has_inline_routes(std::string_view type) {
 Value with_log_destination(const Value& log, const Value* prior, Diagnostics& diagnostics) {
   const Value& name = log.attribute("log_group_name");
   if (schema::is_empty(name)) return log;
-  if (prior == nullptr && name.is_known() && !member_text(log, "log_destination").empty())
+  if (prior == nullptr && name.is_known() && !lang::text_of(log, "log_destination").empty())
     diagnostics.error("Conflicting configuration arguments", "\"log_group_name\": conflicts with log_destination");
   if (prior == nullptr || member_of(*prior, "log_group_name").identical(name)) return log;
   return log.with_attribute("log_destination", name);
@@ -302,8 +299,8 @@ Value OlderType::lower_config(const Value& config, const Value* prior, Diagnosti
   Value object = translated(config, diagnostics);
   const Value before = prior == nullptr ? Value() : *prior;
   if (name_ == "aws_route") {
-    const std::string instance = member_text(object, "instance_id");
-    const bool stays = !instance.empty() && instance == member_text(before, "instance_id");
+    const std::string instance = lang::text_of(object, "instance_id");
+    const bool stays = !instance.empty() && instance == lang::text_of(before, "instance_id");
     object = with_interface(object, {});
     if (stays) object = object.with_attribute("network_interface_id", before.attribute("network_interface_id"));
   }
@@ -326,9 +323,9 @@ Value OlderType::lower_config(const Value& config, const Value* prior, Diagnosti
 Value OlderType::lower_planned(const Value& planned, const Value& config, const Value& prior) const {
   if (!planned.has_content()) return schema::reshaped(planned, current_.implied_type);
   Value object = with_current_id(planned);
-  if (name_ == "aws_route" && !member_text(config, "instance_id").empty())
+  if (name_ == "aws_route" && !lang::text_of(config, "instance_id").empty())
     object = object.with_attribute("network_interface_id", config.attribute("instance_id"));
-  if (name_ == "aws_flow_log" && prior.is_null() && !member_text(config, "log_group_name").empty())
+  if (name_ == "aws_flow_log" && prior.is_null() && !lang::text_of(config, "log_group_name").empty())
     object = object.with_attribute("log_destination", config.attribute("log_group_name"));
   if (has_inline_routes(name_))
     object = with_each_element(object, "route", [](const Value& route) { return with_interface(route, {route}); });
@@ -347,11 +344,11 @@ Value OlderType::raise(const Value& value, const Value& source) const {
       object = object.with_attribute(name, zero_of(attribute.type));
   }
   const Value unknown = Value::unknown(Type::string());
-  if (name_ == "aws_route" && member_text(object, "network_interface_id").starts_with("i-"))
+  if (name_ == "aws_route" && lang::text_of(object, "network_interface_id").starts_with("i-"))
     object = object.with_attribute("instance_id", value.attribute("network_interface_id"))
                  .with_attribute("network_interface_id", unknown);
   if (name_ == "aws_flow_log") {
-    const std::vector<std::string> parts = split(member_text(object, "log_destination"), ':');
+    const std::vector<std::string> parts = split(lang::text_of(object, "log_destination"), ':');
     if (parts.size() == 1 && !parts[0].empty()) object = object.with_attribute("log_destination", unknown);
     if (!value.attribute("log_destination").is_known() && schema::is_empty(object.attribute("log_group_name")))
       object = object.with_attribute("log_group_name", unknown);
@@ -370,15 +367,15 @@ Value OlderType::with_old_id(const Value& value, const Value& source) const {
   const OlderId* id = older_id(name_, major_);
   if (id == nullptr || !value.attribute("id").has_content() || schema::is_empty(value.attribute(id->before)))
     return value;
-  const std::string known = member_text(source, "id");
+  const std::string known = lang::text_of(source, "id");
   const bool is_old =
-      known.empty() || known == member_text(source, id->before) || known == member_text(value, id->before);
+      known.empty() || known == lang::text_of(source, id->before) || known == lang::text_of(value, id->before);
   return is_old ? value.with_attribute("id", value.attribute(id->before)) : value;
 }
 
 Value OlderType::with_current_id(const Value& value) const {
   const OlderId* id = older_id(name_, major_);
-  if (id == nullptr || id->after == nullptr || member_text(value, id->after).empty()) return value;
+  if (id == nullptr || id->after == nullptr || lang::text_of(value, id->after).empty()) return value;
   return value.with_attribute("id", value.attribute(id->after));
 }
 

@@ -23,9 +23,9 @@ std::string describe_backend(const state::Backends& backends, const state::Backe
 // Says what has changed. Names arguments without their values, which may be secrets.
 std::string describe_change(const state::Backends& backends, const state::BackendChoice& before,
                             const state::BackendChoice& desired) {
-  const std::string now = describe_backend(backends, desired);
-  if (now != describe_backend(backends, before) || desired.settings.is_null())
-    return fmt::format("The configuration now uses {}. Before, it was {}.", now, describe_backend(backends, before));
+  const std::string now = describe_backend(backends, desired), earlier = describe_backend(backends, before);
+  if (now != earlier || desired.settings.is_null())
+    return fmt::format("The configuration now uses {}. Before, it was {}.", now, earlier);
   std::vector<std::string> names;
   for (const lang::Type::Attribute& argument : desired.settings.type().attributes()) {
     if (state::encode_value(desired.settings.attribute(argument.name), argument.type) !=

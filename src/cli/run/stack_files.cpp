@@ -9,6 +9,7 @@
 
 #include "aws/objects.h"
 #include "aws/provider/advice.h"
+#include "base/forwarding_file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/run/cluster_directory.h"
@@ -56,11 +57,12 @@ struct StackFiles::Shared {
   std::optional<Result<std::optional<cluster::StoredCertificates>, aws::ApiError>> stored;
 };
 
-class StackFiles::View final : public FileSystem {
+// What is read from disk() goes into saved plans.
+class StackFiles::View final : public ForwardingFileSystem {
  public:
   View(Shared& shared, FileSystem& disk, const std::string& directory)
-      : shared_(shared),
-        disk_(disk),
+      : ForwardingFileSystem(disk),
+        shared_(shared),
         root_(directory_of(directory_of(directory))),
         stack_("stacks" + directory.substr(directory.rfind('/'))) {}
 
@@ -103,30 +105,15 @@ class StackFiles::View final : public FileSystem {
 
   Result<std::string, FileError> read(const std::string& path) override {
     const std::string* content = replacement(path);
-    if (content == nullptr) return disk_.read(path);
+    if (content == nullptr) return disk().read(path);
     if (content->empty()) return Failure<FileError>{{ENOENT, "open " + path + ": No such file or directory"}};
     return *content;
   }
   Result<FileInfo, FileError> info(const std::string& path) override {
-    if (replacement(path) == nullptr) return disk_.info(path);
+    if (replacement(path) == nullptr) return disk().info(path);
     const Result<std::string, FileError> content = read(path);
     if (!content) return Failure<FileError>{content.error()};
     return FileInfo{false, content->size(), 0600};
-  }
-  Status<FileError> write_atomic(const std::string& path, std::string_view content, uint32_t mode) override {
-    return disk_.write_atomic(path, content, mode);
-  }
-  Result<std::unique_ptr<AppendFile>, FileError> open_append(const std::string& path, uint32_t mode) override {
-    return disk_.open_append(path, mode);
-  }
-  Result<std::vector<DirectoryEntry>, FileError> list(const std::string& path) override { return disk_.list(path); }
-  Status<FileError> make_directories(const std::string& path, uint32_t mode) override {
-    return disk_.make_directories(path, mode);
-  }
-  Status<FileError> remove(const std::string& path) override { return disk_.remove(path); }
-  Status<FileError> rename(const std::string& from, const std::string& to) override { return disk_.rename(from, to); }
-  Result<std::optional<std::unique_ptr<FileLock>>, FileError> try_lock(const std::string& path) override {
-    return disk_.try_lock(path);
   }
 
  private:
@@ -141,7 +128,7 @@ class StackFiles::View final : public FileSystem {
   bool reads(const std::string& path) const {
     if (!path.starts_with("nodes/")) return folders_.contains(directory_of(path));
     const std::string owner = "stacks/" + split(path, '/')[1];
-    return folders_.contains("modules/node-config") && (owner == stack_ || !disk_.exists(join_path(root_, owner)));
+    return folders_.contains("modules/node-config") && (owner == stack_ || !disk().exists(join_path(root_, owner)));
   }
 
   std::string config_bucket() const { return values_.bucket(aws_->account_id, "config"); }
@@ -183,7 +170,7 @@ class StackFiles::View final : public FileSystem {
     const std::optional<cluster::SiteCertificate> applied = cluster::applied_site_certificate(state);
     // A saved plan keeps these files, but not the other keys.
     for (const char* path : {"certs/site.pem", "certs/site-key.pem", "certs/rootCA.pem", cluster::kCertificateBase})
-      (void)disk_.read(join_path(root_, path));
+      (void)disk().read(join_path(root_, path));
     if (!shared_.local) shared_.local = cluster::read_local_certificates(shared_.context.files, root_);
     const Result<cluster::LocalCertificates, FileError>& local = *shared_.local;
     if (!local) {
@@ -234,7 +221,7 @@ class StackFiles::View final : public FileSystem {
   Task<void> choose_public_key(const state::State& state) {
     const std::string applied = text_at(module_object(state, "aws_key_pair", "operator[0]"), "public_key");
     const std::string path = key_path(values_.name) + ".pub";
-    const Result<std::string, FileError> local = disk_.read(join_path(root_, path));
+    const Result<std::string, FileError> local = disk().read(join_path(root_, path));
     if (applied.empty() || !values_.text("ssh_public_key").empty() || (local && trim(*local) == applied)) co_return;
     auto reading = cluster::read_key_pair(*aws_, values_.name);
     const auto pair = co_await reading;
@@ -258,7 +245,7 @@ class StackFiles::View final : public FileSystem {
 
   Task<void> choose_agent(const state::State& state) {
     const nlohmann::json applied = module_object(state, "aws_s3_object", "agent[0]");
-    if (applied.is_null() || disk_.exists(join_path(root_, cluster::kAgentArchive))) co_return;
+    if (applied.is_null() || disk().exists(join_path(root_, cluster::kAgentArchive))) co_return;
     auto reading = aws::read_object(*aws_, text_at(applied, "bucket"), text_at(applied, "key"));
     auto object = co_await reading;
     if (object && object->has_value()) {
@@ -272,7 +259,6 @@ class StackFiles::View final : public FileSystem {
   }
 
   Shared& shared_;
-  FileSystem& disk_;               // what is read here goes into saved plans
   std::string root_;               // the cluster directory, absolute
   std::string stack_;              // "stacks/vpc"
   std::set<std::string> folders_;  // of the stack and its modules

@@ -18,13 +18,9 @@ namespace {
 
 std::set<std::string> sources_named_by(const config::ObjectGraph& graph) {
   std::set<std::string> sources;
+  for (const schema::TypeUse& use : plan::uses_of(graph)) sources.insert(use.source);
   for (const config::ModulePath& path : graph.paths()) {
     const config::Module& module = *path.module;
-    for (const auto& [name, required] : module.required_providers) sources.insert(module.provider_source(name));
-    for (const config::ProviderConfig& provider : module.providers)
-      sources.insert(module.provider_source(provider.name));
-    for (const auto& [address, resource] : module.resources)
-      sources.insert(module.provider_source(resource.provider_reference().name));
     for (const config::Import& import : module.imports) {
       const std::vector<std::string> words = split(import.resource, '.');
       if (words.size() >= 2) sources.insert(module.provider_source(split(words[words.size() - 2], '_').front()));

@@ -47,10 +47,7 @@ def install_providers() -> pathlib.Path | None:
             if not referee.install_packages(PROVIDERS / "env", *packages):
                 return None
             folders = PROVIDERS.glob("env/plugins/*/hashicorp/*/*/*")
-            overrides = "".join(f'    "hashicorp/{each.parents[1].name}" = "{each}"\n' for each in folders)
-            draft = settings.with_suffix(".new")
-            draft.write_text(f"provider_installation {{\n  dev_overrides {{\n{overrides}  }}\n}}\n")
-            draft.rename(settings)
+            referee.write_settings(settings, {each.parents[1].name: each for each in folders})
     return settings
 
 

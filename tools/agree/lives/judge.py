@@ -35,12 +35,8 @@ class Judge:
         path = CACHE / hashlib.sha256(key.encode()).hexdigest()
         if not path.exists():
             seen = engine.observe(step, world)
-            if seen.plan_code not in (0, 1, 2) or seen.apply_code not in (
-                None,
-                0,
-                1,
-            ):  # such as a run that Ctrl-C ended
-                return seen
+            if seen.plan_code not in (0, 1, 2) or seen.apply_code not in (None, 0, 1):
+                return seen  # such as a run that Ctrl-C ended
             CACHE.mkdir(parents=True, exist_ok=True)
             with tempfile.NamedTemporaryFile(dir=CACHE, delete=False) as draft:
                 draft.write(zlib.compress(json.dumps(dataclasses.asdict(seen)).encode()))
