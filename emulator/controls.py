@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 from .account import Account
 from .consoles import Consoles
+from .health_checks import HealthChecks
 from .instance_refreshes import InstanceRefreshes
 from .late_answers import LateAnswers
 from .launches import Launches
@@ -18,7 +19,8 @@ class Controls:
     def __init__(self, account: Account, late: LateAnswers, nodes: pathlib.Path | None) -> None:
         self.account, self.late = account, late
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
-        self.nodes = RunningNodes()
+        self.nodes, self.health = RunningNodes(), HealthChecks()
+        self.health.install()
         self.launches.install()
         self.refreshes.install()
         self.consoles.install()
@@ -32,6 +34,7 @@ class Controls:
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),
             "/console": self.set_console,
+            "/status-check": self.health.set_status_check,
             "/spread-launches": lambda _: setattr(self.launches, "spreads", True),
             "/publish-image": publish_image,
             "/watch-nodes": self.nodes.watch,
@@ -47,5 +50,6 @@ class Controls:
 
     def after_request(self) -> None:
         """Lets Auto Scaling react to the changes of a request or a control."""
+        self.health.replace()
         self.launches.retry()
         self.refreshes.advance()

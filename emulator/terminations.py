@@ -2,17 +2,18 @@
 
 moto drops an instance from its group at once. AWS lists it as Terminating:Wait until its lifecycle hook ends, and a new
 member of etcd finds the old one only in that list. The lab decides when the hook ends: NODES/INSTANCE/exists is there
-for as long as the instance has a node."""
+for as long as the instance has a node. NODES/INSTANCE/heartbeats counts the heartbeats that have extended the hook."""
 
 import collections
 import pathlib
 from typing import Any
 
+from moto.autoscaling.exceptions import ValidationError
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.autoscaling.responses import AutoScalingResponse
 from moto.core.responses import EmptyResult
 
-from .patching import operation_of
+from .patching import around, operation_of
 
 
 def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
@@ -35,4 +36,32 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
 
     @operation_of(AutoScalingResponse)
     def complete_lifecycle_action(_: Any) -> Any:
+        return EmptyResult()
+
+    @around(AutoScalingResponse, "create_auto_scaling_group")
+    def with_hooks(create: Any, response: Any) -> Any:
+        """moto forgets the hooks that are created with their group."""
+        answer = create(response)
+        for each in response._get_param("LifecycleHookSpecificationList", []):
+            hook = response.autoscaling_backend.create_lifecycle_hook(
+                each["LifecycleHookName"],
+                response._get_param("AutoScalingGroupName"),
+                each["LifecycleTransition"],
+                each.get("HeartbeatTimeout"),
+                each.get("DefaultResult"),
+            )
+            hook.role_arn, hook.notification_target_arn = each.get("RoleARN"), each.get("NotificationTargetARN")
+        return answer
+
+    @operation_of(AutoScalingResponse)
+    def record_lifecycle_action_heartbeat(response: Any) -> Any:
+        name, hook, instance = map(response._get_param, ("AutoScalingGroupName", "LifecycleHookName", "InstanceId"))
+        group = response.autoscaling_backend.autoscaling_groups.get(name)
+        if not group or not response.autoscaling_backend.describe_lifecycle_hooks(name, [hook]):
+            raise ValidationError(f"No Lifecycle Hook found with name '{hook}' for group '{name}'.")
+        if (instance, "Terminating:Wait") not in [(each.instance_id, each.lifecycle_state) for each in group.instances]:
+            raise ValidationError(f"No active Lifecycle Action found with instance ID {instance}")
+        count, new = nodes / instance / "heartbeats", nodes / instance / "heartbeats.new"
+        new.write_text(f"{int(count.read_text()) + 1 if count.exists() else 1}\n")
+        new.replace(count)
         return EmptyResult()

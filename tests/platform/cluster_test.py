@@ -154,7 +154,7 @@ class ClusterTest(unittest.TestCase):
         allowed = {role: {(action, resource) for statement in self.policy(role) for action in statement["Action"]
                           for resource in statement["Resource"]} for role in ("etcd", "worker")}
         records = ["apps/*", "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "requests/*",
-                   "snapshots/*", "status.json"]
+                   "repairs.json", "snapshots/*", "status.json"]
         parameters = f"arn:aws:ssm:{world.REGION}:{world.ACCOUNT}:parameter/harbor"
         parameter = f"{parameters}/etcd/ca"
         groups = f"arn:aws:autoscaling:{world.REGION}:{world.ACCOUNT}:autoScalingGroup:*:autoScalingGroupName/harbor"
@@ -171,6 +171,8 @@ class ClusterTest(unittest.TestCase):
             ("cloudwatch:DescribeAlarms", "*"),
             *((f"autoscaling:{action}", f"{groups}-worker") for action in ("SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup")),
             *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*")),
+            ("autoscaling:RecordLifecycleActionHeartbeat", f"{groups}-etcd"),
+            *(("autoscaling:SetInstanceHealth", f"{groups}-{role}") for role in ("etcd", "worker", "admiral")),
             *(("autoscaling:CompleteLifecycleAction", f"{groups}-{role}") for role in ("etcd", "worker", "admiral"))})
         self.assertEqual(allowed["worker"], applications | {
             ("s3:GetObject", f"{bucket}/worker/*"), ("s3:GetObject", f"{bucket}/etcd/initial-cluster"),

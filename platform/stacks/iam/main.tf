@@ -162,7 +162,8 @@ locals {
         Effect = "Allow"
         Action = ["s3:PutObject", "s3:DeleteObject"]
         Resource = [for name in concat(local.has_containers ? ["apps/*"] : [], [
-          "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "requests/*", "snapshots/*", "status.json",
+          "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "repairs.json",
+          "requests/*", "snapshots/*", "status.json",
         ]) : "${local.cloudinit_arn}/etcd/${name}"]
         Condition = local.own_buckets
       },
@@ -194,6 +195,18 @@ locals {
         Effect   = "Allow"
         Action   = ["autoscaling:CompleteLifecycleAction"]
         Resource = [for role in local.has_containers ? ["etcd", "worker", "admiral"] : ["etcd"] : "${local.groups}-${role}"]
+      },
+      {
+        Sid      = "WaitForSuccessor"
+        Effect   = "Allow"
+        Action   = ["autoscaling:RecordLifecycleActionHeartbeat"]
+        Resource = ["${local.groups}-etcd"]
+      },
+      {
+        Sid      = "ReplaceFailedNodes"
+        Effect   = "Allow"
+        Action   = ["autoscaling:SetInstanceHealth"]
+        Resource = [for role in ["etcd", "worker", "admiral"] : "${local.groups}-${role}"]
       },
     ])
 

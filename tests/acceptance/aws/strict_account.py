@@ -283,6 +283,24 @@ class GroupsTest(Case):
         self.moto.fail_launches(None)
         self.assertEqual(len(self.instances()), 2)
 
+    def test_an_unhealthy_instance_is_replaced(self) -> None:
+        def health() -> dict[str, str]:
+            return {each["InstanceId"]: each["HealthStatus"] for each in self.instances()}
+
+        self.groups.create_auto_scaling_group(**self.group(1), HealthCheckGracePeriod=300)
+        (first,) = health()
+        world.ask(self.moto.port, f"/status-check?{first}=impaired", self.moto.host)
+        self.assertEqual(health(), {first: "Unhealthy"})
+        self.groups.set_instance_health(InstanceId=first, HealthStatus="Unhealthy")
+        self.assertEqual(health(), {first: "Unhealthy"}, "the grace period has not ended")
+        self.groups.suspend_processes(AutoScalingGroupName="g", ScalingProcesses=["ReplaceUnhealthy"])
+        self.groups.set_instance_health(InstanceId=first, HealthStatus="Unhealthy", ShouldRespectGracePeriod=False)
+        self.assertEqual(health(), {first: "Unhealthy"})
+        self.groups.resume_processes(AutoScalingGroupName="g", ScalingProcesses=["ReplaceUnhealthy"])
+        self.assertEqual(list(health().values()), ["Healthy"])
+        with self.assertRaisesRegex(ClientError, "No managed instance found"):
+            self.groups.set_instance_health(InstanceId=first, HealthStatus="Unhealthy")
+
     def test_a_launch_from_a_second_version(self) -> None:
         self.groups.create_auto_scaling_group(**self.group(1))
         self.second_version()
