@@ -6,6 +6,7 @@
 
 #include "node/containers.h"
 #include "node/etcd/agent.h"
+#include "node/etcd/aws_groups.h"
 #include "node/etcd/local_etcd.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/etcd/scaling_group.h"
@@ -38,6 +39,8 @@ class EtcdNode final : public RoleNode {
   Task<void> keep_etcd_current();
   Task<Status<std::string>> restart_in_turn();
   std::vector<std::string> own_endpoint() const;
+  // 1 for the first cluster, and one more for each restore. 0 while this node serves as no member.
+  uint64_t etcd_generation() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
 
@@ -49,6 +52,7 @@ class EtcdNode final : public RoleNode {
   NodeCertificate certificate_;
   EtcdClient etcd_;
   BucketStore store_;
+  AwsGroups groups_;
   ScalingGroup group_;
   std::unique_ptr<Supervisor> supervisor_;
   LocalEtcd process_;

@@ -26,7 +26,7 @@ bool can_spare_one(const std::vector<Member>& members) {
 
 void Absences::observe(const GroupView& group, const std::string& me, const std::vector<Member>& members,
                        const Policy& policy, Duration now) {
-  if (group.find(me) == nullptr) return;
+  if (group.find(me) == nullptr || (now == last_ && is_counting())) return;
   // Nobody looked for a while: an instance that was missing before may have been there since.
   if (now - last_ > policy.listing_gap) absent_.clear();
   last_ = now;

@@ -83,12 +83,20 @@ struct Instance {
   std::string id;
   std::string address;    // empty where it has none yet
   std::string lifecycle;  // "InService", "Pending:Wait", "Terminating:Wait"
-  bool leaving() const;   // on its way out, or gone
+  std::string zone = {};
+  bool unhealthy = false;     // the group's health status
+  bool is_protected = false;  // from scale-in
+  bool leaving() const;       // on its way out, or gone
 };
 
 struct GroupView {
   int desired = 0;
   std::vector<Instance> instances;
+  int min = 0;
+  int max = 0;
+  std::set<std::string> suspended = {};  // processes, such as "Launch"
+  bool is_automatic = false;             // the swarm's leader sets its size
+  std::string launch_image = {};
   const Instance* find(const std::string& id) const;
 };
 
@@ -130,11 +138,13 @@ class Absences {
  public:
   // Takes a listing made at `now`. One that lacks `me` proves nothing, for I am here: it is passed over. An instance on
   // its way out counts as missing while the member at its address is not `healthy`: one that has died is held back by
-  // its hook all the same.
+  // its hook all the same. The same listing counts once.
   void observe(const GroupView& group, const std::string& me, const std::vector<Member>& members, const Policy& policy,
                Duration now);
   // Whether `instance` had been missing for the policy's grace at the last listing.
   bool gone(const std::string& instance, const Policy& policy) const;
+  // Whether an instance was missing in the last listing. The next one is then due within the policy's listing_gap.
+  bool is_counting() const { return !absent_.empty(); }
 
  private:
   struct Absence {

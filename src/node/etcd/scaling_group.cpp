@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
+#include "node/etcd/lifecycle_hook.h"
 #include "node/runtime/api_error.h"
 
 namespace terrace::node {
@@ -75,23 +76,8 @@ Task<bool> ScalingGroup::is_let_go() {
 }
 
 Task<Status<std::string>> ScalingGroup::release() {
-  Json params{{"AutoScalingGroupName", name_}};
-  const std::string describe = "DescribeLifecycleHooks";
-  const aws::ApiResult hooks = co_await client_.call(kAutoscaling, describe, std::move(params));
-  if (!hooks.ok()) co_return Failure{error_message(hooks.error())};
-  for (const Json& hook : list_at(*hooks, "LifecycleHooks")) {
-    if (text_at(hook, "LifecycleTransition") != "autoscaling:EC2_INSTANCE_TERMINATING") continue;
-    Json completion{{"AutoScalingGroupName", name_},
-                    {"LifecycleHookName", text_at(hook, "LifecycleHookName")},
-                    {"InstanceId", me_.id},
-                    {"LifecycleActionResult", "CONTINUE"}};
-    const std::string complete = "CompleteLifecycleAction";
-    const aws::ApiResult done = co_await client_.call(kAutoscaling, complete, std::move(completion));
-    // "No active Lifecycle Action found": it has been completed, or has run out.
-    const bool over = !done.ok() && done.error().code == "ValidationError";
-    if (!done.ok() && !over) co_return Failure{error_message(done.error())};
-  }
-  co_return Status<std::string>();
+  LifecycleHook hook(client_, name_, me_.id);
+  co_return co_await hook.release();
 }
 
 }  // namespace terrace::node

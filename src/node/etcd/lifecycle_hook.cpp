@@ -1,0 +1,46 @@
+#include "node/etcd/lifecycle_hook.h"
+
+#include "base/json_fields.h"
+#include "node/runtime/api_error.h"
+
+namespace terrace::node {
+
+Task<Result<int, std::string>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
+  const std::string service = "autoscaling";
+  const std::string describe = "DescribeLifecycleHooks";
+  nlohmann::json query{{"AutoScalingGroupName", group_}};
+  const aws::ApiResult hooks = co_await client_.call(service, describe, std::move(query));
+  if (!hooks.ok()) co_return Failure{error_message(hooks.error())};
+  params["AutoScalingGroupName"] = group_;
+  params["InstanceId"] = instance_;
+  int holding = 0;
+  for (const nlohmann::json& hook : list_at(*hooks, "LifecycleHooks")) {
+    if (text_at(hook, "LifecycleTransition") != "autoscaling:EC2_INSTANCE_TERMINATING") continue;
+    nlohmann::json request = params;
+    request["LifecycleHookName"] = text_at(hook, "LifecycleHookName");
+    const aws::ApiResult done = co_await client_.call(service, operation, std::move(request));
+    if (done.ok()) ++holding;
+    // ValidationError is "No active Lifecycle Action found".
+    if (!done.ok() && done.error().code != "ValidationError") co_return Failure{error_message(done.error())};
+  }
+  co_return holding;
+}
+
+Task<Status<std::string>> LifecycleHook::release() {
+  std::string operation = "CompleteLifecycleAction";
+  nlohmann::json params{{"LifecycleActionResult", "CONTINUE"}};
+  const Result<int, std::string> held = co_await call_for_each(std::move(operation), std::move(params));
+  if (!held.ok()) co_return Failure{held.error()};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> LifecycleHook::extend() {
+  std::string operation = "RecordLifecycleActionHeartbeat";
+  nlohmann::json params = nlohmann::json::object();
+  const Result<int, std::string> held = co_await call_for_each(std::move(operation), std::move(params));
+  if (!held.ok()) co_return Failure{held.error()};
+  if (*held == 0) co_return Failure{"no lifecycle hook holds " + instance_};
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

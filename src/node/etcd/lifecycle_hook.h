@@ -1,0 +1,29 @@
+// The lifecycle hooks that delay the termination of one instance.
+#pragma once
+
+#include <string>
+
+#include "aws/client.h"
+
+namespace terrace::node {
+
+class LifecycleHook {
+ public:
+  LifecycleHook(aws::Client& client, std::string group, std::string instance)
+      : client_(client), group_(std::move(group)), instance_(std::move(instance)) {}
+
+  // Lets the group terminate the instance. A hook that has already ended is no error.
+  Task<Status<std::string>> release();
+  // Restarts the timeout of the hooks. Fails unless one of them holds the instance now.
+  Task<Status<std::string>> extend();
+
+ private:
+  // Calls `operation` for each termination hook. Returns how many of them held the instance.
+  Task<Result<int, std::string>> call_for_each(std::string operation, nlohmann::json params);
+
+  aws::Client& client_;
+  std::string group_;
+  std::string instance_;
+};
+
+}  // namespace terrace::node
