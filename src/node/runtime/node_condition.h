@@ -1,0 +1,61 @@
+// What a node says about itself: its configuration's version and its own problems. It is in /health, in the node's
+// registry entry and, for members of etcd, in the bucket: a member without a running etcd cannot register.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "base/result.h"
+#include "base/task.h"
+#include "node/runtime/store.h"
+
+namespace terrace::node {
+
+// The codes of problems. A reader must accept codes that it does not know.
+namespace problem_code {
+inline constexpr const char* kDiskMissing = "disk_missing";      // the volume is not attached
+inline constexpr const char* kDiskUnusable = "disk_unusable";    // it is attached, but not mounted or read-only
+inline constexpr const char* kDiskFull = "disk_full";            // less than 5% of its space or inodes are free
+inline constexpr const char* kEtcdImage = "etcd_image";          // the image of etcd.env cannot be pulled or used
+inline constexpr const char* kEtcdStart = "etcd_start";          // etcd exits soon after its start
+inline constexpr const char* kConfiguration = "configuration";   // the newest configuration is not fully applied
+inline constexpr const char* kRebootPending = "reboot_pending";  // changes take effect at the next reboot
+}  // namespace problem_code
+
+struct NodeProblem {
+  std::string code;
+  std::string message;  // one line, which changes only when the cause does
+  bool operator==(const NodeProblem&) const = default;
+};
+
+struct NodeCondition {
+  std::string configuration;          // the applied version; empty if unknown, as with earlier agents
+  std::vector<NodeProblem> problems;  // worst first
+
+  bool has(std::string_view code) const;
+  bool cannot_use_disks() const { return has(problem_code::kDiskMissing) || has(problem_code::kDiskUnusable); }
+  // Whether `version` is applied and all of it is in effect.
+  bool runs_configuration(const std::string& version) const;
+  bool operator==(const NodeCondition&) const = default;
+};
+
+// Returns a problem whose message is one line of at most 600 bytes, without control characters.
+NodeProblem node_problem(std::string code, std::string_view message);
+
+// Adds the members "configuration" and "problems" to a JSON object, unless they are empty.
+void write_condition(const NodeCondition& condition, nlohmann::json* object);
+// Never fails. Any node may have written the object, so the number and the size of its problems are limited.
+NodeCondition read_condition(const nlohmann::json& object);
+
+// A member keeps the object PREFIX + INSTANCE + ".json" while it has problems, and deletes it when it has none.
+inline constexpr const char* kMemberProblemsPrefix = "etcd/problems/";
+std::string member_problems_key(const std::string& instance);
+// Returns the conditions of those `instances` that have such an object. Sends one request, and one for each object.
+Task<Result<std::map<std::string, NodeCondition>, std::string>> read_member_problems(
+    DurableStore& store, std::vector<std::string> instances);
+
+}  // namespace terrace::node
