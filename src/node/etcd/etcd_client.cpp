@@ -16,6 +16,7 @@ constexpr Duration kReadTimeout = std::chrono::seconds(4);
 constexpr Duration kChangeTimeout = std::chrono::seconds(8);
 constexpr Duration kLongTimeout = std::chrono::minutes(10);
 constexpr Duration kSilence = std::chrono::minutes(1);  // within a snapshot
+constexpr size_t kMaxEtcdResponseMib = 16;              // any client can store values of 1.5 MiB under any prefix
 
 // The gateway writes 64-bit numbers as strings and bytes as base64, and leaves out what is zero, empty or false.
 std::string bytes_at(const Json& object, const char* key) {
@@ -106,8 +107,11 @@ Task<Result<Json, std::string>> EtcdClient::call(std::string endpoint, std::stri
                                                  Duration timeout) {
   HttpRequest message = request(endpoint, method, body);
   message.timeout = timeout;
+  message.max_body_bytes = kMaxEtcdResponseMib << 20U;
   const HttpResult answer = co_await network_.send(std::move(message));
   if (!answer.ok()) co_return Failure{answer.error().message};
+  if (answer->truncated)
+    co_return Failure{fmt::format("{}: the response to {} exceeds {} MiB", endpoint, method, kMaxEtcdResponseMib)};
   Json document = checked_json(answer->body);
   if (!document.is_object()) document = Json::object();
   if (answer->status != 200) co_return Failure{error_of(endpoint, answer->status, document)};
@@ -192,10 +196,20 @@ Task<Status<std::string>> EtcdClient::unlock(std::string endpoint, uint64_t leas
   return revoke(std::move(endpoint), lease);
 }
 
+Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get(std::string endpoint, std::string key) {
+  Json range{{"key", base64_encode(key)}};
+  Result<std::vector<KeyValue>, std::string> found = co_await read_range(std::move(endpoint), std::move(range));
+  if (!found.ok()) co_return Failure{found.error()};
+  co_return found->empty() ? std::optional<KeyValue>() : std::move(found->front());
+}
+
 Task<Result<std::vector<KeyValue>, std::string>> EtcdClient::list(std::string endpoint, std::string prefix) {
-  Json body = key_range(prefix);
+  return read_range(std::move(endpoint), key_range(prefix));
+}
+
+Task<Result<std::vector<KeyValue>, std::string>> EtcdClient::read_range(std::string endpoint, Json range) {
   const std::string method = "kv/range";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kReadTimeout);
+  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(range), kReadTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   std::vector<KeyValue> found;
   for (const Json& each : list_at(*answer, "kvs")) {

@@ -39,7 +39,9 @@ class EtcdClient final : public EtcdCluster {
                                                           int seconds) override;
   Task<Status<std::string>> unlock(std::string endpoint, uint64_t lease) override;
 
-  // The keys that begin with `prefix`, after a linearizable read.
+  // Returns one key, or nullopt if it is missing.
+  Task<Result<std::optional<KeyValue>, std::string>> get(std::string endpoint, std::string key);
+  // The keys that begin with `prefix`, after a linearizable read. Fails if the response exceeds 16 MiB.
   Task<Result<std::vector<KeyValue>, std::string>> list(std::string endpoint, std::string prefix);
   // `lease` 0 for none.
   Task<Status<std::string>> put(std::string endpoint, std::string key, std::string value, uint64_t lease);
@@ -66,6 +68,7 @@ class EtcdClient final : public EtcdCluster {
   using Json = nlohmann::json;
   HttpRequest request(const std::string& endpoint, const std::string& method, const Json& body) const;
   Task<Result<Json, std::string>> call(std::string endpoint, std::string method, Json body, Duration timeout);
+  Task<Result<std::vector<KeyValue>, std::string>> read_range(std::string endpoint, Json range);
   Task<Status<std::string>> change(std::string endpoint, std::string method, Json body);
 
   Network& network_;

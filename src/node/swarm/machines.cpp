@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "base/stream.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 
@@ -13,6 +14,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kLeaseSeconds = 60;
+constexpr size_t kMaxMachineBytes = 16U << 10U;
 constexpr Duration kRenewalInterval = std::chrono::seconds(15);
 constexpr Duration kLeaseRetry = std::chrono::seconds(2);
 constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for a monitor that polls each minute
@@ -22,6 +24,7 @@ Json machine_json(const Machine& machine) {
   write_swarm_status(machine.swarm, &json);
   if (machine.restarted) json["restarted"] = true;
   if (machine.clock_ahead_s != 0) json["clock_ahead_seconds"] = machine.clock_ahead_s;
+  write_condition(machine.condition, &json);
   return json;
 }
 
@@ -32,6 +35,7 @@ Machine machine_of(const Json& json) {
   machine.restarted = flag_at(json, "restarted");
   if (const auto ahead = json.find("clock_ahead_seconds"); ahead != json.end() && ahead->is_number_integer())
     machine.clock_ahead_s = ahead->get<int32_t>();
+  machine.condition = read_condition(json);
   return machine;
 }
 
@@ -88,35 +92,58 @@ Result<std::vector<Machine>, std::string> parse_machines(const std::string& text
   }
 }
 
+Task<Result<std::vector<Machine>, std::string>> registered_machines(EtcdClient& etcd, std::string endpoint) {
+  const std::string prefix = kMachinePrefix;
+  const Result<std::vector<KeyValue>, std::string> stored = co_await etcd.list(std::move(endpoint), prefix);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  std::vector<Machine> machines;
+  for (const KeyValue& each : *stored) {
+    if (each.value.size() > kMaxMachineBytes) continue;
+    Result<Machine, std::string> machine = parse_machine(each.value);
+    if (machine.ok() && each.key == prefix + machine->id && parse_socket_address(machine->address + ":1"))
+      machines.push_back(std::move(*machine));
+  }
+  co_return machines;
+}
+
+std::vector<Machine> listed_machines(std::vector<Machine> machines, const GroupListing& listing) {
+  std::map<std::string, Machine*> by_id;
+  for (Machine& each : machines) by_id[each.id] = &each;
+  std::vector<Machine> listed;
+  for (const auto& [role, group] : listing.groups) {
+    for (const Instance& instance : group.instances) {
+      const auto found = by_id.extract(instance.id);
+      if (found.empty()) continue;
+      Machine& machine = listed.emplace_back(std::move(*found.mapped()));
+      machine.metadata["role"] = role;
+      if (!instance.zone.empty()) machine.metadata["zone"] = instance.zone;
+      if (!instance.address.empty()) machine.address = instance.address;
+    }
+  }
+  return listed;
+}
+
 Task<Status<std::string>> Registration::write(std::string endpoint) {
-  const std::string key = kMachinePrefix + me_.id;
-  const std::string text = to_text(me_);
-  const Status<std::string> written = co_await etcd_.put(endpoint, key, text, lease_);
-  if (written.ok()) written_ = text;
-  co_return written;
+  return etcd_.put(std::move(endpoint), kMachinePrefix + me_.id, to_text(me_), lease_);
 }
 
 // Updates the fields that only the node itself can observe. An outage shorter than the lease leaves no other trace.
-Task<Status<std::string>> Registration::observe_self(std::string endpoint) {
-  if (!restarted_until_) {
-    const std::string key = kMachinePrefix + me_.id;
-    const Result<std::vector<KeyValue>, std::string> found = co_await etcd_.list(endpoint, key);
-    if (!found.ok()) co_return Failure{found.error()};
-    const bool was_there = std::any_of(found->begin(), found->end(), [&](const auto& each) { return each.key == key; });
-    restarted_until_ = loop_.clock().monotonic() + (was_there ? kRestartShown : Duration{0});
-  }
+void Registration::observe_self(bool was_registered) {
+  if (!restarted_until_) restarted_until_ = loop_.clock().monotonic() + (was_registered ? kRestartShown : Duration{0});
   me_.restarted = loop_.clock().monotonic() < *restarted_until_;
   me_.clock_ahead_s = -std::chrono::seconds(std::chrono::round<std::chrono::minutes>(aws_.clock_offset())).count();
-  co_return Status<std::string>();
 }
 
 Task<Status<std::string>> Registration::renew(std::string endpoint) {
-  const Status<std::string> observed = co_await observe_self(endpoint);
-  if (!observed.ok()) co_return observed;
+  const std::string key = kMachinePrefix + me_.id;
+  const Result<std::optional<KeyValue>, std::string> stored = co_await etcd_.get(endpoint, key);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  observe_self(stored->has_value());
   if (lease_ != 0) {
     const Result<bool, std::string> alive = co_await etcd_.keep_alive(endpoint, lease_);
     if (!alive.ok()) co_return Failure{alive.error()};
-    if (*alive && written_ == to_text(me_)) co_return Status<std::string>();
+    const bool is_intact = *stored && (*stored)->lease == lease_ && (*stored)->value == to_text(me_);
+    if (*alive && is_intact) co_return Status<std::string>();
     if (*alive) co_return co_await write(endpoint);
     lease_ = 0;
   }

@@ -10,7 +10,9 @@
 #include "aws/client.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "node/etcd/cluster_groups.h"
 #include "node/etcd/etcd_client.h"
+#include "node/runtime/node_condition.h"
 #include "node/runtime/settings.h"
 #include "node/swarm/swarm.h"
 
@@ -24,6 +26,7 @@ struct Machine {
   SwarmStatus swarm = {};
   bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
   int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
+  NodeCondition condition = {};
   bool operator==(const Machine&) const = default;
 };
 
@@ -37,7 +40,14 @@ Result<Machine, std::string> parse_machine(const std::string& text);
 std::string to_text(std::vector<Machine> machines);
 Result<std::vector<Machine>, std::string> parse_machines(const std::string& text);
 
-// Keeps this node in the registry.
+// Reads the registry. Any node can write any entry, so an entry proves nothing. Skips those that are damaged, too large
+// or under another node's key.
+Task<Result<std::vector<Machine>, std::string>> registered_machines(EtcdClient& etcd, std::string endpoint);
+
+// Keeps the machines that a group lists, and gives them the role, address and zone that AWS reports.
+std::vector<Machine> listed_machines(std::vector<Machine> machines, const GroupListing& listing);
+
+// Keeps this node in the registry, and repairs its entry if somebody else changes or deletes it.
 class Registration {
  public:
   // `endpoints` gives where etcd may be asked now. `aws` tells how far this node's clock is off.
@@ -48,11 +58,13 @@ class Registration {
   bool registered() const { return lease_ != 0; }
   // Adds the swarm status to this node's entry. Writes it immediately if the node is registered.
   Task<Status<std::string>> report(SwarmStatus status);
+  // The next renewal writes it.
+  void set_condition(NodeCondition condition) { me_.condition = std::move(condition); }
 
  private:
   Task<Status<std::string>> renew(std::string endpoint);
   Task<Status<std::string>> write(std::string endpoint);
-  Task<Status<std::string>> observe_self(std::string endpoint);
+  void observe_self(bool was_registered);
 
   Loop& loop_;
   EtcdClient& etcd_;
@@ -62,7 +74,6 @@ class Registration {
   Log& log_;
   std::optional<Duration> restarted_until_;  // monotonic; not set until etcd was asked for an earlier registration
   uint64_t lease_ = 0;
-  std::string written_;  // under that lease
 };
 
 }  // namespace terrace::node
