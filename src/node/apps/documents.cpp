@@ -47,7 +47,9 @@ std::string to_string(AppPhase phase) {
 std::string to_text(const AppVersion& version) {
   Json files = Json::object();
   for (const auto& [path, text] : version.files) files[path] = base64_encode(text);
-  return json_text(Json{{"who", version.who}, {"time", version.time}, {"files", std::move(files)}}, 2) + "\n";
+  Json document{{"who", version.who}, {"time", version.time}, {"files", std::move(files)}};
+  if (!version.sources.empty()) document["sources"] = version.sources;
+  return json_text(document, 2) + "\n";
 }
 
 Result<AppVersion, std::string> parse_app_version(const std::string& text) {
@@ -58,6 +60,7 @@ Result<AppVersion, std::string> parse_app_version(const std::string& text) {
       if (!bytes) throw std::invalid_argument(path + " is not in base64");
       version.files[path] = *bytes;
     }
+    for (const Json& each : list_at(document, "sources")) version.sources.push_back(each.get<std::string>());
     return version;
   });
 }

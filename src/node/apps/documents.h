@@ -32,7 +32,8 @@ inline std::string desired_app_key(const std::string& app) {
 struct AppVersion {
   AppFiles files;
   std::string who;
-  std::string time;  // RFC 3339
+  std::string time;                       // RFC 3339
+  std::vector<std::string> sources = {};  // names of the files that an operator built it from
 };
 std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);
