@@ -23,7 +23,7 @@ using Json = nlohmann::json;
 constexpr size_t kMaxValueBytes = 4096;  // the limit of SSM
 
 // Reads a value. A single line loses its line break; several lines stay as they are. Prints the error and returns
-// nullopt if the value is empty or too long.
+// nullopt if the value is empty, too long or not text.
 std::optional<std::string> read_value(Context& context, const std::string& prompt) {
   std::optional<std::string> value;
   if (context.terminal.input_is_terminal()) {
@@ -35,6 +35,12 @@ std::optional<std::string> read_value(Context& context, const std::string& promp
       value->pop_back();
       if (value->ends_with('\r')) value->pop_back();
     }
+  }
+  if (value && (to_utf8(*value) != *value || value->find('\0') != std::string::npos)) {
+    context.fail("The value is not text",
+                 "Parameter Store keeps only UTF-8 text. Encode it, for example with base64, and decode it in the "
+                 "container.");
+    return std::nullopt;
   }
   if (value && !value->empty() && value->size() <= kMaxValueBytes) return value;
   if (value && !value->empty())
