@@ -38,6 +38,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       certificate_(effects.files, effects.clock, effects.random, NodePaths(options.root).tls, holder_of(settings)),
       etcd_(effects.network, certificate_.paths()),
       store_(client, settings.bucket),
+      activity_(effects.loop),
       groups_(effects.loop, client, settings.cluster, settings.group),
       group_(client, metadata, settings.group, Instance{settings.instance, settings.address, {}}),
       supervisor_(supervisor_for(effects, options)),
@@ -184,11 +185,6 @@ std::vector<std::string> EtcdNode::own_endpoint() const {
   const View& view = agent_.view();
   if (!view.running || view.serves_privately || agent_.status().member_id == 0 || agent_.status().learner) return {};
   return {client_endpoint(settings_.address)};
-}
-
-uint64_t EtcdNode::etcd_generation() const {
-  const std::optional<Record>& record = agent_.view().record;
-  return record && !own_endpoint().empty() ? record->generation : 0;
 }
 
 Task<bool> EtcdNode::may_be_without_one() {

@@ -14,6 +14,7 @@
 #include "node/leader_duties.h"
 #include "node/program.h"
 #include "node/role_node.h"
+#include "node/runtime/activity.h"
 #include "node/runtime/certificates.h"
 #include "node/runtime/image_ages.h"
 #include "node/runtime/journal.h"
@@ -39,8 +40,6 @@ class EtcdNode final : public RoleNode {
   Task<void> keep_etcd_current();
   Task<Status<std::string>> restart_in_turn();
   std::vector<std::string> own_endpoint() const;
-  // 1 for the first cluster, and one more for each restore. 0 while this node serves as no member.
-  uint64_t etcd_generation() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
 
@@ -52,6 +51,7 @@ class EtcdNode final : public RoleNode {
   NodeCertificate certificate_;
   EtcdClient etcd_;
   BucketStore store_;
+  Activity activity_;
   AwsGroups groups_;
   ScalingGroup group_;
   std::unique_ptr<Supervisor> supervisor_;

@@ -2,6 +2,7 @@
 // deploys, rebalances, scales the workers and publishes the status.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "node/apps/deployer.h"
@@ -10,6 +11,8 @@
 #include "node/apps/rebalancer.h"
 #include "node/apps/repository_sync.h"
 #include "node/apps/workers.h"
+#include "node/etcd/cluster_groups.h"
+#include "node/runtime/activity.h"
 
 namespace terrace::node {
 
@@ -26,6 +29,9 @@ class Applications {
     const Settings& settings;
     std::string root;  // of the node's file system
     Log& log;
+    ClusterGroups* groups = nullptr;
+    Activity* activity = nullptr;
+    std::function<bool()> has_old_agents = {};
   };
   explicit Applications(const Parts& parts);
 
