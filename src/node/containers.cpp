@@ -90,7 +90,8 @@ Containers::Containers(const Parts& parts)
   if (!is_on() || parts.group == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, parts.client, store_,
-                                            parts.etcd, docker_, parts.settings, parts.root, log_});
+                                            parts.etcd, docker_, parts.settings, parts.root, log_, parts.groups,
+                                            parts.activity});
 }
 
 Task<void> Containers::run() {

@@ -50,7 +50,9 @@ class Containers final : public Reporter {
     std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
     Group* group;                                         // the etcd group; null on other nodes
     TlsFiles tls;
-    const Reporter& node;  // provides the exported metrics
+    const Reporter& node;             // provides the exported metrics
+    ClusterGroups* groups = nullptr;  // both are null unless this is an etcd node
+    Activity* activity = nullptr;
   };
   explicit Containers(const Parts& parts);
 
