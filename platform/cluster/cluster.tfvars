@@ -61,6 +61,10 @@ protect_data = "@PROTECT_DATA@"
 # admiral_disk_gib       = { root = 16, docker = 12, data = 100 }
 # admiral_load_balancers = []
 
+# CPU credits of burstable types such as t3: "unlimited" bills a busy node for its extra CPU time, "standard" slows it down.
+# null is the account's default: unlimited for t3.
+# cpu_credits = null
+
 # Flatcar Container Linux: stable, beta, alpha or lts; or "fedora-coreos": stable, testing or next. New nodes are launched from one
 # image of the channel until it is image_days old; os_version names one of the channel's releases, image_id any image.
 # os             = "flatcar"
@@ -86,7 +90,7 @@ protect_data = "@PROTECT_DATA@"
 
 # ---- The network --------------------------------------------------------------------------------------------------
 
-# From /16 to /18. Subnets are cut out of it: with the default, etcd lives in 10.10.1.0/24 and workers in 10.10.5.0/24.
+# From /16 to /18. Subnets are cut out of it: with the default, etcd lives in 10.10.1.0/24 and workers in 10.10.32.0/19.
 # It cannot be changed once nodes run.
 # vpc_cidr   = "10.10.0.0/16"
 # zone_count = 3

@@ -66,6 +66,7 @@ module "nodes" {
   flannel_network       = var.flannel_network
   container_network     = var.container_network
   subnet_ids            = data.terraform_remote_state.vpc.outputs.subnet_ids[local.role]
+  subnet_cidrs          = data.terraform_remote_state.vpc.outputs.subnet_cidrs[local.role]
   instance_profile_name = data.terraform_remote_state.iam.outputs.instance_profile_names[local.role]
   cloudinit_bucket      = data.terraform_remote_state.s3.outputs.bucket_names["cloudinit"]
   node_config           = module.node_config.json
@@ -74,6 +75,7 @@ module "nodes" {
   size           = local.size
   instance_type  = local.instance_type
   disk_gib       = local.disk_gib
+  cpu_credits    = var.cpu_credits
   os             = var.os
   update_channel = var.update_channel
   image_id       = var.image_id

@@ -1,6 +1,6 @@
 # The same in iam and in the stacks of nodes: the network of the containers that "terrace apps" runs.
 variable "container_network" {
-  description = "Addresses for the networks of containers, such as 10.240.0.0/13; each network takes a /24 of it. Nodes then form a Docker swarm, and \"terrace apps\" runs applications on it. null for no swarm. It can be turned on and off, but not changed to another block. Changes a running cluster: with a roll."
+  description = "Addresses for the networks of containers, such as 10.240.0.0/13; each network takes a 256th of it, from a /24 to a /20. Nodes then form a Docker swarm, and \"terrace apps\" runs applications on it. null for no swarm. It can be turned on and off, but not changed to another block. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

@@ -51,6 +51,17 @@ variable "image_days" {
   }
 }
 
+variable "cpu_credits" {
+  description = "CPU credits of burstable instance types such as t3. unlimited bills a busy node for its extra CPU time; standard slows it down instead. null: the account's default, which is unlimited for t3. Changes a running cluster: with a roll."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.cpu_credits == null ? true : contains(["standard", "unlimited"], var.cpu_credits)
+    error_message = "cpu_credits must be standard, unlimited or null."
+  }
+}
+
 variable "ssh_public_key" {
   description = "SSH public key for the user core, in OpenSSH format. null: the cluster's key (terrace keys create), if there is one. Changes a running cluster: with a roll."
   type        = string

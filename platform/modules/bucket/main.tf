@@ -92,6 +92,28 @@ resource "aws_s3_bucket_lifecycle_configuration" "this" {
     }
   }
 
+  # Where rules overlap, S3 follows the shorter one.
+  dynamic "rule" {
+    for_each = var.short_lived_prefixes
+
+    content {
+      id     = "tidy ${rule.value}"
+      status = "Enabled"
+
+      filter {
+        prefix = rule.value
+      }
+
+      noncurrent_version_expiration {
+        noncurrent_days = 1
+      }
+
+      expiration {
+        expired_object_delete_marker = true
+      }
+    }
+  }
+
   # Rules about versions need versioning.
   depends_on = [aws_s3_bucket_versioning.this]
 }

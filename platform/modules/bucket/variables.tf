@@ -26,6 +26,12 @@ variable "noncurrent_days" {
   default     = 30
 }
 
+variable "short_lived_prefixes" {
+  description = "Prefixes whose old versions are deleted after one day, along with their delete markers."
+  type        = list(string)
+  default     = []
+}
+
 variable "expiration_days" {
   description = "Days after which objects are deleted, if old versions also expire. null keeps them."
   type        = number

@@ -23,6 +23,12 @@ variable "subnet_ids" {
   type        = list(string)
 }
 
+variable "subnet_cidrs" {
+  description = "Addresses of these subnets. AWS requires a /27 or larger."
+  type        = list(string)
+  default     = []
+}
+
 variable "instance_port" {
   description = "Port of the instances that it leads to."
   type        = number

@@ -11,6 +11,11 @@ locals {
   # Nodes and disks are made by the autoscaling group, not by this configuration: it has to be told their tags.
   node_tags = merge(var.tags, { Name = local.name, Role = var.role })
 
+  # terrace wakes idle etcd nodes with a tag. EC2 launches no instance whose metadata would show a key of another form.
+  shows_tags = var.role == "etcd" && alltrue([
+    for key in keys(local.node_tags) : can(regex("^[A-Za-z0-9+=.,_:@-]+$", key)) && !contains([".", "..", "_index"], key)
+  ])
+
   # Who publishes the images, and what they are called. The third number of a release of Fedora CoreOS is its channel's.
   version        = var.os_version == null ? "*" : var.os_version
   fedora_version = var.os_version == null ? "*.*.${lookup({ next = 1, testing = 2 }, var.update_channel, 3)}.*" : var.os_version
@@ -18,6 +23,10 @@ locals {
     flatcar       = { owner = "075585003325", name = "Flatcar-${var.update_channel}-${local.version}-hvm" }
     fedora-coreos = { owner = "125523088429", name = "fedora-coreos-${local.fedora_version}-x86_64" }
   }[var.os]
+
+  is_burstable = alltrue([
+    for type in concat([var.instance_type], keys(data.aws_ec2_instance_type.this)) : can(regex("^t[0-9]", type))
+  ])
 
   # As the image names them; the node's configuration formats the second and the third.
   disks = {
@@ -52,6 +61,16 @@ resource "aws_launch_template" "this" {
     http_endpoint               = "enabled"
     http_tokens                 = "required"
     http_put_response_hop_limit = 1
+    instance_metadata_tags      = local.shows_tags ? "enabled" : null
+  }
+
+  # EC2 refuses this setting for types that are not burstable.
+  dynamic "credit_specification" {
+    for_each = var.cpu_credits != null && local.is_burstable ? [var.cpu_credits] : []
+
+    content {
+      cpu_credits = credit_specification.value
+    }
   }
 
   dynamic "block_device_mappings" {
@@ -176,6 +195,13 @@ resource "aws_autoscaling_group" "this" {
       key                 = tag.key
       value               = tag.value
       propagate_at_launch = !contains(["Automatic", "LaunchImage"], tag.key)
+    }
+  }
+
+  lifecycle {
+    precondition {
+      condition     = local.size_fits || local.size_is_applied
+      error_message = local.size_message
     }
   }
 

@@ -35,6 +35,12 @@ variable "subnet_ids" {
   type        = list(string)
 }
 
+variable "subnet_cidrs" {
+  description = "Addresses of these subnets, which limit the size. Empty sets no limit."
+  type        = list(string)
+  default     = []
+}
+
 variable "size" {
   description = "How many nodes the group has, and between which bounds that may be changed; automatic: members of etcd change it as containers need."
   type = object({
@@ -53,6 +59,12 @@ variable "size" {
 variable "instance_type" {
   description = "Instance type of the nodes, x86-64."
   type        = string
+}
+
+variable "cpu_credits" {
+  description = "CPU credits, standard or unlimited, if all instance types of the group are burstable. null: the account's default."
+  type        = string
+  default     = null
 }
 
 variable "disk_gib" {

@@ -33,6 +33,7 @@ module "load_balancer" {
   vpc_id        = local.vpc.vpc_id
   vpc_cidr      = local.vpc.vpc_cidr
   subnet_ids    = local.vpc.subnet_ids["elb"]
+  subnet_cidrs  = local.vpc.subnet_cidrs["elb"]
   instance_port = 5080
   health_check  = "HTTP:5080/"
   record        = "dockerhub"

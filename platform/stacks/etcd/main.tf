@@ -69,6 +69,7 @@ module "nodes" {
   flannel_network       = var.flannel_network
   container_network     = var.container_network
   subnet_ids            = data.terraform_remote_state.vpc.outputs.subnet_ids["etcd"]
+  subnet_cidrs          = data.terraform_remote_state.vpc.outputs.subnet_cidrs["etcd"]
   instance_profile_name = data.terraform_remote_state.iam.outputs.instance_profile_names["etcd"]
   cloudinit_bucket      = local.cloudinit_bucket
   node_config           = module.node_config.json
@@ -77,6 +78,7 @@ module "nodes" {
   size           = { min = var.etcd_size, desired = var.etcd_size, max = var.etcd_size }
   instance_type  = var.etcd_instance_type
   disk_gib       = var.etcd_disk_gib
+  cpu_credits    = var.cpu_credits
   os             = var.os
   update_channel = var.update_channel
   image_id       = var.image_id

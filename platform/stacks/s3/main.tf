@@ -9,6 +9,13 @@ locals {
     "dockerhub", # the private registry's images
     "logs",      # access logs
   ])
+
+  # What the agents rewrite or delete all the time. The other old versions under etcd/ are a safety net, and stay for
+  # 30 days: etcd's marker, the nodes' reports on their data, configurations, agents, and the applications' versions.
+  short_lived = formatlist("etcd/%s", [
+    "snapshots/", "status.json", "machines.json", "backup.json", "upgrade.json", "requests/", "certificates/",
+    "apps/status.json", "apps/bell.json", "apps/requests/", "apps/answers/", "problems/",
+  ])
 }
 
 data "aws_caller_identity" "current" {}
@@ -23,4 +30,6 @@ module "bucket" {
   # The config bucket keeps every version: they are small, and show the history.
   noncurrent_days = each.key == "config" ? null : 30
   expiration_days = each.key == "logs" ? var.logs_days : null
+
+  short_lived_prefixes = each.key == "cloudinit" ? local.short_lived : []
 }

@@ -2,7 +2,7 @@
 locals {
   stack = "vpc"
 
-  # Each tier is the number-th 1/256 of the VPC: with the default vpc_cidr, 10.10.<number>.0/24.
+  # addresses.tf gives each tier its block by this number: with the default vpc_cidr, 10.10.<number>.0/24.
   # Load balancers face the internet; databases have no route to it; nodes face it, or reach it through NAT.
   tiers = {
     etcd    = { number = 1, way = "nodes" }
@@ -11,7 +11,7 @@ locals {
     rds     = { number = 4, way = "private" }
     worker  = { number = 5, way = "nodes" }
   }
-  tier_cidrs = { for name, tier in local.tiers : name => cidrsubnet(var.vpc_cidr, 8, tier.number) }
+  tier_cidrs = local.has_small_tiers ? local.small_cidrs : local.large_cidrs
 
   # A subnet moves to a route table only when the table has its route to the internet.
   tables_by_way = {

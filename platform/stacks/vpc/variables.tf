@@ -1,11 +1,11 @@
 variable "vpc_cidr" {
-  description = "Addresses of the VPC. Each tier of subnets gets 1/256 of it, and each zone a quarter of that. Changes a running cluster: not at all, a change is refused."
+  description = "Addresses of the VPC. The workers get a /19 of it, the other tiers a /24 each, and each zone a quarter of that. Changes a running cluster: not at all, a change is refused."
   type        = string
   default     = "10.10.0.0/16"
 
   validation {
     condition     = can(cidrnetmask(var.vpc_cidr)) && try(contains([16, 17, 18], tonumber(split("/", var.vpc_cidr)[1])), false)
-    error_message = "vpc_cidr must be an IPv4 block from /16 to /18, such as 10.10.0.0/16: a smaller one leaves subnets below the /28 that AWS accepts."
+    error_message = "vpc_cidr must be an IPv4 block from /16 to /18, such as 10.10.0.0/16: a smaller one has no room for all subnets."
   }
 
   validation {

@@ -11,8 +11,10 @@ data "aws_subnets" "at_position" {
   }
 
   filter {
-    name   = "cidr-block"
-    values = [for cidr in local.tier_cidrs : cidrsubnet(cidr, 2, count.index)]
+    name = "cidr-block"
+    values = [
+      for cidr in setunion(values(local.small_cidrs), values(local.large_cidrs)) : cidrsubnet(cidr, 2, count.index)
+    ]
   }
 }
 

@@ -31,9 +31,9 @@ resource "aws_vpc_security_group_ingress_rule" "many" {
 # What each of the three node groups looks up once its own stack is read. Groups that get there together share a request; how many do depends on
 # the order of AWS's answers. At most: one request for the objects in the states, and those of each group.
 LOOKUPS = {"DescribeAutoScalingGroups": 1 + 3, "DescribeInstanceTypes": 3, "DescribeLaunchTemplates": 1 + 2 * 3, "DescribeLaunchTemplateVersions": 1 + 3}
-# Next to the two requests that any kind may need, the vpc stack looks for subnets at each of four positions, and then
-# finds and reads one of each zone.
-LOOKUPS["DescribeSubnets"] = 2 + 4 + 2 * 3
+# Next to the two requests that any kind may need, the vpc stack looks for subnets of the earlier layout and at each of
+# four positions, and then finds and reads one of each zone.
+LOOKUPS["DescribeSubnets"] = 2 + 1 + 4 + 2 * 3
 
 
 def without_lookups(counted):

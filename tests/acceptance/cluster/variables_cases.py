@@ -47,6 +47,7 @@ CASES = {
     "buckets_force_destroy": values("true"),
     "cluster_name": [Edit('"haven"', refused="harbor")],
     "container_network": [Edit("null", loses=SWARM_PORTS), Edit('"10.200.0.0/14"', refused="10.240.0.0/13")],
+    "cpu_credits": values('"standard"', '"unlimited"'),
     "deployment_user": values("true"),
     "domain": values('"example.org"', "null"),
     "efs_backups": values("false"),
