@@ -438,17 +438,25 @@ struct Client::Impl {
     const ServiceModel* model = models.service(service);
     const Paginator* paginator = model == nullptr ? nullptr : model->paginator(operation);
     if (params.is_null()) params = Json::object();
+    std::vector<Json> parts;
+    if (service == "ec2" && paginator != nullptr) {
+      parts = within_filter_limit(std::move(params));
+    } else {
+      parts.push_back(std::move(params));
+    }
     Json all;
-    for (bool first = true;; first = false) {
-      ApiResult page = co_await run(service, operation, params, options);
-      if (!page.ok() || paginator == nullptr) co_return page;
-      bool more = next_page(*paginator, page.value(), params);
-      if (first) {
-        all = std::move(page).value();
-      } else {
-        append_page(*paginator, std::move(page).value(), all);
+    bool first = true;
+    for (Json& part : parts) {
+      for (bool more = true; more; first = false) {
+        ApiResult page = co_await run(service, operation, part, options);
+        if (!page.ok() || paginator == nullptr) co_return page;
+        more = next_page(*paginator, page.value(), part);
+        if (first) {
+          all = std::move(page).value();
+        } else {
+          append_page(*paginator, std::move(page).value(), all);
+        }
       }
-      if (!more) break;
     }
     drop_tokens(*paginator, all);
     co_return all;

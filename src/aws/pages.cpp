@@ -1,7 +1,11 @@
 #include "aws/pages.h"
 
+#include <algorithm>
+#include <set>
+
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::aws {
@@ -96,6 +100,38 @@ void append_page(const Paginator& paginator, Json page, Json& all) {
       place = place.get<std::string>() + more->get<std::string>();
     }
   }
+}
+
+std::vector<Json> within_filter_limit(Json params) {
+  constexpr std::size_t kMostFilterValues = 200;
+  const auto values_of = [](const Json& filter) -> const Json& { return list_at(filter, "Values"); };
+  const char* member = params.contains("Filters") ? "Filters" : "Filter";
+  std::size_t total = 0, longest = 0;
+  const Json& filters = list_at(params, member);
+  for (std::size_t i = 0; i < filters.size(); ++i) {
+    total += values_of(filters[i]).size();
+    if (values_of(filters[i]).size() > values_of(filters[longest]).size()) longest = i;
+  }
+  std::vector<Json> parts;
+  const auto is_literal = [](const Json& value) {
+    return value.is_string() && value.get_ref<const std::string&>().find_first_of("*?") == std::string::npos;
+  };
+  const bool can_divide = total > kMostFilterValues && text_at(filters[longest], "Name").ends_with("-id") &&
+                          total - values_of(filters[longest]).size() < kMostFilterValues &&
+                          std::ranges::all_of(values_of(filters[longest]), is_literal);
+  if (!can_divide) {
+    parts.push_back(std::move(params));
+    return parts;
+  }
+  const std::size_t room = kMostFilterValues - (total - values_of(filters[longest]).size());
+  const auto ids = values_of(filters[longest]).get<std::set<std::string>>();
+  params[member][longest]["Values"] = Json::array();
+  std::size_t count = 0;
+  for (const std::string& id : ids) {
+    if (count++ % room == 0) parts.push_back(params);
+    parts.back()[member][longest]["Values"].push_back(id);
+  }
+  return parts;
 }
 
 void drop_tokens(const Paginator& paginator, Json& all) {

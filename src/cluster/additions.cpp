@@ -19,8 +19,6 @@ namespace terrace::cluster {
 
 namespace {
 
-constexpr std::size_t kFilterValues = 200;  // EC2's limit for one request
-
 // Returns the first of these members that has a text.
 std::string first_text_at(const nlohmann::json& object, std::initializer_list<const char*> keys) {
   for (const char* key : keys) {
@@ -196,28 +194,22 @@ class AdditionFinder {
   }
 
   Task<std::vector<nlohmann::json>> describe(const Objects& objects, const Listing& listing) {
-    std::map<std::string, std::vector<std::vector<std::string>>> batches;  // by region
-    for (const auto& [id, object] : objects) {
-      std::vector<std::vector<std::string>>& of_region = batches[object.region];
-      if (of_region.empty() || of_region.back().size() == kFilterValues) of_region.emplace_back();
-      of_region.back().push_back(id);
-    }
+    std::map<std::string, std::vector<std::string>> ids_by_region;
+    for (const auto& [id, object] : objects) ids_by_region[object.region].push_back(id);
     std::vector<nlohmann::json> items;
-    for (const auto& [region, of_region] : batches) {
-      for (const std::vector<std::string>& ids : of_region) {
-        nlohmann::json params = nlohmann::json::object();
-        params["Filters"][0]["Name"] = listing.filter;
-        params["Filters"][0]["Values"] = ids;
-        aws::CallOptions options;
-        options.region = region;
-        const aws::ApiResult response =
-            co_await backend_.client().call_all("ec2", listing.operation, std::move(params), std::move(options));
-        if (!response) {
-          add_unchecked(listing.what, response.error());
-          continue;
-        }
-        for (const nlohmann::json& item : list_at(*response, listing.list)) items.push_back(item);
+    for (const auto& [region, ids] : ids_by_region) {
+      nlohmann::json params = nlohmann::json::object();
+      params["Filters"][0]["Name"] = listing.filter;
+      params["Filters"][0]["Values"] = ids;
+      aws::CallOptions options;
+      options.region = region;
+      const aws::ApiResult response =
+          co_await backend_.client().call_all("ec2", listing.operation, std::move(params), std::move(options));
+      if (!response) {
+        add_unchecked(listing.what, response.error());
+        continue;
       }
+      for (const nlohmann::json& item : list_at(*response, listing.list)) items.push_back(item);
     }
     co_return items;
   }

@@ -80,20 +80,17 @@ Task<Result<bool, aws::ApiError>> describe_instances(aws::Backend& backend, std:
   for (Group& group : groups) {
     for (Node& node : group.nodes) nodes[node.id] = &node;
   }
-  constexpr std::size_t kMostFilterValues = 200;  // EC2's limit for one request
-  for (auto next = nodes.begin(); next != nodes.end();) {
-    Json params = Json::object();
-    Json& filter = params["Filters"][0];
-    filter["Name"] = "instance-id";
-    for (; next != nodes.end() && filter["Values"].size() < kMostFilterValues; ++next)
-      filter["Values"].push_back(next->first);
-    aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeInstances", std::move(params));
-    if (!answer) co_return Failure<aws::ApiError>{answer.error()};
-    for (const Json& reservation : answer->value("Reservations", Json::array())) {
-      for (const Json& instance : reservation.value("Instances", Json::array())) {
-        auto node = nodes.find(text_at(instance, "InstanceId"));
-        if (node != nodes.end()) add_instance(*node->second, instance);
-      }
+  if (nodes.empty()) co_return true;
+  Json params = Json::object();
+  Json& filter = params["Filters"][0];
+  filter["Name"] = "instance-id";
+  for (const auto& each : nodes) filter["Values"].push_back(each.first);
+  aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeInstances", std::move(params));
+  if (!answer) co_return Failure<aws::ApiError>{answer.error()};
+  for (const Json& reservation : list_at(*answer, "Reservations")) {
+    for (const Json& instance : list_at(reservation, "Instances")) {
+      auto node = nodes.find(text_at(instance, "InstanceId"));
+      if (node != nodes.end()) add_instance(*node->second, instance);
     }
   }
   co_return true;

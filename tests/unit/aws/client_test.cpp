@@ -327,6 +327,30 @@ TEST_F(ClientTest, PutsPagesTogether) {
   EXPECT_THAT(network.requests()[1].body, HasSubstr("NextToken=t"));
 }
 
+TEST_F(ClientTest, DividesAFilterOfMoreIdsThanEc2Takes) {
+  Json ids = Json::array();
+  for (int i = 0; i < 397; ++i) ids.push_back("vpc-" + std::to_string(i));
+  ids.push_back("vpc-0");
+  const Json state = {{"Name", "state"}, {"Values", {"pending", "available"}}};
+  for (const char* token : {"<nextToken>t</nextToken>", "", "", ""})
+    network.answer(200, std::string("<DescribeVpcsResponse><vpcSet><item><vpcId>v</vpcId></item></vpcSet>") + token +
+                            "</DescribeVpcsResponse>");
+  Client client(loop, network, random, models, credentials, config, log);
+  const Json filters = Json::array({state, {{"Name", "vpc-id"}, {"Values", ids}}});
+  ApiResult result = loop.run(client.call_all("ec2", "DescribeVpcs", {{"Filters", filters}}));
+  ASSERT_TRUE(result.ok());
+  EXPECT_EQ((*result)["Vpcs"].size(), 4U);
+  ASSERT_EQ(network.requests().size(), 4U);
+  for (const auto& request : network.requests()) {
+    EXPECT_THAT(request.body, HasSubstr("Filter.1.Value.2=available"));
+    EXPECT_THAT(request.body, Not(HasSubstr("Filter.2.Value.199=")));
+  }
+  EXPECT_THAT(network.requests()[1].body, HasSubstr("NextToken=t"));
+  EXPECT_THAT(network.requests()[2].body, Not(HasSubstr("NextToken")));
+  EXPECT_THAT(network.requests()[2].body, HasSubstr("Filter.2.Value.198="));
+  EXPECT_THAT(network.requests()[3].body, Not(HasSubstr("Filter.2.Value.2=")));
+}
+
 TEST_F(ClientTest, PutsPagesOfSeveralTokensTogether) {
   network.answer(200,
                  "<ListResourceRecordSetsResponse><ResourceRecordSets><ResourceRecordSet><Name>a.</Name>"
