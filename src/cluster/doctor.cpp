@@ -61,12 +61,21 @@ class Examination {
     co_await vpc_quota();
     co_await vcpu_quotas();
     co_await names();
+    co_await other_trails();
     co_return std::move(findings_);
   }
 
  private:
   void found(Finding::Level level, const char* name, std::string text, std::string fix = {}) {
     findings_.push_back({level, name, std::move(text), std::move(fix)});
+  }
+
+  // Reads all pages.
+  Task<aws::ApiResult> list(std::string service, std::string operation, Json params) {
+    aws::CallOptions options;
+    options.max_attempts = 2;
+    co_return co_await backend_.client().call_all(std::move(service), std::move(operation), std::move(params),
+                                                  std::move(options));
   }
 
   Task<aws::ApiResult> call(std::string service, std::string operation, Json params) {
@@ -122,7 +131,7 @@ class Examination {
     Json params = Json::object();
     params["LocationType"] = "availability-zone";
     params["Filters"] = filter_by("instance-type", {names.begin(), names.end()});
-    const aws::ApiResult response = co_await call("ec2", "DescribeInstanceTypeOfferings", std::move(params));
+    const aws::ApiResult response = co_await list("ec2", "DescribeInstanceTypeOfferings", std::move(params));
     if (response) {
       offered_.emplace();
       for (const Json& offer : list_at(*response, "InstanceTypeOfferings"))
@@ -368,7 +377,7 @@ class Examination {
 
   Task<void> vpc_quota() {
     if (!stacks_.contains("vpc") || created_.contains("vpc")) co_return;
-    const aws::ApiResult vpcs = co_await call("ec2", "DescribeVpcs", Json::object());
+    const aws::ApiResult vpcs = co_await list("ec2", "DescribeVpcs", Json::object());
     if (!vpcs) co_return cannot_count("VPCs", vpcs.error());
     const std::optional<double> allowed = co_await quota("vpc", "L-F678F1CE");
     findings_.push_back(quota_finding("VPCs", static_cast<int>(list_at(*vpcs, "Vpcs").size()), 1, allowed));
@@ -397,7 +406,9 @@ class Examination {
         running.push_back(std::move(each));
       }
     }
-    for (const RunningInstance& each : running) co_await describe_type(each.type);
+    std::set<std::string> running_types;
+    for (const RunningInstance& each : running) running_types.insert(each.type);
+    for (const std::string& type : running_types) co_await describe_type(type);
     std::map<std::string, int> vcpus;
     for (const auto& [name, type] : types_)
       vcpus[name] = static_cast<int>(number_at(object_at(type, "VCpuInfo"), "DefaultVCpus"));
@@ -411,6 +422,27 @@ class Examination {
       const std::optional<double> allowed = co_await quota("ec2", demand.quota_code);
       for (Finding& finding : vcpu_findings(demand, allowed)) findings_.push_back(std::move(finding));
     }
+  }
+
+  // AWS delivers one copy of a region's management events for free. The response includes the trails of other regions
+  // and of the organization that cover this region.
+  Task<void> other_trails() {
+    if (!stacks_.contains("cloudtrail")) co_return;
+    const aws::ApiResult response = co_await call("cloudtrail", "DescribeTrails", Json::object());
+    if (!response) co_return;  // permissions() has reported it
+    std::set<std::string> others;
+    for (const Json& trail : list_at(*response, "trailList")) {
+      const bool is_own = text_at(trail, "Name") == values_.name && !flag_at(trail, "IsOrganizationTrail") &&
+                          text_at(trail, "HomeRegion") == backend_.region();
+      if (!is_own) others.insert(text_at(trail, "Name"));
+    }
+    if (others.empty()) co_return;
+    found(Finding::Level::kWarning, "trails",
+          fmt::format("the account has another trail ({}), and each further copy of management events costs $2 per "
+                      "100,000",
+                      fmt::join(others, ", ")),
+          fmt::format("If that trail records management events, {}delete stacks/cloudtrail.",
+                      created_.contains("cloudtrail") ? "run \"terrace down cloudtrail\" and " : ""));
   }
 
   // Checks that the names that the stacks will use are free.

@@ -77,6 +77,7 @@ class Calculator {
     return nodes * (kHours * (hour + addresses * kAddressHour) + gib * kDiskMonth);
   }
 
+  bool has_unlimited_credits() const { return has_unlimited_credits_; }
   std::vector<std::string> take_no_prices() { return {no_prices_.begin(), no_prices_.end()}; }
 
  private:
@@ -93,6 +94,8 @@ class Calculator {
   double price(const std::string& type) {
     const std::optional<double> hour = hour_of(type);
     if (!hour) no_prices_.insert(type);
+    const std::string credits = values_.text("cpu_credits", type.starts_with("t2.") ? "standard" : "unlimited");
+    if (hour && type.starts_with('t') && credits == "unlimited") has_unlimited_credits_ = true;
     return hour.value_or(0);
   }
 
@@ -100,6 +103,7 @@ class Calculator {
   bool has_certificate_;
   const std::vector<Group>& running_;
   std::set<std::string> no_prices_;
+  bool has_unlimited_credits_ = false;
 };
 
 }  // namespace
@@ -124,6 +128,7 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
       costs.unused_balancers.push_back({name, dollars});
   }
   costs.no_prices = calculator.take_no_prices();
+  costs.has_unlimited_credits = calculator.has_unlimited_credits();
   return costs;
 }
 
@@ -140,6 +145,8 @@ std::string costs_text(const Costs& costs) {
         "\nThe load balancer of {} costs ${:.0f} of that and has no nodes behind it. It serves admiral nodes once "
         "admiral_load_balancers has \"{}\".",
         each.stack, each.dollars, each.stack.substr(4));
+  if (costs.has_unlimited_credits)
+    text += "\nA busy burstable node costs up to $37 more per vCPU, unless cpu_credits is \"standard\".";
   return text;
 }
 

@@ -20,6 +20,7 @@ struct Costs {
   std::vector<StackCost> stacks;            // those with a fixed cost, apart from storage and traffic
   std::vector<std::string> no_prices;       // instance types without a price; their disks still count
   std::vector<StackCost> unused_balancers;  // those of `stacks` whose load balancer has no nodes
+  bool has_unlimited_credits = false;       // a node is burstable, and billed for its extra CPU time
 
   double total() const;
 };
@@ -30,8 +31,8 @@ struct Costs {
 Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
                     const std::vector<Group>& running = {});
 
-// Returns "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", and a line for each
-// unused load balancer. Returns an empty string if the total is zero.
+// Returns "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", a line for each
+// unused load balancer, and one for unlimited CPU credits. Returns an empty string if the total is zero.
 std::string costs_text(const Costs& costs);
 
 }  // namespace terrace::cluster

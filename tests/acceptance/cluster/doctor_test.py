@@ -72,6 +72,14 @@ class Doctor(unittest.TestCase):
             ],
         )
 
+    def test_another_trail_is_a_warning(self) -> None:
+        client = world.session(self.moto.endpoint)
+        self.cluster.terrace("up", "-auto-approve", "cloudtrail")
+        self.assertEqual(self.doctor("cloudtrail"), {})
+        bucket = client("cloudtrail").describe_trails()["trailList"][0]["S3BucketName"]
+        client("cloudtrail").create_trail(Name="audit", S3BucketName=bucket)
+        self.assertIn("another trail (audit)", self.doctor("cloudtrail")["trails"]["text"])
+
     def test_what_would_stop_an_apply(self):
         client = world.session(self.moto.endpoint)
         client("iam").create_role(RoleName="harbor-etcd", AssumeRolePolicyDocument="{}")

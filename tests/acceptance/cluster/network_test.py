@@ -1,6 +1,8 @@
 """The zones of a cluster are chosen once, its topology can change under running nodes, and addresses that cannot work
 are refused, unless the cluster already has them."""
 
+import ipaddress
+import json
 import re
 import unittest
 
@@ -9,6 +11,12 @@ import world
 
 A, B, C, D = (world.REGION + letter for letter in "abcd")
 HALVES = '["0.0.0.0/1", "128.0.0.0/1"]'
+
+
+def position(subnet: dict[str, str]) -> int:
+    """Returns which quarter of its tier the subnet is."""
+    block = ipaddress.ip_network(subnet["CidrBlock"])
+    return int(block.network_address) // block.num_addresses % 4
 
 
 class Zones(unittest.TestCase):
@@ -39,7 +47,7 @@ class Zones(unittest.TestCase):
 
     def subnets(self) -> list[dict[str, str]]:
         found = self.ec2.describe_subnets(Filters=[{"Name": "tag:Cluster", "Values": ["harbor"]}])["Subnets"]
-        return sorted(found, key=lambda subnet: int(subnet["CidrBlock"].split(".")[3].split("/")[0]))
+        return sorted(found, key=position)
 
     def zones(self) -> list[str]:
         """Returns the zones in the order of their addresses. Each has a subnet of every tier."""
@@ -98,6 +106,19 @@ class RunningCluster(cluster.AppliedCase):
         self.assertEqual(gateways(), 0)
         self.assertEqual(self.moto.watch_nodes()["losses"], [])
 
+    def test_old_versions_expire_soon_unless_they_are_a_safety_net(self) -> None:
+        s3 = world.session(self.moto.endpoint)("s3")
+        rules = s3.get_bucket_lifecycle_configuration(Bucket=f"{world.ACCOUNT}-harbor-cloudinit")["Rules"]
+        self.assertEqual([rule for rule in rules if rule.get("Expiration", {}).get("Days")], [])
+        for days, names in (
+            (1, ("snapshots/1.db", "status.json", "machines.json", "apps/status.json", "requests/a", "problems/a")),
+            (30, ("cluster.json", "ignition.json", "nodes/i-1.json", "apps/wanted/web.json", "apps/versions/web/1")),
+        ):
+            for name in names:
+                matching = [rule for rule in rules if f"etcd/{name}".startswith(rule["Filter"].get("Prefix", ""))]
+                self.assertEqual(min(rule["NoncurrentVersionExpiration"]["NoncurrentDays"] for rule in matching), days)
+                self.assertEqual(any("Expiration" in rule for rule in matching), days == 1, name)
+
     def test_addresses_that_cannot_work_are_refused(self) -> None:
         for name, value, message in (
             ("allow_ssh_cidr", HALVES, "allow_ssh_cidr covers a quarter of the internet"),
@@ -110,6 +131,47 @@ class RunningCluster(cluster.AppliedCase):
             with self.subTest(name=name, value=value):
                 said = self.terrace("plan", f"-var={name}={value}", "-only", "etcd", expect=1)
                 self.assertIn(message, " ".join(said.split()))
+
+
+class Sizes(unittest.TestCase):
+    def test_a_new_network_holds_a_thousand_workers_and_an_earlier_one_stays(self) -> None:
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        values = 'vpc_cidr = "10.10.0.0/18"\nzone_count = 1\n'
+        made = cluster.Cluster(moto.endpoint, values, (*cluster.FIVE, "route53", "elb-ci"))
+        self.addCleanup(made.close)
+
+        def plan(*words: str, expect: int) -> str:
+            return " ".join(made.terrace("plan", "-detailed-exitcode", *words, expect=expect).split())
+
+        self.assertNotIn("Warning", plan("-var=worker_size={ desired = 1000, max = 2000 }", "all", expect=2))
+        self.assertIn("hold 2042 nodes", plan("-var=worker_size={ max = 2043 }", "worker", expect=1))
+
+        # An earlier release had small tiers, and none of these conditions.
+        earlier = {
+            "stacks/vpc/addresses.tf": "length(data.aws_subnets.small.ids) > 0",
+            "modules/node-group/main.tf": "local.size_fits",
+            "modules/load-balancer/subnets.tf": "length(self.ids) > 0",
+        }
+        texts = {path: (made.directory / path).read_text() for path in earlier}
+        for path, condition in earlier.items():
+            (made.directory / path).write_text(texts[path].replace(condition, "true || " + condition))
+        made.set("worker_size", "{ max = 20 }")
+        made.terrace("up", "-auto-approve", "all")
+        for path, text in texts.items():
+            (made.directory / path).write_text(text)
+
+        said = plan("all", expect=0)
+        self.assertIn("The subnets of worker hold 10 nodes", said)
+        self.assertIn("needs subnets of /27 or larger", said)
+        for size in ("{ max = 21 }", "{ desired = 11, max = 20 }"):
+            self.assertIn("hold 10 nodes", plan(f"-var=worker_size={size}", "-only", "worker", expect=1))
+        made.terrace("down", "-auto-approve", "elb-ci")
+        self.assertIn("needs subnets of /27 or larger", plan("-only", "elb-ci", expect=1))
+        made.set("zone_count", "2")
+        made.terrace("up", "-auto-approve", "vpc")
+        cidrs = json.loads(made.terrace("-chdir=stacks/vpc", "output", "-json", "subnet_cidrs"))
+        self.assertEqual(cidrs["worker"], ["10.10.1.64/28", "10.10.1.80/28"])
 
 
 class ExistingValues(unittest.TestCase):

@@ -51,6 +51,18 @@ TEST(Costs, ATypeWithoutAPriceIsNamed) {
   EXPECT_EQ(costs_text({}), "");
 }
 
+TEST(Costs, UnlimitedCreditsAreNamed) {
+  const auto is_named = [](const char* variable, const char* value) {
+    Values values;
+    values.all.emplace(variable, lang::Value::string(value));
+    return costs_text(monthly_costs(values, {"etcd"}, true)).find("cpu_credits") != std::string::npos;
+  };
+  EXPECT_TRUE(is_named("etcd_instance_type", "t3a.large"));
+  EXPECT_FALSE(is_named("etcd_instance_type", "t2.micro"));
+  EXPECT_FALSE(is_named("etcd_instance_type", "m5.large"));
+  EXPECT_FALSE(is_named("cpu_credits", "standard"));
+}
+
 TEST(Costs, ALoadBalancerWithoutNodesIsNamed) {
   const auto unused = [](const Values& values, bool has_certificate) {
     std::vector<std::string> names;
