@@ -9,9 +9,12 @@
 #include "cli/run/data_loss.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
+#include "cluster/etcd_versions.h"
 #include "cluster/fixed_values.h"
 #include "cluster/refusals.h"
+#include "cluster/state_values.h"
 #include "cluster/uses.h"
+#include "lang/members.h"
 
 namespace terrace::cli {
 
@@ -103,6 +106,34 @@ Diagnostics check_networks(const cluster::Plans& plans) {
   return diagnostics;
 }
 
+// Compares with the bucket, not with the state: another operator may have upgraded etcd.
+Diagnostics check_etcd_image(Context& context, ClusterAccess& access, const cluster::Plans& plans) {
+  Diagnostics diagnostics;
+  if (!plans.contains("etcd")) return diagnostics;
+  const plan::Plan& plan = *plans.at("etcd");
+  const auto change = std::ranges::find_if(plan.changes, [&](const plan::ResourceChange& each) {
+    return each.action != plan::Action::kNoOp && plan.resource_of(each).address.type == "aws_s3_object" &&
+           lang::text_of(each.after, "key") == cluster::kEtcdConfiguration;
+  });
+  if (change == plan.changes.end() || cluster::objects_of_type(plan.prior_state, "aws_autoscaling_group").empty())
+    return diagnostics;
+  const std::string content = lang::text_of(change->after, "content");
+  std::string image = cluster::etcd_image_in(content);
+  if (image.empty()) {  // the content is not known yet, or only Ignition can read it
+    const Result<std::string, FileError> text = context.files.read(cluster::kEtcdImageFile);
+    image = node::image_in_environment(text ? *text : "");
+  }
+  std::optional<Result<cluster::StoredEtcdVersion, aws::ApiError>> stored;
+  if (access.connect())
+    stored = run_until_signal(context, cluster::read_etcd_version(access.aws(), access.bucket("cloudinit")));
+  if (!stored) {
+    diagnostics.error("The version of etcd was not read", "The plan cannot be checked. Nothing was changed.");
+    return diagnostics;
+  }
+  if (!stored->ok()) return request_failure("Reading the version of etcd", stored->error());
+  return cluster::check_image_edit(**stored, image);
+}
+
 template <typename Predicate>
 bool any_change(const cluster::Plans& plans, Predicate predicate) {
   return std::ranges::any_of(plans, [&](const auto& named) {
@@ -164,6 +195,7 @@ Checked<cluster::StackOrders> order_edits(Context& context, ClusterAccess& acces
                                           const std::vector<std::string>& selected) {
   Diagnostics diagnostics = check_networks(plans);
   diagnostics.append(cluster::refuse_storage_change(access.stacks(), plans));
+  if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(context, access, plans));
   const bool concerns_nodes = any_change(plans, cluster::may_concern_nodes);
   const auto removes = [](const plan::Plan&, const plan::ResourceChange& change) { return cluster::removes(change); };
   if (diagnostics.has_errors() || (!concerns_nodes && !any_change(plans, removes))) return {{}, diagnostics};

@@ -364,7 +364,7 @@ class LockTest(Operator):
     CHANGING = {
         "apply": ["vpc"], "destroy": ["vpc"], "up": ["vpc"], "down": ["vpc"], "refresh": ["vpc"], "roll": ["worker"],
         "backend s3": [], "backend local": [], "certs create": [], "certs renew": [], "certs delete": [], "cloudtrail create": [], "cloudtrail delete": [],
-        "config push": ["worker"], "etcd restore": [], "keys create": [], "keys delete": [], "session lock": None, "session unlock": None,
+        "config push": ["worker"], "etcd restore": [], "etcd upgrade": [], "keys create": [], "keys delete": [], "session lock": None, "session unlock": None,
         "apps deploy": ["apps/registry"], "apps rollback": ["registry"], "apps scale": ["registry", "registry=2"], "apps remove": ["registry"],
         "apps secret": ["set", "registry", "TOKEN"], "apps login": ["docker.io", "ada"], "apps logout": ["docker.io"],
     }
@@ -439,7 +439,7 @@ class NeverCreatedTest(Operator):
     def test_each_says_so(self):
         for words in (["config", "show", "worker"], ["config", "diff", "etcd"], ["config", "push", "-auto-approve", "etcd"], ["roll", "worker"],
                       ["nodes", "worker"], ["ssh", "worker"], ["vpc-id"], ["elb-name", "elb-ci"], ["rds-passwords"], ["session", "show"],
-                      ["cloudtrail", "show"], ["etcd", "status"], ["etcd", "backup"], ["etcd", "snapshots"]):
+                      ["cloudtrail", "show"], ["etcd", "status"], ["etcd", "backup"], ["etcd", "snapshots"], ["etcd", "upgrade"]):
             with self.subTest(words=words):
                 self.assertIn("was never created", self.terrace(*words, expect=1))
         self.assertIn("The cluster has no nodes", self.terrace("machines", expect=1))

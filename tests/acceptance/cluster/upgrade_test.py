@@ -74,7 +74,8 @@ class Upgrade(unittest.TestCase):
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
             expected = expected.replace(f'"{value}"', "null")
         self.assertEqual(upgraded.pop(values).decode(), expected)
-        self.assertEqual(upgraded, new)
+        image = pathlib.Path("nodes/etcd/files/etc/terrace/etcd.env")  # only `terrace etcd upgrade` changes it
+        self.assertEqual(upgraded, new | {image: before[image]})
         self.assertIn("are up to date", self.terrace("upgrade"))
 
     def test_an_interrupted_upgrade_is_completed(self):

@@ -1,5 +1,7 @@
 // etcd: how the cluster of etcd is, its snapshots, and going back to one. All of it goes through the cloudinit bucket,
 // where the etcd nodes publish and listen: an operator needs no way into their network.
+#include "cli/commands/cluster/etcd_command.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -168,24 +170,6 @@ int members_subcommand(Context& context, const Arguments& arguments) {
   return show(context, arguments, true);
 }
 
-Task<Result<node::BackupAnswer, std::string>> await_backup(Loop& loop, node::BucketStore& store, std::string request) {
-  const Result<node::ClusterReport, std::string> formed = co_await read_report(store);
-  if (!formed.ok()) co_return Failure{formed.error()};
-  const std::string key = node::kBackupRequestObject;
-  const std::string text = node::backup_request(request);
-  const Status<std::string> asked = co_await store.put(key, text);
-  if (!asked.ok()) co_return Failure{asked.error()};
-  const Duration end = loop.clock().monotonic() + kPatience;
-  while (loop.clock().monotonic() < end) {
-    co_await loop.sleep(kLook);
-    const Result<node::ClusterReport, std::string> report = co_await read_report(store);
-    if (report.ok() && report->backup && report->backup->request == request) co_return *report->backup;
-  }
-  co_return Failure{
-      std::string("no node has answered in two minutes: etcd may have no leader. The request stays and is ") +
-      "carried out when it has one"};
-}
-
 int backup_subcommand(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("etcd backup [options]", "Takes a snapshot now and prints its location.");
@@ -194,11 +178,10 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
   EtcdAccess access(context);
   if (!access.open()) return 1;
   const Doing doing(context, "Waiting for an etcd node to take the snapshot");
-  const Result<node::BackupAnswer, std::string> answer =
-      context.loop.run(await_backup(context.loop, *access.store, context.random.uuid()));
-  if (!answer.ok()) return access.context.fail_action("Taking a snapshot", answer.error());
-  if (!answer->error.empty()) return access.context.fail_action("Taking a snapshot", answer->error);
-  const std::string url = fmt::format("s3://{}/{}", access.cluster.bucket("cloudinit"), answer->snapshot);
+  const Result<std::string, std::string> snapshot =
+      context.loop.run(request_snapshot(context.loop, *access.store, context.random.uuid()));
+  if (!snapshot.ok()) return access.context.fail_action("Taking a snapshot", snapshot.error());
+  const std::string url = fmt::format("s3://{}/{}", access.cluster.bucket("cloudinit"), *snapshot);
   context.print(json ? nlohmann::json{{"snapshot", url}}.dump(2) + "\n" : url + "\n");
   return 0;
 }
@@ -301,9 +284,30 @@ constexpr Command kEtcdSubcommands[] = {
     {"backup", "Take a snapshot", backup_subcommand, true},
     {"snapshots", "List the snapshots", snapshots_subcommand, true},
     {"restore", "Restore a snapshot", restore_subcommand, true},
+    {"upgrade", "Upgrade etcd, one member at a time", etcd_upgrade_command, true},
 };
 
 }  // namespace
+
+Task<Result<std::string, std::string>> request_snapshot(Loop& loop, node::BucketStore& store, std::string request) {
+  const Result<node::ClusterReport, std::string> formed = co_await read_report(store);
+  if (!formed.ok()) co_return Failure{formed.error()};
+  const std::string key = node::kBackupRequestObject;
+  const std::string text = node::backup_request(request);
+  const Status<std::string> asked = co_await store.put(key, text);
+  if (!asked.ok()) co_return Failure{asked.error()};
+  const Duration end = loop.clock().monotonic() + kPatience;
+  while (loop.clock().monotonic() < end) {
+    co_await loop.sleep(kLook);
+    const Result<node::ClusterReport, std::string> report = co_await read_report(store);
+    if (!report.ok() || !report->backup || report->backup->request != request) continue;
+    if (!report->backup->error.empty()) co_return Failure{report->backup->error};
+    co_return report->backup->snapshot;
+  }
+  co_return Failure{
+      std::string("no node has answered in two minutes: etcd may have no leader. The request stays and is ") +
+      "carried out when it has one"};
+}
 
 int etcd_command(Context& context, const Arguments& arguments) {
   return run_subcommand(

@@ -17,6 +17,7 @@
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
 #include "cluster/activities.h"
+#include "cluster/etcd_versions.h"
 #include "cluster/launches.h"
 #include "cluster/roll.h"
 
@@ -196,6 +197,21 @@ class Roll {
     return save_record();
   }
 
+  // Sets `kept` if this version of the configuration is from before an upgrade of etcd. Returns false after an error.
+  bool check_etcd_version(const std::string& version_id, std::string& kept) {
+    if (role_ != "etcd" || version_id.empty()) return true;
+    std::vector<std::string> images;
+    for (const nlohmann::json& which : {nlohmann::json::object(), nlohmann::json{{"VersionId", version_id}}}) {
+      const auto object =
+          context_.loop.run(aws::read_object(access_.aws(), observer_.bucket(), cluster::kEtcdConfiguration, which));
+      if (!object) return access_.refuse("Reading the configuration of etcd", object.error());
+      images.push_back(cluster::etcd_image_in(object->has_value() ? (*object)->body : ""));
+    }
+    if (cluster::changes_minor_version(images[0], images[1]))
+      kept = fmt::format("the previous one has {}, and etcd cannot be downgraded", images[1]);
+    return true;
+  }
+
   // Restores the earlier launch template, and the earlier configuration if it still exists.
   bool restore_launch(const cluster::Launch& before) {
     const cluster::Launch now = observer_.launch(view_);
@@ -207,7 +223,8 @@ class Roll {
     }
     std::string kept;
     std::string configuration = before.configuration;
-    if (configuration != now.configuration) {
+    if (configuration != now.configuration && !check_etcd_version(configuration, kept)) return false;
+    if (configuration != now.configuration && kept.empty()) {
       std::string bucket = observer_.bucket();
       std::string role = role_;
       const Result<std::string, aws::ApiError> done =

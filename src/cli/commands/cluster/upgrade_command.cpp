@@ -12,6 +12,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/views/line_diff.h"
+#include "cluster/etcd_versions.h"
 #include "cluster/new_cluster.h"
 #include "cluster/platform_record.h"
 #include "hcl/parser.h"
@@ -187,6 +188,8 @@ class Upgrade {
       const std::string unit = unit_of(path);
       const bool was_removed = base || (!unit.empty() && knows(old_, unit) && !context_.files.exists(unit));
       if (incoming && !was_removed) add_new(target, *incoming);
+    } else if (path == cluster::kEtcdImageFile && incoming && keeps_etcd_version(*own, *incoming)) {
+      return true;
     } else if (incoming == own.value() || incoming == base || (!base && is_carried_over(*own, *incoming))) {
       return true;
     } else if (!incoming) {
@@ -201,6 +204,19 @@ class Upgrade {
       if (on_conflict == OnConflict::kKeepOwn) merged.conflicts = 0;
       if (merged.text != *own) changes_.push_back({target, *own, std::move(merged.text), false, merged.conflicts});
     }
+    return true;
+  }
+
+  // Another minor version of etcd must not reach the members with their next reboot.
+  bool keeps_etcd_version(const std::string& own, const std::string& incoming) {
+    const std::string image = node::image_in_environment(own);
+    const std::optional<node::EtcdVersion> version = node::version_of_image(image);
+    const node::EtcdVersion newest = cluster::platform_etcd_version();
+    if (version && !cluster::changes_minor_version(image, node::image_in_environment(incoming))) return false;
+    if (version && *version < newest)
+      notes_.push_back(
+          fmt::format("etcd stays at {}. To go to {}, apply these changes and run \"terrace etcd upgrade\".",
+                      version->text(), newest.text()));
     return true;
   }
 

@@ -1,0 +1,52 @@
+"""Earlier programs for tests of upgrades: releases of terrace, and versions of etcd. Each is built once, into the
+user's cache."""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def etcd(version: str) -> pathlib.Path:
+    """Returns the folder with etcd, etcdctl and etcdutl of this version."""
+    built = subprocess.run([ROOT / "src/lab/build-etcd", version], stdout=subprocess.PIPE, text=True, check=True)
+    if not built.stdout:
+        raise RuntimeError(f"building etcd {version} needs Go on PATH")
+    return pathlib.Path(built.stdout.strip())
+
+
+def terrace(commit: str) -> pathlib.Path:
+    """Returns the folder with terrace, terraced and terraced.tar.gz of a commit of this repository. The environment
+    variable TERRACE_RELEASE_<commit> may name one that is built already."""
+    if given := os.environ.get(f"TERRACE_RELEASE_{commit}"):
+        return pathlib.Path(given).resolve()
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "releases")
+    cache.mkdir(parents=True, exist_ok=True)
+    with open(cache / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (cache / commit).exists():
+            build(commit, cache / commit)
+    return cache / commit
+
+
+def build(commit: str, folder: pathlib.Path) -> None:
+    print(f"building terrace {commit}", flush=True)
+    with tempfile.TemporaryDirectory(prefix="building-", dir=folder.parent) as work:
+        source, programs = pathlib.Path(work, "source"), pathlib.Path(work, "programs")
+        subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, source], check=True)
+        for command in (
+            ["git", "checkout", "--quiet", "--detach", commit],
+            ["cmake", "--preset=dev"],
+            ["cmake", "--build", "--preset=dev", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
+        ):
+            done = subprocess.run(command, cwd=source, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            if done.returncode != 0:
+                raise RuntimeError(f"{' '.join(command)} failed:\n{done.stdout[-4000:]}")
+        programs.mkdir()
+        for name in ("terrace", "terraced", "terraced.tar.gz"):
+            shutil.copy(source / "build/dev" / name, programs)
+        programs.rename(folder)
