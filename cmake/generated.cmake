@@ -44,3 +44,7 @@ target_link_libraries(cli PRIVATE page_files)
 file(GLOB emulator_files CONFIGURE_DEPENDS emulator/*.py)
 terrace_embed(emulator_files terrace::lab::emulator_files ${PROJECT_SOURCE_DIR}/emulator ${emulator_files})
 target_link_libraries(lab PRIVATE emulator_files)
+
+file(GLOB_RECURSE boot_files CONFIGURE_DEPENDS src/lab/boot/*)
+terrace_embed(boot_files terrace::lab::boot_files ${PROJECT_SOURCE_DIR}/src/lab/boot ${boot_files})
+target_link_libraries(lab PRIVATE boot_files)

@@ -134,15 +134,27 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     for (ManagedNode* each : nodes) {
       if (done.ok()) done = each->machine->request_reboot();
     }
-    events_.add(who + " will reboot, one at a time");
+    if (done.ok()) events_.add(who + " will reboot, one at a time");
   } else if (request.path == "/clock") {
     const auto ahead = request.query.find("ahead");
     const int64_t seconds = ahead == request.query.end() ? 0 : std::strtoll(ahead->second.c_str(), nullptr, 10);
     for (ManagedNode* each : nodes) {
-      each->machine->set_clock(std::chrono::seconds(seconds));
+      const Status<std::string> set = each->machine->set_clock(std::chrono::seconds(seconds));
+      if (!set.ok()) return bad_request(set.error());
       each->machine->kill();
     }
     events_.add(fmt::format("{} killed, with the clock {:+} s off", who, seconds));
+  } else if (request.path == "/disks") {
+    const auto without = request.query.find("without");
+    const std::vector<std::string> uses =
+        without == request.query.end() ? std::vector<std::string>() : split(without->second, ',');
+    for (ManagedNode* each : nodes) {
+      const Status<std::string> set = each->machine->set_missing_disks(uses);
+      if (!set.ok()) return bad_request(set.error());
+      each->machine->kill();
+    }
+    events_.add(who +
+                (uses.empty() ? " killed, with all disks attached" : " killed, with disks detached: " + joined(uses)));
   } else if (request.path == "/replace") {
     for (ManagedNode* each : nodes) {
       if (request.query.contains("same-address")) {
@@ -152,7 +164,7 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     }
     loop_.spawn(replace(ids));
     events_.add(who + " terminated: the group replaces it");
-  } else {
+  } else if (request.path != "/select") {
     return node::Page{};
   }
   if (!done.ok()) return node::Page{503, "text/plain", done.error() + "\n"};
@@ -197,6 +209,8 @@ Json Controls::status() {
                  {"boots", node.boots()},
                  {"disk", node.disk()},
                  {"log", node.log()},
+                 {"shell", node.shell()},
+                 {"network", node.network()},
                  {"health", node.health() ? *node.health() : Json()}};
     if (node.health() && node.health()->contains("etcd") && (*node.health())["etcd"].contains("index")) {
       const uint64_t index = (*node.health())["etcd"]["index"];

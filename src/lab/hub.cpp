@@ -13,8 +13,10 @@
 
 #include "aws/session.h"
 #include "base/json_fields.h"
+#include "lab/booting_machine.h"
 #include "lab/controls.h"
 #include "lab/launch.h"
+#include "lab/node.h"
 #include "lab/wires.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/no_processes.h"
@@ -33,8 +35,7 @@ constexpr Duration kApiPatience = std::chrono::seconds(60);
 constexpr Duration kRecordPatience = std::chrono::seconds(10);
 // A machine that is down this long fails EC2's status checks, and its group hears of it.
 constexpr Duration kUnhealthyAfter = std::chrono::seconds(60);
-// What the platform's hook gives a node of etcd to leave in; moto forgets hooks that are made with their group.
-constexpr Duration kLeavePatience = std::chrono::seconds(300);
+constexpr Duration kTagsInterval = std::chrono::seconds(2);
 constexpr const char* kAutoscaling = "autoscaling";
 
 Group group_of(const Json& described) {
@@ -48,6 +49,18 @@ Group group_of(const Json& described) {
     group.templates[text_at(each, "InstanceId")] = object_at(each, "LaunchTemplate");
   }
   return group;
+}
+
+std::map<std::string, std::string> instance_tags(const Json& described) {
+  std::map<std::string, std::string> tags;
+  for (const Json& tag : list_at(described, "Tags")) tags[text_at(tag, "Key")] = text_at(tag, "Value");
+  return tags;
+}
+
+std::unique_ptr<Machine> make_machine(const Placement& place, const NodeOptions& options) {
+  if (options.kind == NodeKind::kSystemd) return make_container(place, options);
+  if (options.kind == NodeKind::kMachines) return make_virtual_machine(place, options);
+  return std::make_unique<Node>(place, options);
 }
 
 std::string etcd_text(const Machine& node, const char* key) {
@@ -81,6 +94,7 @@ struct Hub::Impl {
         aws_log_(effects.clock, "aws", LogLevel::kWarn),
         wires_(effects.loop),
         api_(effects.loop, emulator_command(options_.directory, options_.emulator)),
+        services_(effects.loop, {options_.nodes.scripts + "/services"}),
         server_(effects.loop, effects.network,
                 [this](const node::PageRequest& request) { return controls_->respond(request); }),
         stop_(effects.loop) {}
@@ -149,6 +163,7 @@ struct Hub::Impl {
     }
     Status<std::string> done = wires_.start();
     if (done.ok()) done = api_.launch();
+    if (done.ok() && options_.nodes.kind != NodeKind::kPlain) done = services_.launch();
     if (!done.ok()) {
       give_up(done.error());
       co_return;
@@ -212,6 +227,7 @@ struct Hub::Impl {
       }
       co_await let_go();
       co_await take_in();
+      co_await follow_tags();
     }
     TaskGroup looks(effects_.loop);
     for (auto& [id, kept] : nodes_) looks.add(kept.machine->poll());
@@ -268,14 +284,15 @@ struct Hub::Impl {
       instance.address = left->second;
       left_addresses_.erase(left);
     }
+    instance.tags = instance_tags(described);
     instance.image = text_at(described, "ImageId");
     instance.type = text_at(described, "InstanceType");
     if (described.contains("Placement")) instance.zone = text_at(described["Placement"], "AvailabilityZone");
     std::string id = instance.id;
     std::string name = fmt::format("{}-{}", instance.role, ++made_[instance.role]);
     events_.add(fmt::format("{} is launched: {} at {}", name, id, instance.address));
-    std::unique_ptr<Machine> node = std::make_unique<Node>(effects_, wires_, std::move(instance), name,
-                                                           options_.directory + "/nodes/" + id, options_.nodes);
+    std::unique_ptr<Machine> node =
+        make_machine({effects_, wires_, std::move(instance), name, folder_of(id)}, options_.nodes);
     const Status<std::string> started = node->start(account_, session_->region());
     if (!started.ok()) {
       events_.add(name + " cannot be made: " + started.error());
@@ -285,6 +302,31 @@ struct Hub::Impl {
     nodes_[id].machine = std::move(node);
   }
 
+  std::string folder_of(const std::string& id) const { return options_.directory + "/nodes/" + id; }
+
+  // Copies the instances' tags to their metadata, where their launch templates ask for that.
+  Task<void> follow_tags() {
+    if (effects_.clock.monotonic() < next_tags_) co_return;
+    next_tags_ = effects_.clock.monotonic() + kTagsInterval;
+    for (auto& [id, kept] : nodes_) {
+      if (!kept.machine->instance().tags_in_metadata) continue;
+      Json filter{{"Name", "resource-id"}, {"Values", Json::array({id})}};
+      Json params{{"Filters", Json::array({std::move(filter)})}};
+      const aws::ApiResult described = co_await session_->client().call_all("ec2", "DescribeTags", std::move(params));
+      warnings_.check("the tags", described.ok() ? Status<std::string>() : Failure{described.error().describe()});
+      if (described.ok()) kept.machine->set_tags(instance_tags(*described));
+    }
+  }
+
+  // Restarts the timeout of a node's lifecycle hook after each heartbeat (terminations.py).
+  void follow_heartbeats(const std::string& id, ManagedNode& kept) {
+    const Result<std::string, FileError> count = effects_.files.read(folder_of(id) + "/heartbeats");
+    if (!kept.leaves_until || !count.ok() || *count == kept.heartbeats) return;
+    kept.heartbeats = *count;
+    kept.leaves_until = effects_.clock.monotonic() + kept.hook_timeout;
+    events_.add(kept.machine->name() + " has extended its lifecycle hook");
+  }
+
   // Nodes whose groups list them no more, and those that a group is about to end.
   Task<void> let_go() {
     std::vector<std::string> over;
@@ -292,14 +334,15 @@ struct Hub::Impl {
     for (auto& [id, kept] : nodes_) {
       Machine& node = *kept.machine;
       if (group_with(id) != nullptr) continue;
+      follow_heartbeats(id, kept);
       if (!groups_.contains(node.instance().group)) {  // AWS deletes a group when its instances have ended
         over.push_back(id);
       } else if (kept.leaves_address) {
         left_addresses_.emplace(node.instance().group, node.instance().address);
         over.push_back(id);
       } else if (!kept.leaves_until) {
-        const Duration patience = co_await hook_patience(node.instance());
-        kept.leaves_until = now + patience;
+        kept.hook_timeout = co_await hook_patience(node.instance());
+        kept.leaves_until = now + kept.hook_timeout;
         node.announce_termination();
         events_.add(node.name() + " is being terminated by its group");
       } else if (has_left(node) || now >= *kept.leaves_until) {
@@ -319,7 +362,7 @@ struct Hub::Impl {
     const std::string service = kAutoscaling;
     const std::string operation = "DescribeLifecycleHooks";
     const aws::ApiResult described = co_await session_->client().call(service, operation, std::move(params));
-    Duration patience = instance.role == "etcd" ? kLeavePatience : Duration(0);
+    Duration patience{0};
     if (!described.ok()) co_return patience;
     for (const Json& hook : list_at(*described, "LifecycleHooks")) {
       if (text_at(hook, "LifecycleTransition") == "autoscaling:EC2_INSTANCE_TERMINATING")
@@ -341,11 +384,12 @@ struct Hub::Impl {
       const bool unhealthy = !up && now - *kept.down_since >= kUnhealthyAfter;
       if (unhealthy == kept.reported_unhealthy || kept.leaves_until) continue;
       kept.reported_unhealthy = unhealthy;
-      Json params{{"InstanceId", id}, {"HealthStatus", unhealthy ? "Unhealthy" : "Healthy"}};
-      const std::string service = kAutoscaling;
-      const std::string operation = "SetInstanceHealth";
-      const aws::ApiResult told = co_await session_->client().call(service, operation, std::move(params));
-      warnings_.check("reporting health", told.ok() ? Status<std::string>() : Failure{told.error().describe()});
+      HttpRequest request;
+      request.method = "POST";
+      request.url = fmt::format("{}/status-check?{}={}", kApiUrl, id, unhealthy ? "impaired" : "ok");
+      request.use_proxy = false;
+      const HttpResult told = co_await effects_.network.send(std::move(request));
+      warnings_.check("reporting health", told.ok() ? Status<std::string>() : Failure{told.error().message});
     }
   }
 
@@ -376,6 +420,7 @@ struct Hub::Impl {
   node::Journal aws_log_;
   Wires wires_;
   node::ChildProcess api_;
+  node::ChildProcess services_;  // the registry and the name server of nodes that boot
   node::HttpServer server_;
   Event stop_;
   aws::Models models_;
@@ -391,6 +436,7 @@ struct Hub::Impl {
   node::WarnOnce warnings_{log_};
   std::optional<Controls> controls_;  // once there is a session
   std::string leader_;
+  Duration next_tags_{0};
   int code_ = 0;
 };
 

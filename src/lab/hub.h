@@ -6,7 +6,7 @@
 #include <string>
 
 #include "lab/emulator.h"
-#include "lab/node.h"
+#include "lab/node_options.h"
 #include "node/program.h"
 
 namespace terrace::lab {
@@ -24,10 +24,11 @@ struct HubOptions {
 // The lab's own record, which `terrace lab` writes when it has started the hub.
 std::string record_path(const std::string& directory);
 
-// Controls, all on kControlAddress: GET /status and /events?since=N; POST /kill, /boot, /reboot, /wipe, /clock, /cut,
-// /heal, /replace with ?nodes=A,B (kill with &stay=1, clock with &ahead=SECONDS, replace with &same-address=1). A node
-// is meant by its name, its id, its role, its group, "leader", "follower", "majority" or "all"; "api" can be cut and
-// healed, too. They answer with JSON, or with status 400 and what is wrong.
+// Controls, all on kControlAddress: GET /status and /events?since=N; POST /kill, /boot, /reboot, /wipe, /clock, /disks,
+// /cut, /heal, /replace and /select (which changes nothing) with ?nodes=A,B (kill with &stay=1, clock with
+// &ahead=SECONDS, disks with &without=A,B, replace with &same-address=1). A node is meant by its name, its id, its
+// role, its group, "leader", "follower", "majority" or "all"; "api" can be cut and healed, too. They answer with JSON,
+// or with status 400 and what is wrong.
 class Hub {
  public:
   Hub(const node::ProgramEffects& effects, HubOptions options);

@@ -1,9 +1,11 @@
 // A machine of the lab, which stands in for one EC2 instance. The hub uses machines only through this interface.
-// lab/node.h implements it with Linux namespaces.
+// lab/node.h implements it with Linux namespaces, lab/booting_machine.h with systemd-nspawn and with QEMU.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -30,7 +32,10 @@ struct Instance {
   std::string image;
   std::string type;
   std::optional<RoleCredentials> credentials;
-  std::string user_data;  // decoded, as IMDS serves it
+  std::string user_data;                                  // decoded, as IMDS serves it
+  std::map<std::string, uint64_t> disks = {{"xvda", 8}};  // sizes in GiB
+  std::map<std::string, std::string> tags;                // at its launch
+  bool tags_in_metadata = false;
 };
 
 // Destroying a machine kills it and disconnects it from the lab's network.
@@ -44,16 +49,26 @@ class Machine {
   virtual Status<std::string> boot() = 0;
   // Cuts the power. The disk keeps its data.
   virtual void kill() = 0;
-  // Kills the machine, erases its disk, and boots it.
+  // Kills the machine, erases its data disk, and boots it.
   virtual Status<std::string> wipe() = 0;
   virtual bool up() = 0;
 
-  // Shifts the wall clock from the next boot on.
-  virtual void set_clock(Duration ahead) = 0;
+  // Shifts the wall clock from the next boot on. Fails if this kind of machine can't.
+  virtual Status<std::string> set_clock(Duration ahead) = 0;
+  // Leaves out disks, "data" or "docker", from the next boot on. Fails if this kind of machine can't.
+  virtual Status<std::string> set_missing_disks(const std::vector<std::string>& uses) = 0;
   // Requests a reboot, as an OS update does. The agent waits for its turn.
   virtual Status<std::string> request_reboot() = 0;
   // Announces in instance metadata that the group is terminating the instance.
   virtual void announce_termination() = 0;
+  // Replaces the tags in instance metadata.
+  virtual void set_tags(const std::map<std::string, std::string>& tags) = 0;
+
+  // Returns the program, with arguments, that runs further arguments as a command in the machine. It is empty if the
+  // machine has only the host's programs. This and network() hold in the hub's namespaces.
+  virtual std::vector<std::string> shell() const = 0;
+  // Returns the path of the machine's network namespace. It is empty if the machine has a kernel of its own.
+  virtual std::string network() const = 0;
 
   // Requests /health from the agent.
   virtual Task<void> poll() = 0;
@@ -64,7 +79,7 @@ class Machine {
   virtual const Instance& instance() const = 0;
   virtual const std::string& name() const = 0;  // such as "etcd-1"
   virtual int boots() const = 0;
-  // Return the paths of the machine's disk and log on the host.
+  // Return the paths of the machine's data disk and console log on the host.
   virtual std::string disk() const = 0;
   virtual std::string log() const = 0;
 };

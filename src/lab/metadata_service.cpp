@@ -1,5 +1,6 @@
 #include "lab/metadata_service.h"
 
+#include "base/text.h"
 #include "lab/namespaces.h"
 
 namespace terrace::lab {
@@ -14,11 +15,22 @@ constexpr int kLongestLife = 21600;  // seconds
 MetadataService::MetadataService(Loop& loop, Readiness& readiness, Random& random)
     : random_(random), server_(loop, readiness, [this](const node::PageRequest& request) { return answer(request); }) {}
 
-Status<std::string> MetadataService::start(const std::string& network) {
+Status<std::string> MetadataService::start(const std::string& network, const std::string& address) {
   Status<std::string> listening;
-  const Status<std::string> entered =
-      inside_network(network, [&] { listening = server_.listen("169.254.169.254:80"); });
+  const Status<std::string> entered = inside_network(network, [&] { listening = server_.listen(address); });
   return entered.ok() ? listening : entered;
+}
+
+void MetadataService::set_tags(const std::map<std::string, std::string>& tags) {
+  const std::string folder = "meta-data/tags/instance";
+  std::erase_if(documents_, [&](const auto& each) { return each.first.starts_with(folder); });
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : tags) {
+    keys.push_back(key);
+    set(folder + "/" + key, value);
+  }
+  set(folder, joined(keys, "\n"));
+  set(folder + "/", joined(keys, "\n"));
 }
 
 node::Page MetadataService::answer(const node::PageRequest& request) {

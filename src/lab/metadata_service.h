@@ -1,5 +1,5 @@
 // The instance metadata service of one node, version 2 alone (EC2 User Guide, "Use the Instance Metadata Service"): a
-// token first, then documents with it. A lab's node has one at 169.254.169.254 in its own network.
+// token first, then documents with it. Each node of a lab has one in its own network.
 #pragma once
 
 #include <map>
@@ -15,10 +15,12 @@ class MetadataService {
  public:
   MetadataService(Loop& loop, Readiness& readiness, Random& random);
 
-  // Serves in the network namespace at `network`.
-  Status<std::string> start(const std::string& network);
+  // Serves at `address`, with its port, in the network namespace at `network`.
+  Status<std::string> start(const std::string& network, const std::string& address);
   // What stands under /latest/`path`.
   void set(const std::string& path, std::string text) { documents_[path] = std::move(text); }
+  // Replaces what stands under meta-data/tags/instance.
+  void set_tags(const std::map<std::string, std::string>& tags);
 
  private:
   node::Page answer(const node::PageRequest& request);

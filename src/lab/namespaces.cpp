@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
@@ -166,6 +167,24 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+Status<std::string> after_end_of(pid_t pid, const std::function<void()>& work) {
+  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
+  if (!process.valid()) return Failure{text_of("pidfd_open", errno)};
+  const pid_t child = ::fork();
+  if (child < 0) return Failure{text_of("fork", errno)};
+  if (child > 0) return {};
+  // It keeps no terminal, pipe or directory of its parent.
+  ::setsid();
+  ::dup2(process.get(), 0);
+  ::close_range(1, ~0U, 0);
+  [[maybe_unused]] const int changed = ::chdir("/");
+  pollfd ended{0, POLLIN, 0};
+  while (::poll(&ended, 1, -1) < 0 && errno == EINTR) {
+  }
+  work();
+  ::_exit(0);
 }
 
 uint64_t start_of(pid_t pid) {

@@ -40,6 +40,10 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
                                     const std::vector<std::string>& arguments,
                                     const std::vector<std::string>& environment);
 
+// Starts a process that outlives this one, waits for the end of the process `pid`, and then runs `work`. This process
+// must have one thread.
+Status<std::string> after_end_of(pid_t pid, const std::function<void()>& work);
+
 // When a process began, in the kernel's clock ticks since boot: together with its id it names one process only. 0 for
 // none.
 uint64_t start_of(pid_t pid);

@@ -4,24 +4,13 @@
 #include <map>
 
 #include <fmt/format.h>
-#include <signal.h>
-#include <sys/wait.h>
 
-#include "base/json_fields.h"
+#include "lab/control_groups.h"
 #include "lab/emulator.h"
-#include "lab/namespaces.h"
 
 namespace terrace::lab {
 
-using Json = nlohmann::json;
-
 namespace {
-
-// While this file is in its folder, the emulated AWS lists a terminated instance in its group (terminations.py).
-constexpr const char* kExistsMarker = "/exists";
-constexpr Duration kPatience = std::chrono::seconds(2);
-// Where the kernel counts what containers of the lab's nodes use (cgroups(7)): a group each, made by their engines.
-constexpr const char* kControlGroups = "/terrace-lab/";
 
 // What systemd does on a machine: the first stage, and the agent for as long as the machine is up.
 constexpr const char* kInit = R"(
@@ -88,75 +77,9 @@ exec "{}" lab with-clock -seconds={} "{}" "$@"
 
 }  // namespace
 
-void forget_containers(const std::string& instance) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  std::vector<fs::path> groups;
-  const std::string root = "/sys/fs/cgroup";
-  std::vector<fs::path> hierarchies = {root};
-  for (const fs::directory_entry& each : fs::directory_iterator(root, error)) hierarchies.push_back(each.path());
-  for (const fs::path& hierarchy : hierarchies) {
-    const fs::path top = hierarchy.string() + kControlGroups + instance;
-    if (!fs::is_directory(top, error)) continue;
-    groups.push_back(top);
-    for (const fs::directory_entry& each : fs::recursive_directory_iterator(top, error))
-      if (each.is_directory(error)) groups.push_back(each.path());
-  }
-  // A group goes when it has none within it.
-  for (auto group = groups.rbegin(); group != groups.rend(); ++group) fs::remove(*group, error);
-}
-
-Node::Node(const node::ProgramEffects& effects, Wires& wires, Instance instance, std::string name, std::string folder,
-           NodeOptions options)
-    : effects_(effects),
-      wires_(wires),
-      instance_(std::move(instance)),
-      name_(std::move(name)),
-      folder_(std::move(folder)),
-      options_(std::move(options)),
-      metadata_(effects.loop, effects.network, effects.random) {}
-
-Node::~Node() {
-  kill();
-  wires_.remove(instance_.id);
-  (void)effects_.files.remove(folder_ + kExistsMarker);
-}
-
-Status<std::string> Node::start(const std::string& account, const std::string& region) {
-  const Status<std::string> wired = wires_.add(instance_.id, instance_.address);
-  if (!wired.ok()) return wired;
-  Status<FileError> marked = effects_.files.make_directories(folder_);
-  if (marked.ok()) marked = effects_.files.write_atomic(folder_ + kExistsMarker, "");
-  if (!marked.ok()) return Failure{marked.error().message};
-  const Json identity = {{"accountId", account},
-                         {"architecture", "x86_64"},
-                         {"availabilityZone", instance_.zone},
-                         {"imageId", instance_.image},
-                         {"instanceId", instance_.id},
-                         {"instanceType", instance_.type},
-                         {"privateIp", instance_.address},
-                         {"region", region}};
-  metadata_.set("dynamic/instance-identity/document", identity.dump(2));
-  metadata_.set("meta-data/instance-id", instance_.id);
-  metadata_.set("meta-data/instance-type", instance_.type);
-  metadata_.set("meta-data/ami-id", instance_.image);
-  metadata_.set("meta-data/local-ipv4", instance_.address);
-  metadata_.set("meta-data/placement/availability-zone", instance_.zone);
-  metadata_.set("meta-data/placement/region", region);
-  metadata_.set("meta-data/autoscaling/target-lifecycle-state", "InService");
-  if (!instance_.user_data.empty()) metadata_.set("user-data", instance_.user_data);
-  if (const std::optional<RoleCredentials>& role = instance_.credentials) {
-    // The emulated AWS lets no session expire.
-    const Json credentials = {{"Code", "Success"},        {"Type", "AWS-HMAC"},
-                              {"AccessKeyId", role->key}, {"SecretAccessKey", role->secret},
-                              {"Token", role->token},     {"Expiration", "2099-01-01T00:00:00Z"}};
-    metadata_.set("meta-data/iam/security-credentials/", role->role);
-    metadata_.set("meta-data/iam/security-credentials/" + role->role, credentials.dump(2));
-  }
-  const Status<std::string> served = metadata_.start(Wires::path_of(instance_.id));
-  if (!served.ok()) return served;
-  return boot();
-}
+Node::Node(const Placement& place, NodeOptions options)
+    : WiredMachine(place, {Wiring::kDirect, "http://127.0.0.1:9977/health", Duration(0), std::chrono::seconds(2)}),
+      options_(std::move(options)) {}
 
 // What lies first on the PATH of its processes.
 Status<std::string> Node::write_tools(const std::string& folder) {
@@ -172,54 +95,40 @@ Status<std::string> Node::write_tools(const std::string& folder) {
     tools["etcd"] = fmt::format(kWithClock, options_.path, terrace, seconds, "etcd");
   }
   for (const auto& [name, text] : tools) {
-    const Status<FileError> written = effects_.files.write_atomic(join_path(folder, name), text, 0755);
+    const Status<FileError> written = effects().files.write_atomic(join_path(folder, name), text, 0755);
     if (!written.ok()) return Failure{written.error().message};
   }
   return {};
 }
 
-Status<std::string> Node::boot() {
-  if (up()) return {};
+Status<std::string> Node::prepare_boot(Contained* process) {
   std::error_code error;
   std::filesystem::create_directories(disk(), error);
   if (error) return Failure{disk() + ": " + error.message()};
-  const std::string tools = folder_ + "/bin";
+  const std::string tools = folder() + "/bin";
   const Status<std::string> written = write_tools(tools);
   if (!written.ok()) return written;
   const std::string terraced = ahead_ == Duration(0) ? options_.terraced : tools + "/terraced";
-  Contained contained;
-  contained.arguments = {
+  process->arguments = {
       "/bin/sh", "-c",
       fmt::format("{}{}{}", options_.containers ? kDocker : "", options_.preload.empty() ? "" : kPreload, kInit)};
-  contained.environment = {"PATH=" + tools + ":" + options_.path,
-                           "TERRACED=" + terraced,
-                           "ROOT=" + disk(),
-                           api_variable_of_nodes(),
-                           std::string("CGROUP=") + kControlGroups + instance_.id,
-                           "PRELOAD=" + options_.preload};
-  contained.directory = folder_;
-  contained.log = log();
-  contained.network = Wires::path_of(instance_.id);
-  contained.with_caller = true;
-  const Result<pid_t, std::string> started = start_contained(contained);
-  if (!started.ok()) return Failure{started.error()};
-  pid_ = *started;
-  ++boots_;
+  process->environment = {"PATH=" + tools + ":" + options_.path,
+                          "TERRACED=" + terraced,
+                          "ROOT=" + disk(),
+                          api_variable_of_nodes(),
+                          "CGROUP=" + control_group_of_engine(instance().id),
+                          "PRELOAD=" + options_.preload};
   return {};
 }
 
-bool Node::up() {
-  if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) pid_ = 0;
-  return pid_ != 0;
+Status<std::string> Node::set_clock(Duration ahead) {
+  ahead_ = ahead;
+  return {};
 }
 
-void Node::kill() {
-  if (up()) {
-    ::kill(pid_, SIGKILL);
-    ::waitpid(pid_, nullptr, 0);
-    pid_ = 0;
-  }
-  health_.reset();
+Status<std::string> Node::set_missing_disks(const std::vector<std::string>& /*uses*/) {
+  return Failure{
+      std::string("The nodes of this lab have a folder, and no disks. Use a lab with -systemd or -machines.")};
 }
 
 Status<std::string> Node::wipe() {
@@ -232,38 +141,10 @@ Status<std::string> Node::wipe() {
 
 Status<std::string> Node::request_reboot() {
   const std::string folder = disk() + "/run";
-  const Status<FileError> made = effects_.files.make_directories(folder);
-  const Status<FileError> written = effects_.files.write_atomic(folder + "/reboot-required", "");
+  const Status<FileError> made = effects().files.make_directories(folder);
+  const Status<FileError> written = effects().files.write_atomic(folder + "/reboot-required", "");
   if (!made.ok() || !written.ok()) return Failure{folder + ": it cannot be written"};
   return {};
-}
-
-Task<std::optional<Json>> Node::ask() {
-  HttpRequest request;
-  request.url = "http://127.0.0.1:9977/health";
-  request.connect_timeout = request.timeout = kPatience;
-  request.open_socket = [network = Wires::path_of(instance_.id)] {
-    int socket = -1;
-    (void)inside_network(network, [&] { socket = new_socket(); });
-    return socket;
-  };
-  const HttpResult response = co_await effects_.network.send(std::move(request));
-  if (!response.ok()) co_return std::nullopt;
-  Json document = checked_json(response->body);
-  if (!document.is_object()) co_return std::nullopt;
-  co_return document;
-}
-
-Task<void> Node::poll() {
-  if (!up()) {
-    health_.reset();
-    co_return;
-  }
-  const int boot = boots_;
-  std::optional<Json> said = co_await ask();
-  // What it said before a power cut counts no more.
-  if (!up() || boots_ != boot) said.reset();
-  health_ = std::move(said);
 }
 
 }  // namespace terrace::lab

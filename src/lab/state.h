@@ -28,7 +28,9 @@ struct ManagedNode {
   std::optional<Duration> down_since;
   bool reported_unhealthy = false;
   std::optional<Duration> leaves_until;  // set once its group is terminating it
-  bool leaves_address = false;           // the group's next instance inherits its address
+  Duration hook_timeout{0};
+  std::string heartbeats;       // the emulated AWS's count, as the hub read it last
+  bool leaves_address = false;  // the group's next instance inherits its address
   std::optional<bool> was_healthy;
 };
 

@@ -68,17 +68,21 @@ Status<std::string> Wires::start() {
   return {};
 }
 
-Status<std::string> Wires::add(const std::string& node, const std::string& address) {
+Status<std::string> Wires::add(const std::string& node, const std::string& address, Wiring wiring) {
   const std::string mac = mac_of(address);
   if (mac.empty()) return Failure{"invalid address: " + address};
   const std::string cable = fmt::format("cable{}", ++cables_made_);
+  // A router needs an address of its own for ARP.
+  const std::string own = wiring == Wiring::kDirect
+                              ? address
+                              : fmt::format("169.254.{}.{}", 1 + cables_made_ / 250 % 100, 1 + cables_made_ % 250);
   for (const std::string& line : {
            "netns add " + node,
            fmt::format("link add {} type veth peer name eth0 address {} netns {}", cable, mac, node),
            fmt::format("link set {} master {} up", cable, kBridge),
            fmt::format("-n {} link set lo up", node),
-           fmt::format("-n {} address add 169.254.169.254/32 dev lo", node),
-           fmt::format("-n {} address add {}/32 dev eth0", node, address),
+           fmt::format("-n {} address add {}/32 dev lo", node, local_address(wiring)),
+           fmt::format("-n {} address add {}/32 dev eth0", node, own),
            fmt::format("-n {} link set eth0 up", node),
            fmt::format("-n {} route add default dev eth0", node),
        }) {

@@ -14,14 +14,22 @@ namespace terrace::lab {
 // Where nodes find the API. Link-local (RFC 3927): no subnet of a cluster contains it.
 inline constexpr const char* kHubAddress = "169.254.254.1";
 
+// The router of a node that boots. The scripts in lab/boot know both addresses.
+inline constexpr const char* kGatewayAddress = "169.254.254.2";
+
+enum class Wiring {
+  kDirect,  // the node's processes run in the namespace of its cable
+  kRouted,  // that namespace is a router, behind which each boot of the node has a new network stack
+};
+
 class Wires {
  public:
   explicit Wires(Loop& loop) : loop_(loop) {}
 
   // Makes the bridge. The error names the step; what the tool said is in the hub's log.
   Status<std::string> start();
-  // A network namespace for a node with one interface of `address`, and 169.254.169.254 on its loopback.
-  Status<std::string> add(const std::string& node, const std::string& address);
+  // A network namespace for the node at `address`, with one interface, and local_address() on its loopback.
+  Status<std::string> add(const std::string& node, const std::string& address, Wiring wiring);
   void remove(const std::string& node);
 
   // The nodes hear each other and nothing else: one side of a partition.
@@ -34,6 +42,10 @@ class Wires {
   bool has_api() const { return has_api_; }
   // The namespace, for start_contained() and inside_network().
   static std::string path_of(const std::string& node) { return "/run/netns/" + node; }
+  // Where a node finds its instance metadata.
+  static std::string local_address(Wiring wiring) {
+    return wiring == Wiring::kDirect ? "169.254.169.254" : kGatewayAddress;
+  }
 
  private:
   struct Cable {

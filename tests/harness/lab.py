@@ -20,12 +20,15 @@ CLIENT = pathlib.Path(__file__).with_name("lab_client.py")
 
 
 def environment():
-    """PATH with moto_server; nothing of an account."""
-    return {"PATH": f"{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": os.environ.get("HOME", "/root")}
+    """PATH with moto_server; nothing of an account. The nodes' image needs the user's cache, and apt its proxy."""
+    kept = {name: os.environ[name] for name in ("XDG_CACHE_HOME", "http_proxy", "https_proxy", "no_proxy") if name in os.environ}
+    return kept | {"PATH": f"{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": os.environ.get("HOME", "/root")}
 
 
 class Lab:
     """With `options` of `lab up` it is up when it is made; without any there is only the place for it."""
+
+    timeout = 600  # of a command
 
     def __init__(self, *options):
         self.folder = tempfile.TemporaryDirectory(prefix="lab-")
@@ -42,8 +45,8 @@ class Lab:
 
     def run(self, verb, *words, expect=0, **variables):
         done = subprocess.run([TERRACE, "lab", verb, f"-dir={self.directory}", *words], env=environment() | variables, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=600, cwd=self.cwd)
-        if done.returncode != expect:
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=self.timeout, cwd=self.cwd)
+        if expect is not None and done.returncode != expect:
             raise AssertionError(f"terrace lab {verb} {' '.join(words)}: exit code {done.returncode}, expected {expect}\n"
                                  f"{done.stdout}\n{self.logs()}")
         return done.stdout
@@ -98,7 +101,7 @@ class Lab:
         return took
 
     def etcdctl(self, *words, node="worker-1"):
-        return self.run("exec", f"-node={node}", "env", "ETCDCTL_API=3", "etcdctl", "--command-timeout=5s", *words)
+        return self.run("exec", f"-node={node}", "-host", "env", "ETCDCTL_API=3", "etcdctl", "--command-timeout=5s", *words)
 
     def members(self):
         """As etcd counts them, by a linearizable read."""
@@ -111,7 +114,7 @@ class Lab:
         return json.loads(self.etcdctl("get", "none", "-w", "json"))["header"]["cluster_id"]
 
     def acknowledges(self, key, value):
-        return subprocess.run([TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "env", "ETCDCTL_API=3", "etcdctl",
+        return subprocess.run([TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "-host", "env", "ETCDCTL_API=3", "etcdctl",
                                "--command-timeout=2s", "put", key, value], env=environment(), capture_output=True,
                               timeout=60).returncode == 0
 
@@ -121,7 +124,7 @@ class Lab:
         self.number += 1
         self.record = pathlib.Path(self.folder.name, f"client-{self.number}")
         self.client = subprocess.Popen(
-            [TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", sys.executable, str(CLIENT), str(self.record)],
+            [TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "-host", sys.executable, str(CLIENT), str(self.record)],
             env=environment(), stdout=subprocess.PIPE, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
         assert self.client.stdout.readline() == "writing\n"
 

@@ -1,19 +1,24 @@
 // terrace lab: a cluster on this machine. Each instance of an emulated AWS is a network namespace that runs the agent
 // and real etcd. Subcommands inject failures.
+#include <filesystem>
 #include <functional>
+#include <limits>
 
 #include <fmt/format.h>
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/encoding.h"
+#include "base/text.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
 #include "cli/run/own_process.h"
 #include "lab/clock.h"
 #include "lab/hub.h"
-#include "lab/wires.h"
+#include "lab/stand_in.h"
 
 namespace terrace::cli {
 
@@ -47,11 +52,18 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   flags.boolean("containers", &options.nodes.containers, "Each node has a Docker Engine.");
   flags.text("preload", &options.nodes.preload, "DIR", "Image archives that each engine loads.");
   flags.text("python", &options.emulator.python, "FILE", "A Python that has moto.");
+  LabKindFlags nodes;
+  nodes.add_to(flags);
+  flags.text("image", &options.nodes.image, "FILE", "The machines' image.");
+  flags.integer("memory", &options.nodes.memory_mib, "MIB", "The memory of each machine.");
+  flags.boolean("kvm", &options.nodes.kvm, "Run the machines with KVM.");
   with_account_options(flags, &options.emulator);
   if (auto code = context.parse(flags, arguments)) return *code;
   if (::getpid() != 1)
     return context.fail("This is not a lab's namespace",
                         "\"terrace lab up\" creates one, and runs this command in it.");
+  options.nodes.kind = nodes.kind();
+  options.nodes.scripts = lab::scripts_folder(options.directory);
   options.nodes.path = context.environment.get("PATH");
   lab::Hub hub({context.clock, context.files, context.random, context.loop, context.network}, std::move(options));
   return hub.run();
@@ -129,7 +141,19 @@ int boot_subcommand(Context& context, const Arguments& arguments) {
   return act(context, arguments, "boot", "Starts nodes that were stopped with \"terrace lab kill -stay\".");
 }
 int wipe_subcommand(Context& context, const Arguments& arguments) {
-  return act(context, arguments, "wipe", "Simulates a power cut and erases the nodes' disks.");
+  return act(context, arguments, "wipe", "Simulates a power cut and erases the nodes' data disks.");
+}
+int disks_subcommand(Context& context, const Arguments& arguments) {
+  std::vector<std::string> without;
+  const Details details = {[&](Flags& flags) {
+                             flags.list("without", &without, "DISK",
+                                        "Detach this disk: data or docker. Can be repeated.");
+                           },
+                           [&] { return without.empty() ? "" : "&without=" + percent_encode(joined(without, ",")); }};
+  return act(context, arguments, "disks",
+             "Simulates a power cut and detaches disks, which keep their data. Without -without, attaches them again. "
+             "Needs a lab with -systemd or -machines.",
+             details);
 }
 int replace_subcommand(Context& context, const Arguments& arguments) {
   bool same_address = false;
@@ -211,6 +235,62 @@ int roll_subcommand(Context& context, const Arguments& arguments) {
   return inner(context, lab, {"roll", "-all", "-auto-approve", rest.empty() ? "etcd" : rest[0]});
 }
 
+// Returns the status of the one node that `word` means. Prints the error if there is none.
+std::optional<Json> one_lab_node(Context& context, Lab& lab, const std::string& word) {
+  const Result<Json, std::string> selected = lab.control("POST", "/select?nodes=" + percent_encode(word));
+  const Result<Json, std::string> status = lab.control("GET", "/status");
+  if (!status.ok()) {
+    context.fail("The lab does not answer", status.error());
+    return std::nullopt;
+  }
+  const Json names = selected.ok() ? (*selected)["nodes"] : Json::array();
+  for (const Json& each : (*status)["nodes"]) {
+    if (names.size() == 1 && each["name"] == names[0]) return std::optional<Json>(std::in_place, each);
+  }
+  context.fail(names.size() > 1 ? word + " means more than one node" : "No node is called " + word,
+               "To list the nodes, run \"terrace lab status\".");
+  return std::nullopt;
+}
+
+int console_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  Flags flags("lab console [options] NODE", "Prints what a node has written to its console, in all its boots.");
+  with_lab_directory(flags, &directory);
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() != 1)
+    return context.fail(rest.empty() ? "Node missing" : "Too many arguments", "Usage: terrace lab console NODE.");
+  Lab lab(context, directory);
+  if (!lab.enter()) return 1;
+  const std::optional<Json> node = one_lab_node(context, lab, rest[0]);
+  if (!node) return 1;
+  context.print(end_of_log(context, (*node)["log"], std::numeric_limits<size_t>::max()));
+  return 0;
+}
+
+int lab_push_subcommand(Context& context, const Arguments& arguments) {
+  std::string directory;
+  Flags flags(
+      "lab push [options] FILE...",
+      "Pushes the images in archives of \"docker save\" to the lab's registry, from which nodes pull them under "
+      "the same names. Needs a lab with -systemd or -machines.");
+  with_lab_directory(flags, &directory);
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.empty()) return context.fail("File missing", "Usage: terrace lab push FILE...");
+  if (!are_image_archives(context, rest)) return 1;
+  Lab lab(context, directory);
+  if (!lab.enter()) return 1;
+  if (!context.files.exists(lab::scripts_folder(lab.directory())))
+    return context.fail("This lab has no registry",
+                        "Only labs with -systemd or -machines have one. Load the image on each worker: terrace lab "
+                        "exec -node=NODE docker load < FILE");
+  for (const std::string& archive : rest) {
+    if (!push_to_lab(context, lab, archive)) return 1;
+  }
+  return 0;
+}
+
 int exec_subcommand(Context& context, const Arguments& arguments) {
   std::string directory;
   std::string node;
@@ -221,27 +301,37 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
   flags.passes_on();
   with_lab_directory(flags, &directory);
   flags.text("node", &node, "NODE",
-             "Run it in this node's network, where 127.0.0.1 and 169.254.169.254 are the node's.");
+             "Run it on this node. In a lab with -systemd or -machines, that is a program of the node, run as root; in "
+             "others, one of this machine.");
+  bool of_host = false;
+  flags.boolean("host", &of_host, "With -node, always run a program of this machine, in the node's network.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty()) return context.fail("Command missing", "Usage: terrace lab exec [options] COMMAND [ARGUMENT...].");
+  if (of_host && node.empty())
+    return context.fail("-host needs -node", "Without -node, the program is always one of this machine.");
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   std::string network;
-  std::string disk;
+  std::string docker;
   if (!node.empty()) {
-    const Result<Json, std::string> status = lab.control("GET", "/status");
-    if (!status.ok()) return context.fail("The lab does not answer", status.error());
-    for (const Json& each : (*status)["nodes"]) {
-      if (each["name"] != node && each["id"] != node) continue;
-      network = lab::Wires::path_of(each["id"]);
-      disk = each["disk"];
+    const std::optional<Json> found = one_lab_node(context, lab, node);
+    if (!found) return 1;
+    const Arguments shell = (*found)["shell"];
+    if (!shell.empty() && (*found)["state"] == "down")
+      return context.fail(node + " is down", "To start it, run \"terrace lab boot " + node + "\".");
+    if (!shell.empty() && !of_host) {
+      rest.insert(rest.begin(), shell.begin(), shell.end());
+    } else {
+      network = (*found)["network"];
+      if (network.empty())
+        return context.fail(
+            "-host does not work with -machines",
+            "A machine has a kernel of its own. Leave out -host, or leave out -node and use the node's address.");
+      if (shell.empty()) docker = "unix://" + (*found)["disk"].get<std::string>() + "/run/docker.sock";
     }
-    if (network.empty())
-      return context.fail("No node is called " + node, "To list the nodes, run \"terrace lab status\".");
   }
   if (rest[0] == "terrace") rest[0] = own_program();
-  const std::string docker = disk.empty() ? "" : "unix://" + disk + "/run/docker.sock";
   const Result<int, std::string> code = lab.run(rest, network, {}, docker);
   return code.ok() ? *code : context.fail("Running " + rest[0] + " in the lab", code.error());
 }
@@ -253,6 +343,7 @@ constexpr Command kLabSubcommands[] = {
     {"boot", "Switch nodes on again", boot_subcommand, true},
     {"reboot", "Reboot nodes one at a time", reboot_subcommand, true},
     {"wipe", "Erase the disks of nodes", wipe_subcommand, true},
+    {"disks", "Detach or attach the disks of nodes", disks_subcommand, true},
     {"clock", "Set the clocks of nodes ahead or behind", clock_subcommand, true},
     {"replace", "Let the group replace nodes", replace_subcommand, true},
     {"cut", "Cut nodes, or the API, off the network", cut_subcommand, true},
@@ -260,6 +351,8 @@ constexpr Command kLabSubcommands[] = {
     {"scale", "Change the size of a role", scale_subcommand, true},
     {"roll", "Replace every node of a role in turn", roll_subcommand, true},
     {"exec", "Run a command inside", exec_subcommand, true},
+    {"console", "Print the console of a node", console_subcommand, true},
+    {"push", "Push images to the lab's registry", lab_push_subcommand, true},
     {"down", "Remove the lab", down_subcommand, true},
     {"hub", "The lab's own process", hub_subcommand, false},
     {"with-clock", "Run a program with a wrong clock", with_clock_subcommand, false},

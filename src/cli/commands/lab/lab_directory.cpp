@@ -10,9 +10,10 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cli/run/own_process.h"
+#include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
-#include "lab/node.h"
 
 namespace terrace::cli {
 
@@ -84,6 +85,17 @@ std::string with_value(const std::string& text, const std::string& name, const s
   return out;
 }
 
+std::string find_program(Context& context, const std::string& name) {
+  std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
+  for (size_t at = 0; at <= folders.size();) {
+    const size_t colon = std::min(folders.find(':', at), folders.size());
+    const std::string path = join_path(folders.substr(at, colon - at), name);
+    at = colon + 1;
+    if (::access(path.c_str(), X_OK) == 0) return path;
+  }
+  return {};
+}
+
 bool is_root_for_lab(Context& context) {
   if (::geteuid() == 0) return true;
   context.fail("The lab needs root",
@@ -105,7 +117,7 @@ bool Lab::has_cluster() const {
 }
 
 bool Lab::exists() const {
-  return context_.files.exists(lab::record_path(directory_));
+  return context_.files.exists(marker()) || context_.files.exists(lab::record_path(directory_));
 }
 
 pid_t Lab::hub() const {
@@ -169,10 +181,8 @@ bool Lab::clear() {
       ::usleep(5000);
     }
   }
+  lab::forget_all_containers(directory_);
   std::error_code error;
-  for (const auto& node : std::filesystem::directory_iterator(directory_ + "/nodes", error))
-    lab::forget_containers(node.path().filename().string());
-  error.clear();
   std::filesystem::remove_all(directory_, error);
   if (error) context_.fail("The lab's directory cannot be removed", directory_ + ": " + error.message());
   return !error;
@@ -181,6 +191,17 @@ bool Lab::clear() {
 Flags& with_lab_directory(Flags& flags, std::string* directory) {
   *directory = kDirectory;
   return flags.text("dir", directory, "DIR", "The lab's directory. Defaults to terrace-lab.");
+}
+
+void LabKindFlags::add_to(Flags& flags) {
+  flags.boolean("systemd", &systemd,
+                "Boot each node in a container, with Ignition, systemd, disks and the platform's units.");
+  flags.boolean("machines", &machines, "Boot each node in a QEMU machine, with a kernel of its own and NVMe disks.");
+}
+
+lab::NodeKind LabKindFlags::kind() const {
+  if (machines) return lab::NodeKind::kMachines;
+  return systemd ? lab::NodeKind::kSystemd : lab::NodeKind::kPlain;
 }
 
 void with_account_options(Flags& flags, lab::EmulatorOptions* options) {

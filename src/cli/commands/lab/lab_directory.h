@@ -11,6 +11,7 @@
 #include "cli/commands/commands.h"
 #include "cli/flags.h"
 #include "lab/emulator.h"
+#include "lab/node_options.h"
 
 namespace terrace::cli {
 
@@ -28,6 +29,8 @@ class Lab {
   // Returns the folder that is first on PATH inside the lab. It holds a link to terrace.
   std::string programs() const { return directory_ + "/bin"; }
   std::string log() const { return directory_ + "/lab.log"; }
+  // Returns the first file that "lab up" creates. It keeps it locked while it runs.
+  std::string marker() const { return directory_ + "/made-by-terrace-lab"; }
   bool exists() const;
   // Returns the process ID of the lab controller, or 0 if it is not running.
   pid_t hub() const;
@@ -49,8 +52,19 @@ class Lab {
 
 // Adds the option -dir and sets its default.
 Flags& with_lab_directory(Flags& flags, std::string* directory);
+// The options that choose a kind of node.
+struct LabKindFlags {
+  bool systemd = false;
+  bool machines = false;
+
+  void add_to(Flags& flags);
+  lab::NodeKind kind() const;
+};
+
 // Adds the options -new-account, -free-plan and -pending-verification.
 void with_account_options(Flags& flags, lab::EmulatorOptions* options);
+// Finds a program next to terrace or on PATH. Returns an empty string if there is none.
+std::string find_program(Context& context, const std::string& name);
 // Prints the error and returns false unless this process runs as root.
 bool is_root_for_lab(Context& context);
 // Returns the environment for programs in the lab: that of this process, with the emulator instead of AWS.

@@ -3,15 +3,19 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <limits>
 
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
 #include "cli/run/own_process.h"
+#include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
 
@@ -27,20 +31,14 @@ constexpr Duration kStartTimeout = std::chrono::seconds(90);
 constexpr const char* kContainerNetwork = "10.240.0.0/13";
 // A new account has 5 vCPUs, and a node takes 2.
 constexpr int kMaxNodesOfNewAccount = 2;
+constexpr int kStandInMemoryMib = 1024;
+constexpr int kImageMemoryMib = 2048;
+constexpr int kLeastMemoryMib = 512;
+constexpr int kMostMemoryMib = 1 << 20;
+constexpr int kMostBootsOfNewNode = 5;
+constexpr size_t kConsoleLinesShown = 20;
 // A socket path has at most 107 characters, and the path of a Docker socket adds this suffix to the lab's directory.
 constexpr size_t kMaxDirectoryLength = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
-
-// Finds a program next to terrace or on PATH. Returns an empty string if there is none.
-std::string find_program(Context& context, const std::string& name) {
-  std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
-  for (size_t at = 0; at <= folders.size();) {
-    const size_t colon = std::min(folders.find(':', at), folders.size());
-    const std::string path = join_path(folders.substr(at, colon - at), name);
-    at = colon + 1;
-    if (::access(path.c_str(), X_OK) == 0) return path;
-  }
-  return {};
-}
 
 // Returns the Python of moto_server's virtual environment, or else the one on PATH.
 std::string python_with_moto(Context& context) {
@@ -57,7 +55,37 @@ struct LabUpOptions {
   bool empty = false;
   std::vector<std::string> preload;
   lab::EmulatorOptions emulator;
+  LabKindFlags nodes;
+  std::string image;
+  std::optional<int> memory_mib;
+
+  bool boots() const { return nodes.kind() != lab::NodeKind::kPlain; }
 };
+
+bool are_machine_options_valid(Context& context, const LabUpOptions& options) {
+  if (options.nodes.systemd && options.nodes.machines)
+    return context.refuse("-systemd and -machines do not work together", "A lab has one kind of node. Choose one.");
+  if (!options.nodes.machines && (!options.image.empty() || options.memory_mib))
+    return context.refuse(fmt::format("{} needs -machines", options.image.empty() ? "-memory" : "-image"),
+                          "Only a QEMU machine has an image and memory of its own.");
+  if (options.memory_mib && (*options.memory_mib < kLeastMemoryMib || *options.memory_mib > kMostMemoryMib))
+    return context.refuse("Invalid memory size",
+                          fmt::format("-memory is in MiB, from {} to {}.", kLeastMemoryMib, kMostMemoryMib));
+  if (options.image.empty()) return true;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(options.image, error) || std::filesystem::is_empty(options.image, error))
+    return context.refuse("Cannot read the image " + options.image,
+                          "It is empty or not a file. Use the QEMU image of Flatcar or Fedora CoreOS.");
+  // Both publish their images compressed.
+  std::string start(6, '\0');
+  std::ifstream(options.image, std::ios::binary).read(start.data(), std::ssize(start));
+  for (const auto& [magic, program] : {std::pair("BZh", "bunzip2"), {"\3757zXZ", "unxz"}, {"\037\213", "gunzip"}}) {
+    if (start.starts_with(magic))
+      return context.refuse("The image " + options.image + " is compressed",
+                            fmt::format("Unpack it with {}.", program));
+  }
+  return true;
+}
 
 // Prints the error and returns false if the options are invalid.
 bool are_valid(Context& context, const LabUpOptions& options) {
@@ -74,15 +102,9 @@ bool are_valid(Context& context, const LabUpOptions& options) {
   if (!options.empty && options.emulator.new_account && options.size + options.workers > kMaxNodesOfNewAccount)
     return context.refuse("The cluster is too large for a new account",
                           "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
-  if (!options.preload.empty() && !options.containers)
+  if (!options.preload.empty() && !options.containers && !options.boots())
     return context.refuse("-preload needs -containers", "Without -containers the nodes have no Docker Engine.");
-  for (const std::string& archive : options.preload) {
-    std::error_code error;
-    if (!std::filesystem::is_regular_file(archive, error))
-      return context.refuse("Cannot read the image archive " + archive,
-                            "It is not a file. To create one, run \"docker save -o FILE IMAGE\".");
-  }
-  return true;
+  return are_image_archives(context, options.preload) && are_machine_options_valid(context, options);
 }
 
 class Up {
@@ -104,7 +126,10 @@ class Up {
   int make() {
     if (!check()) return 1;
     if (!make_directory()) return 1;
-    if (!start_hub()) return 1;
+    if (options_.boots() && !boot_.prepare()) return 1;
+    kvm_ = options_.nodes.machines && boot_.kvm_works();
+    if (interrupts_.noted() || !start_hub()) return 1;
+    if (options_.boots() && !boot_.push_images(options_.preload)) return 1;
     if (options_.empty) {
       context_.print(
           "\nThe lab is up, without a cluster. To create one: terrace lab exec terrace new NAME\n"
@@ -126,17 +151,24 @@ class Up {
   }
 
   bool check() {
-    if (!has_tools({"ip", "moto_server", "etcd", "etcdctl", "terraced"},
+    std::vector<std::string> tools = {"ip", "moto_server"};
+    if (!options_.boots()) tools.insert(tools.end(), {"etcd", "etcdctl", "terraced"});
+    if (!has_tools(tools,
                    "The lab needs Debian's packages iproute2, etcd-server and etcd-client, moto's moto_server on PATH "
                    "(pip install \"moto[server]==5.2.1\"), and terraced next to terrace. \"./terrace-dev lab\" "
                    "installs all of "
                    "them."))
       return false;
-    if (options_.containers &&
+    if (options_.boots() && !boot_.check(!options_.empty)) {
+      keep_ = true;
+      return false;
+    }
+    const bool runs_engines = options_.containers && !options_.boots();
+    if (runs_engines &&
         !has_tools({"dockerd", "docker", "containerd", "runc", "iptables"},
                    "With -containers each node runs a Docker Engine. Install Debian's package docker.io."))
       return false;
-    if (options_.containers && lab_.directory().size() > kMaxDirectoryLength) {
+    if (runs_engines && lab_.directory().size() > kMaxDirectoryLength) {
       context_.fail(
           "The path of the lab's directory is too long",
           fmt::format("With -containers it can have up to {} characters. To use another directory, add -dir=DIR.",
@@ -147,6 +179,11 @@ class Up {
     if (lab_.hub() != 0) {
       context_.fail("A lab is already running in " + lab_.directory(),
                     "To remove it, run \"terrace lab down\". To start a second one, add -dir=DIR.");
+      keep_ = true;
+      return false;
+    }
+    if (lab_.exists() && !lock()) {
+      context_.fail("A lab is being started in " + lab_.directory(), "To start a second one, add -dir=DIR.");
       keep_ = true;
       return false;
     }
@@ -163,16 +200,30 @@ class Up {
     return true;
   }
 
+  // Creates the lab's marker, and holds it until this command ends.
+  bool lock() {
+    auto locked = context_.files.try_lock(lab_.marker());
+    if (!locked.ok() || !*locked) return false;
+    lock_ = std::move(**locked);
+    return true;
+  }
+
   std::string preload_folder() const { return lab_.directory() + "/preload"; }
 
   bool make_directory() {
     const Status<FileError> made = context_.files.make_directories(lab_.directory(), 0700);
     if (!made.ok()) return context_.refuse("Cannot create the lab's directory", made.error().message);
+    if (!lock()) {
+      keep_ = true;
+      return context_.refuse("Cannot lock the lab's directory",
+                             "Check that no other \"terrace lab up\" uses " + lab_.directory() + ".");
+    }
     std::error_code error;
     std::filesystem::create_directory(lab_.programs(), error);
     if (!error) std::filesystem::create_symlink(own_program(), lab_.programs() + "/terrace", error);
     if (!error) std::filesystem::create_directory(preload_folder(), error);
     if (error) return context_.refuse("Cannot create the lab's directory", lab_.directory() + ": " + error.message());
+    if (options_.boots()) return true;
     // Copy the archives: nodes may launch at any later time, and they do not see every folder of this machine.
     for (size_t i = 0; i < options_.preload.size(); ++i) {
       std::filesystem::copy_file(options_.preload[i], fmt::format("{}/{:03}.tar", preload_folder(), i + 1), error);
@@ -191,6 +242,14 @@ class Up {
                      "-python=" + python_with_moto(context_)};
     if (options_.containers) hub.arguments.emplace_back("-containers");
     if (!options_.preload.empty()) hub.arguments.push_back("-preload=" + preload_folder());
+    if (options_.nodes.systemd) hub.arguments.emplace_back("-systemd");
+    if (options_.nodes.machines) {
+      const int memory = options_.memory_mib.value_or(options_.image.empty() ? kStandInMemoryMib : kImageMemoryMib);
+      hub.arguments.insert(hub.arguments.end(),
+                           {"-machines", fmt::format("-memory={}", memory), fmt::format("-kvm={}", kvm_)});
+      if (!options_.image.empty())
+        hub.arguments.push_back("-image=" + std::filesystem::absolute(options_.image).string());
+    }
     if (options_.emulator.new_account) hub.arguments.emplace_back("-new-account");
     if (options_.emulator.free_plan) hub.arguments.emplace_back("-free-plan");
     if (options_.emulator.pending_verification) hub.arguments.emplace_back("-pending-verification");
@@ -205,6 +264,11 @@ class Up {
     if (!written.ok()) {
       ::kill(*started, SIGKILL);
       return context_.refuse("The lab cannot be started", written.error().message);
+    }
+    if (options_.nodes.systemd) {
+      const Status<std::string> watched =
+          lab::after_end_of(*started, [&] { lab::forget_all_containers(lab_.directory()); });
+      if (!watched.ok()) return context_.refuse("The lab cannot be started", watched.error());
     }
     const Duration end = context_.clock.monotonic() + kStartTimeout;
     bool joined = false;
@@ -266,7 +330,8 @@ class Up {
 
   int await_nodes() {
     keep_ = true;
-    const Duration end = context_.clock.monotonic() + std::chrono::minutes(5);
+    const int minutes = options_.nodes.machines && !kvm_ ? 30 : options_.boots() ? 10 : 5;
+    const Duration end = context_.clock.monotonic() + std::chrono::minutes(minutes);
     while (!interrupts_.noted()) {
       show_events();
       const Result<Json, std::string> status = lab_.control("GET", "/status");
@@ -284,14 +349,26 @@ class Up {
             lab_.cluster()));
         return 0;
       }
-      if (context_.clock.monotonic() >= end) {
-        context_.print(lab_status_text(*status, context_.terminal.color()));
-        return context_.fail("Not every node is ready after five minutes",
-                             "The lab is still running. See the nodes' logs, " + lab_.directory() + "/nodes/*/log.");
+      for (const Json& node : nodes) {
+        if (node["boots"] >= kMostBootsOfNewNode)
+          return fail_with_consoles(*status, node["name"].get<std::string>() + " does not boot");
       }
+      if (context_.clock.monotonic() >= end)
+        return fail_with_consoles(*status, fmt::format("Not every node is ready after {} minutes", minutes));
       context_.sleep(kPollInterval);
     }
     return 1;
+  }
+
+  int fail_with_consoles(const Json& status, const std::string& summary) {
+    context_.print(lab_status_text(status, context_.terminal.color()));
+    for (const Json& node : status["nodes"]) {
+      if (node["state"] == "well") continue;
+      context_.print(fmt::format("\nThe end of the console of {}:\n{}", node["name"].get<std::string>(),
+                                 end_of_log(context_, node["log"], kConsoleLinesShown)));
+    }
+    return context_.fail(summary,
+                         "The lab is still running. To see all of a node's console, run \"terrace lab console NODE\".");
   }
 
   // Prints the error and returns false if Docker keeps failing to start, as it does in an unprivileged container.
@@ -321,6 +398,9 @@ class Up {
   Lab& lab_;
   LabUpOptions options_;
   Interrupts interrupts_;
+  LabBoot boot_{context_, lab_, interrupts_, options_.nodes.kind()};
+  std::unique_ptr<FileLock> lock_;
+  bool kvm_ = false;
   bool keep_ = false;  // keep the directory after a failure
   uint64_t shown_ = 0;
 };
@@ -333,18 +413,26 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "lab up [options]",
       "Creates a cluster on this machine: an emulated AWS, the platform's etcd and worker stacks on it, and for each "
-      "instance a network namespace that runs the agent and real etcd. Nothing of it reaches the host's network.");
+      "instance a network namespace that runs the agent and real etcd. With -systemd or -machines, the nodes really "
+      "boot. Nothing of it reaches the host's network.");
   with_lab_directory(flags, &directory);
   flags.integer("size", &options.size, "N", "Members of etcd: 1, 3, 5, 7 or 9. Defaults to 3.");
   flags.integer("workers", &options.workers, "N", "Workers. Defaults to 1.");
-  flags.boolean("containers", &options.containers, "Run a Docker Engine on each node, all of them in one swarm.");
+  flags.boolean("containers", &options.containers, "Join the nodes' Docker Engines in one swarm, for applications.");
+  options.nodes.add_to(flags);
+  flags.text("image", &options.image, "FILE",
+             "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to a stand-in built from Debian.");
+  int memory_mib = std::numeric_limits<int>::min();
+  flags.integer("memory", &memory_mib, "MIB",
+                "With -machines, the memory of each. Defaults to 1024, with -image to 2048.");
   flags.list("preload", &options.preload, "FILE",
-             "An archive of \"docker save\" that each node loads. Can be repeated.");
+             "An archive of \"docker save\" whose images all nodes can run. Can be repeated.");
   flags.boolean(
       "empty", &options.empty,
       "Create no cluster. Each instance of the clusters that you create with \"terrace lab exec\" becomes a node.");
   with_account_options(flags, &options.emulator);
   if (auto code = context.parse(flags, arguments)) return *code;
+  if (memory_mib != std::numeric_limits<int>::min()) options.memory_mib = memory_mib;
   options.emulator.new_account |= options.emulator.free_plan || options.emulator.pending_verification;
   if (!are_valid(context, options)) return 1;
   if (!is_root_for_lab(context)) return 1;

@@ -1,0 +1,18 @@
+// The control groups of the lab's nodes (cgroups(7)). Unlike processes and mounts, they outlive the lab's namespaces.
+#pragma once
+
+#include <string>
+
+namespace terrace::lab {
+
+// Returns the group under which the Docker Engine of a plain node creates those of its containers.
+std::string control_group_of_engine(const std::string& instance);
+// Returns the group of a node that runs under systemd-nspawn.
+std::string control_group_of_container(const std::string& instance);
+
+// Removes the groups of a node that has ended.
+void forget_containers(const std::string& instance);
+// Removes those of all nodes of the lab in `directory`.
+void forget_all_containers(const std::string& directory);
+
+}  // namespace terrace::lab

@@ -1,0 +1,19 @@
+// Block devices that are backed by files (loop(4)).
+#pragma once
+
+#include <string>
+
+#include "base/descriptor.h"
+#include "base/result.h"
+
+namespace terrace::lab {
+
+// The kernel frees the device once `open` is closed and nothing has it mounted, so not even a crash leaves it behind.
+struct LoopDevice {
+  Descriptor open;
+  int minor;
+};
+
+Result<LoopDevice, std::string> attach_loop_device(const std::string& path);
+
+}  // namespace terrace::lab

@@ -1,0 +1,32 @@
+// What all nodes of a lab have in common.
+#pragma once
+
+#include <string>
+
+namespace terrace::lab {
+
+enum class NodeKind {
+  kPlain,     // the agent in namespaces, without systemd
+  kSystemd,   // a container that boots
+  kMachines,  // a virtual machine
+};
+
+struct NodeOptions {
+  NodeKind kind = NodeKind::kPlain;
+  std::string path;  // PATH of their processes
+
+  // Plain nodes.
+  std::string terraced;     // the agent's program
+  bool containers = false;  // each node has a Docker Engine
+  std::string preload;      // a folder of image archives, which each engine loads at its first start
+
+  // Nodes that boot.
+  std::string scripts;  // the lab's copy of lab/boot
+
+  // Virtual machines.
+  std::string image;  // a bootable disk; empty for the stand-in
+  int memory_mib = 0;
+  bool kvm = false;
+};
+
+}  // namespace terrace::lab

@@ -1,0 +1,61 @@
+"""A lab whose nodes boot: `terrace lab up -systemd`, or `-machines`."""
+
+import os
+import pathlib
+import re
+
+import lab
+
+
+class BootedLab(lab.Lab):
+    """Takes the options of `lab up`, and adds -systemd unless they have -machines."""
+
+    def __init__(self, *options: str) -> None:
+        self.machines = "-machines" in options
+        self.timeout = 2400 if self.machines else 1200  # the first lab builds the nodes' image
+        super().__init__(*options, *(() if self.machines else ("-systemd",)))
+
+    def sh(self, node: str, script: str, expect: int | None = 0) -> str:
+        """Runs a bash script as root in the node. With `expect=None`, any exit code will do."""
+        return self.run("exec", f"-node={node}", "bash", "-c", script, expect=expect)
+
+    def journal(self, node: str, *words: str) -> str:
+        return self.run("exec", f"-node={node}", "journalctl", "--no-pager", "--quiet", *words)
+
+    def console(self, node: str) -> str:
+        return self.run("console", node)
+
+    def failed_units(self, node: str) -> list[str]:
+        listed = self.sh(node, "systemctl list-units --state=failed --plain --no-legend")
+        return [line.split()[0] for line in listed.splitlines()]
+
+    def fill(self, node: str, folder: str, leave_mib: int = 0) -> str:
+        """Fills the disk of `folder` until `leave_mib` are left even for root. Returns the path of the filler."""
+        path = f"{folder}/filler"
+        self.sh(
+            node,
+            f"fallocate --length=$(($(stat -f -c '%f * %S' {folder}))) {path} 2>/dev/null; "
+            f"test -s {path} && truncate --size=-{leave_mib}M {path}",
+        )
+        return path
+
+    def push(self, archive: bytes | os.PathLike[str] | str) -> None:
+        """Pushes an archive of `docker save`, or the one at a path, to the lab's registry."""
+        if isinstance(archive, bytes):
+            path = pathlib.Path(self.folder.name, "pushed.tar")
+            path.write_bytes(archive)
+            archive = path
+        self.run("push", os.fspath(archive))
+
+    def push_etcd(self, folder: os.PathLike[str] | str, image: str) -> None:
+        """Pushes the etcd, etcdctl and etcdutl in `folder` as `image`."""
+        self.run("exec", str(self.directory / "boot/push-etcd"), os.fspath(folder), image)
+
+    def logs(self) -> str:
+        texts = []
+        for path in sorted(self.directory.glob("nodes/*/log")):
+            texts += [f"== {path}", *path.read_text(errors="replace").splitlines()[-10:]]
+        words = ("journalctl", "--no-pager", "--lines=30", "--unit=terrace*")
+        for name in re.findall(r"(?m)^(\S+) +i-", self.run("status", "-no-color", expect=None)):
+            texts += [f"== journal of {name}", self.run("exec", f"-node={name}", *words, expect=None)]
+        return "\n".join(texts)
