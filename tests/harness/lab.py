@@ -120,11 +120,11 @@ class Lab:
 
     # ---- The client ------------------------------------------------------------------------------------------------
 
-    def start_client(self):
+    def start_client(self, node="worker-1"):
         self.number += 1
         self.record = pathlib.Path(self.folder.name, f"client-{self.number}")
         self.client = subprocess.Popen(
-            [TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "-host", sys.executable, str(CLIENT), str(self.record)],
+            [TERRACE, "lab", "exec", f"-dir={self.directory}", f"-node={node}", "-host", sys.executable, str(CLIENT), str(self.record)],
             env=environment(), stdout=subprocess.PIPE, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
         assert self.client.stdout.readline() == "writing\n"
 
@@ -146,9 +146,9 @@ class Lab:
         written = [int(line) for line in (self.record / "written").read_text().split()]
         return written, [json.loads(line) for line in (self.record / "register").read_text().splitlines()]
 
-    def stored(self):
+    def stored(self, node="worker-1"):
         """Numbers of the keys that etcd holds."""
-        answer = json.loads(self.etcdctl("get", "--prefix", "client/written/", "--keys-only", "-w", "json"))
+        answer = json.loads(self.etcdctl("get", "--prefix", "client/written/", "--keys-only", "-w", "json", node=node))
         return {int(base64.b64decode(each["key"]).decode().rsplit("/", 1)[1]) for each in answer.get("kvs", [])}
 
     def close(self):
