@@ -75,6 +75,8 @@ def resources(call):
         if call.operation == "DeleteObjects":
             return [f"{name}/{one['Key']}" for one in params["Delete"]["Objects"]]
         return [f"{name}/{params['Key']}" if "Key" in params else name] if "Bucket" in params else ["*"]
+    if tags_instances(call):
+        return [arn(call, "ec2", f"instance/{each}") for each in params["Resources"]]
     if call.service == "iam":
         return next(
             ([arn(call, "iam", kind + params[member], "")] for member, kind in OF_IAM if member in params), ["*"]
@@ -111,6 +113,18 @@ def resources(call):
             else arn(call, "secretsmanager", f"secret:{params['SecretId']}")
         ]
     return ["*"]
+
+
+def tags_instances(call):
+    is_tagging = (call.service, call.operation) == ("ec2", "CreateTags")
+    return is_tagging and all(each.startswith("i-") for each in call.asked.get("Resources") or [""])
+
+
+def tag_context(call, resource):
+    """Returns the condition keys of a request that tags this instance."""
+    tags = aws(call, "ec2").tags.get(resource.rpartition("/")[2], {})
+    keys = [each.get("Key") for each in call.asked.get("Tags", [])]
+    return {"aws:TagKeys": keys, **{f"aws:ResourceTag/{key}": value for key, value in tags.items()}}
 
 
 def group_of(call):
@@ -187,6 +201,8 @@ def needed(call):
             ]
         if "VersionId" in call.asked and action in ("DeleteObject", "GetObject"):
             action += "Version"
+    if tags_instances(call):
+        return [("ec2:CreateTags", one, tag_context(call, one)) for one in resources(call)]
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
     own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", one, context) for one in resources(call)]
     return own + list(dependent_actions(call))
@@ -214,11 +230,14 @@ def fits(text, patterns, variables):
 
 
 def condition_matches(condition, context, variables):
-    """Evaluates StringEquals and StringLike, the only operators in the platform's policies. There is one account."""
+    """Evaluates the operators that the platform's policies use. There is one account."""
     context = {"s3:ResourceAccount": DEFAULT_ACCOUNT_ID, "aws:ResourceAccount": DEFAULT_ACCOUNT_ID, **context}
     for operator, keys in condition.items():
         for key, requested in keys.items():
-            if key not in context:
+            if operator == "ForAllValues:StringEquals":
+                if not set(context.get(key, [])) <= set(listed(requested)):
+                    return False
+            elif key not in context:
                 if not operator.endswith("IfExists"):
                     return False
             elif (

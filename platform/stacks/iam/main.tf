@@ -136,6 +136,23 @@ locals {
         Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter"]
         Resource = ["${local.parameters}/apps/secrets/*"]
       },
+      # A tag wakes etcd's nodes, which poll the bucket rarely while they are idle.
+      {
+        Sid      = "FindEtcdNodes"
+        Effect   = "Allow"
+        Action   = ["autoscaling:DescribeAutoScalingGroups"]
+        Resource = ["*"]
+      },
+      {
+        Sid      = "WakeEtcdNodes"
+        Effect   = "Allow"
+        Action   = ["ec2:CreateTags"]
+        Resource = ["arn:${local.partition}:ec2:${var.region}:${local.account}:instance/*"]
+        Condition = {
+          StringEquals                = { "aws:ResourceTag/Cluster" = var.cluster_name, "aws:ResourceTag/Role" = "etcd" }
+          "ForAllValues:StringEquals" = { "aws:TagKeys" = ["TerraceWake"] }
+        }
+      },
       # It stops while an operator has locked the cluster. The state of s3 tells whether there is a bucket for the lock.
       {
         Sid       = "ReadSessionLock"
@@ -163,7 +180,7 @@ locals {
         Action = ["s3:PutObject", "s3:DeleteObject"]
         Resource = [for name in concat(local.has_containers ? ["apps/*"] : [], [
           "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "problems/*",
-          "repairs.json", "requests/*", "snapshots/*", "status.json", "upgrade/*",
+          "repairs.json", "requests/*", "snapshots/*", "status.json",
         ]) : "${local.cloudinit_arn}/etcd/${name}"]
         Condition = local.own_buckets
       },
