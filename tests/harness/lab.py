@@ -101,7 +101,7 @@ class Lab:
         return took
 
     def etcdctl(self, *words, node="worker-1"):
-        return self.run("exec", f"-node={node}", "-host", "env", "ETCDCTL_API=3", "etcdctl", "--command-timeout=5s", *words)
+        return self.run("exec", f"-node={node}", "-host", "etcdctl", "--command-timeout=5s", *words)
 
     def members(self):
         """As etcd counts them, by a linearizable read."""
@@ -114,7 +114,7 @@ class Lab:
         return json.loads(self.etcdctl("get", "none", "-w", "json"))["header"]["cluster_id"]
 
     def acknowledges(self, key, value):
-        return subprocess.run([TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "-host", "env", "ETCDCTL_API=3", "etcdctl",
+        return subprocess.run([TERRACE, "lab", "exec", f"-dir={self.directory}", "-node=worker-1", "-host", "etcdctl",
                                "--command-timeout=2s", "put", key, value], env=environment(), capture_output=True,
                               timeout=60).returncode == 0
 
