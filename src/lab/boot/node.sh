@@ -66,8 +66,9 @@ lab_config() {
         tool jq -Rs --arg name "${file##*/}" '{name: $name, contents: .} + if contains("[Install]") then {enabled: true} else {} end' "$file"
       done
     done
-    # Time servers and updaters are out of reach.
-    printf '{"name": "%s.service", "mask": true}\n' systemd-timesyncd chronyd update-engine locksmithd zincati
+    if [ -n "${IMAGE:-}" ]; then # its time servers and updates are out of reach
+      printf '{"name": "%s.service", "mask": true}\n' systemd-timesyncd chronyd update-engine locksmithd zincati
+    fi
   } | tool jq -s '{ignition: {version: "3.3.0"}, storage: {files: map(select(.path))}, systemd: {units: map(select(.name))}}'
 }
 
