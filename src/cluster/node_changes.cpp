@@ -6,6 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "lang/members.h"
+#include "node/boot/bootstrap.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::cluster {
 
@@ -90,6 +92,15 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
   if (rolls) return "\nThese nodes are replaced after the apply, one after the other:\n" + lines + commands;
   return "\nNew nodes get these changes. Running nodes keep what they were launched with:\n" + lines +
          "To replace them after the apply:\n" + commands;
+}
+
+std::set<std::string> nodes_running(const std::vector<node::Machine>& machines, const std::string& configuration) {
+  const std::string version = node::node_configuration_version(configuration);
+  std::set<std::string> instances;
+  for (const node::Machine& machine : machines) {
+    if (machine.condition.runs_configuration(version)) instances.insert(machine.id);
+  }
+  return instances;
 }
 
 }  // namespace terrace::cluster

@@ -3,11 +3,16 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "cluster/groups.h"
 #include "plan/plan.h"
+
+namespace terrace::node {
+struct Machine;
+}  // namespace terrace::node
 
 namespace terrace::cluster {
 
@@ -24,6 +29,9 @@ std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Pla
 
 // Returns the roles in `changes` whose running nodes a roll can replace. etcd needs three members for that.
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups);
+
+// Returns the instances that report this configuration as applied and in effect. They need no roll to get it.
+std::set<std::string> nodes_running(const std::vector<node::Machine>& machines, const std::string& configuration);
 
 // Describes the changes and the affected nodes. Returns an empty string if no running node is affected. `rolls` means
 // that the nodes are replaced after the apply.

@@ -8,6 +8,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "node/boot/file_units.h"
 #include "node/boot/hooks.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/bucket_store.h"
@@ -21,10 +22,9 @@ using Json = nlohmann::json;
 
 constexpr Duration kCommandLimit = std::chrono::minutes(1);
 constexpr Duration kMarkerPause = std::chrono::seconds(20);  // and up to as long again
-constexpr const char* kUnits = "/etc/systemd/system/";
+constexpr Duration kSourceRecheck = std::chrono::minutes(5);
 constexpr const char* kHooks = "/etc/terrace/hooks.d";
-constexpr const char* kOwnUnit = "terraced.service";
-constexpr const char* kEtcdUnit = "terrace-etcd.service";
+constexpr int kNoSuchUnit = 5;  // systemctl's exit code
 constexpr uint32_t kPermissions = 07777;
 
 std::string sha256_of(const std::string& bytes) {
@@ -32,8 +32,11 @@ std::string sha256_of(const std::string& bytes) {
 }
 
 std::string applied_text(const Applied& applied) {
-  const Json document = {
-      {"version", applied.version}, {"boot", applied.boot}, {"files", applied.files}, {"unsettled", applied.unsettled}};
+  const Json document = {{"version", applied.version},
+                         {"boot", applied.boot},
+                         {"files", applied.files},
+                         {"unsettled", applied.unsettled},
+                         {"removed", applied.removed}};
   return json_text(document, 2) + "\n";
 }
 
@@ -46,28 +49,9 @@ Applied parse_applied(const std::string& text) {
     if (hash.is_string()) applied.files[path] = hash;
   for (const Json& path : list_at(document, "unsettled"))
     if (path.is_string()) applied.unsettled.push_back(path);
+  for (const auto& [path, time] : object_at(document, "removed").items())
+    if (time.is_number_integer()) applied.removed[path] = time;
   return applied;
-}
-
-// The unit that a file under /etc/systemd/system is of; empty for other files.
-std::string unit_name(const std::string& path) {
-  if (!path.starts_with(kUnits)) return {};
-  std::string name = path.substr(std::string_view(kUnits).size());
-  const size_t slash = name.find('/');
-  if (slash == std::string::npos) return name;
-  name.resize(slash);
-  return name.ends_with(".d") ? name.substr(0, name.size() - 2) : std::string();
-}
-
-// Whether it is a unit itself, not a drop-in of one.
-bool is_unit(const std::string& path) {
-  return !unit_name(path).empty() && path == kUnits + unit_name(path);
-}
-
-// Whether etcd stops with it: its own unit, what its container runs in, and the disks of both.
-bool carries_etcd(const std::string& unit) {
-  return unit == kEtcdUnit || unit.ends_with(".mount") || unit.starts_with("docker.") ||
-         unit.starts_with("containerd.");
 }
 
 }  // namespace
@@ -127,6 +111,7 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
 Task<Result<Bootstrap::Source, std::string>> Bootstrap::newest() {
   Result<Source, std::string> source = co_await read_source();
   problem_ = source.ok() ? "" : source.error();
+  source_failed_ = source.ok() ? std::nullopt : std::optional(effects_.clock.monotonic());
   if (source.ok()) co_return source;
   const Result<std::string, FileError> kept = effects_.files.read(kept_path());
   if (!kept.ok()) co_return source;
@@ -183,6 +168,7 @@ Result<bool, std::string> Bootstrap::write(const std::string& path, const std::s
   if (done.ok()) done = effects_.files.write_atomic(whole, content, mode);
   if (!done.ok()) return Failure{done.error().message};
   applied_.files[path] = hash;
+  applied_.removed.erase(path);
   return true;
 }
 
@@ -217,16 +203,8 @@ Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
   co_return Status<std::string>();
 }
 
-// Units that changed, and those of whose files one did; this agent's own last, for it ends this process.
-Task<void> Bootstrap::restart(std::vector<std::string> changed) {
-  std::set<std::string> units;
-  bool own = false;
-  for (const std::string& path : changed) {
-    const std::string unit = unit_name(path);
-    const bool went = is_unit(path) && !effects_.files.exists(root_ + path);
-    if (!unit.empty() && unit != kOwnUnit && !went) units.insert(unit);
-    own = own || unit == kOwnUnit || path.starts_with("/etc/terrace/") || path.starts_with("/opt/terrace/");
-  }
+// Returns the units that are enabled.
+Task<std::set<std::string>> Bootstrap::enable_units() {
   std::set<std::string> enabled;
   for (const ConfiguredUnit& unit : configuration_.units) {
     if (!unit.enabled) continue;
@@ -234,26 +212,58 @@ Task<void> Bootstrap::restart(std::vector<std::string> changed) {
     std::vector<std::string> enable = {"systemctl", *unit.enabled ? "enable" : "disable", unit.name};
     (void)co_await run_tool(std::move(enable), kCommandLimit);
   }
-  for (const std::string& unit : units) {
-    if (is_member_ && carries_etcd(unit)) {
-      effects_.log.write(LogLevel::kInfo, unit + " has changed and waits for the next reboot: etcd needs it");
-      continue;
+  co_return enabled;
+}
+
+// Units that changed, and those of whose files one did; this agent's own last, for it ends this process.
+Task<void> Bootstrap::restart(std::vector<std::string> changed) {
+  std::set<std::string> units;
+  bool own = false;
+  for (const std::string& path : changed) {
+    own = own || is_agent_file(path);
+    const std::string unit = unit_of_file(path);
+    const bool went = is_unit_file(path) && !effects_.files.exists(root_ + path);
+    const bool is_absent = unit == kEtcdImageUnit && !wanted_.contains(kUnitsFolder + unit);
+    if (unit.empty() || unit == kAgentUnit || went || is_absent) continue;
+    if (waits_for_reboot(path, is_member_)) {
+      effects_.log.write(LogLevel::kInfo, unit + " has changed and waits for the next reboot: " + path);
+    } else {
+      units.insert(unit);
     }
+  }
+  const std::set<std::string> enabled = co_await enable_units();
+  for (const std::string& unit : units) {
     effects_.log.write(LogLevel::kInfo, "restarting " + unit);
     // What others start when it is needed, a timer's service for one, is not started by a change.
     std::vector<std::string> again = {"systemctl", enabled.contains(unit) ? "restart" : "try-restart", unit};
     const int code = co_await run_tool(std::move(again), kCommandLimit);
-    if (code != 0) note(unit + " could not be restarted");
+    // The unit of etcd's image retries, and reports its own problem.
+    if (code != 0 && code != kNoSuchUnit && unit != kEtcdImageUnit) note(unit + " could not be restarted");
   }
   if (!own) co_return;
   effects_.log.write(LogLevel::kInfo, "restarting the agent itself");
-  std::vector<std::string> myself = {"systemctl", "restart", "--no-block", kOwnUnit};
+  std::vector<std::string> myself = {"systemctl", "restart", "--no-block", kAgentUnit};
   (void)co_await run_tool(std::move(myself), kCommandLimit);
+}
+
+WaitingFiles Bootstrap::waiting_files() const {
+  const bool is_member = effects_.files.exists(root_ + kUnitsFolder + kEtcdUnit);
+  WaitingFiles files;
+  for (const auto& [path, time] : applied_.removed) {
+    if (waits_for_reboot(path, is_member)) files[path] = WaitingFile{unit_of_file(path), Duration(time)};
+  }
+  for (const auto& [path, hash] : applied_.files) {
+    if (!waits_for_reboot(path, is_member)) continue;
+    const Result<FileInfo, FileError> info = effects_.files.info(root_ + path);
+    if (info.ok()) files[path] = WaitingFile{unit_of_file(path), Duration(info->modified_ns)};
+  }
+  return files;
 }
 
 void Bootstrap::note(std::string problem) {
   effects_.log.write(LogLevel::kError, problem);
   problem_ = std::move(problem);
+  source_failed_.reset();
 }
 
 void Bootstrap::save() {
@@ -285,9 +295,9 @@ std::string Bootstrap::write_all(const NodeConfiguration& configuration, const s
   for (size_t i = 0; i < configuration.files.size(); ++i)
     put(configuration.files[i].path, contents[i], configuration.files[i].mode);
   for (const ConfiguredUnit& unit : configuration.units) {
-    if (unit.contents) put(kUnits + unit.name, *unit.contents, 0644);
+    if (unit.contents) put(kUnitsFolder + unit.name, *unit.contents, 0644);
     for (const ConfiguredUnit::DropIn& drop_in : unit.drop_ins)
-      put(kUnits + unit.name + ".d/" + drop_in.name, drop_in.contents, 0644);
+      put(kUnitsFolder + unit.name + ".d/" + drop_in.name, drop_in.contents, 0644);
   }
   return missing;
 }
@@ -295,7 +305,7 @@ std::string Bootstrap::write_all(const NodeConfiguration& configuration, const s
 // Removes what an earlier configuration wrote and this one does not have, unless somebody has changed it.
 Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
   // Every member takes up a configuration within the same minute: stopped by it, etcd could lose its quorum.
-  const std::string etcd = std::string(kUnits) + kEtcdUnit;
+  const std::string etcd = std::string(kUnitsFolder) + kEtcdUnit;
   is_member_ = effects_.files.exists(root_ + etcd) ||
                std::find(applied_.unsettled.begin(), applied_.unsettled.end(), etcd) != applied_.unsettled.end();
   const std::map<std::string, std::string> known = applied_.files;
@@ -304,11 +314,9 @@ Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
     const Result<std::string, FileError> here = effects_.files.read(root_ + path);
     if (here.ok() && sha256_of(*here) == hash) {
       unsettle(path);
-      if (systemd_ && is_unit(path)) {
-        std::string unit = unit_name(path);
-        co_await end_unit(std::move(unit));
-      }
+      if (systemd_ && is_unit_file(path)) co_await end_unit(path);
       if (effects_.files.remove(root_ + path).ok()) changed.push_back(path);
+      if (!unit_of_file(path).empty()) applied_.removed[path] = effects_.clock.wall().count();
     }
     applied_.files.erase(path);
   }
@@ -326,6 +334,7 @@ Task<Status<std::string>> Bootstrap::apply() {
     Result<std::string, std::string> content = co_await content_of(std::move(copy));
     if (!content.ok()) {
       problem_ = content.error();
+      source_failed_.reset();
       co_return Failure{content.error()};
     }
     contents.push_back(std::move(*content));
@@ -365,18 +374,57 @@ Task<Status<std::string>> Bootstrap::apply() {
 }
 
 // Without its file systemd could not end it properly any more.
-Task<void> Bootstrap::end_unit(std::string unit) {
+Task<void> Bootstrap::end_unit(std::string path) {
+  const std::string unit = unit_of_file(path);
   std::vector<std::string> end = {"systemctl", "disable", "--now", unit};
-  if (is_member_ && carries_etcd(unit)) {
+  if (waits_for_reboot(path, is_member_)) {
     std::erase(end, "--now");
-    effects_.log.write(LogLevel::kInfo, unit + " was removed, and stops at the next reboot: etcd needs it");
+    effects_.log.write(LogLevel::kInfo, unit + " was removed, and stops at the next reboot");
   }
   (void)co_await run_tool(std::move(end), kCommandLimit);
 }
 
+// Whether the configuration was applied in this boot, and all of it.
+bool Bootstrap::is_current() const {
+  return !applied_.version.empty() && applied_.unsettled.empty() && applied_.boot == boot_identity(effects_.files);
+}
+
+Task<Status<std::string>> Bootstrap::apply_early() {
+  // A running agent may restart the unit that runs this.
+  if (is_current()) co_return Status<std::string>();
+  const Status<std::string> done = co_await apply();
+  // The agent applies it again, in case S3 did not respond, and so learns its problems.
+  applied_.boot.clear();
+  save();
+  if (!done.ok() || !systemd_ || applied_.unsettled.empty()) co_return done;
+  const std::set<std::string> enabled = co_await enable_units();
+  const std::vector<std::string> changed = applied_.unsettled;
+  for (const std::string& path : changed) {
+    std::string name = unit_of_file(path);
+    if (name.empty() && is_agent_file(path)) name = kAgentUnit;
+    if (!name.empty()) {
+      SystemdUnit unit(effects_.loop, name);
+      const Result<UnitState, std::string> state = co_await unit.state();
+      if (!state.ok() || state->active != "inactive") continue;
+    }
+    std::vector<std::string> start = {"systemctl", "start", "--no-block", name};
+    if (enabled.contains(name)) (void)co_await run_tool(std::move(start), kCommandLimit);
+    std::erase(applied_.unsettled, path);
+  }
+  save();
+  co_return done;
+}
+
+// Ends the problem once the bucket has a usable configuration again. That one still waits for a boot, or for -now.
+Task<void> Bootstrap::recheck_source() {
+  if (!source_failed_ || effects_.clock.monotonic() - *source_failed_ < kSourceRecheck) co_return;
+  const Result<Source, std::string> source = co_await read_source();
+  problem_ = source.ok() ? "" : source.error();
+  source_failed_ = source.ok() ? std::nullopt : std::optional(effects_.clock.monotonic());
+}
+
 Task<void> Bootstrap::apply_after_boot() {
-  const bool whole = !applied_.version.empty() && applied_.unsettled.empty();
-  if (whole && applied_.boot == boot_identity(effects_.files)) co_return;
+  if (is_current()) co_return;
   const Status<std::string> done = co_await catch_exceptions(apply());
   if (!done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + done.error());
 }
@@ -423,6 +471,7 @@ Task<void> Bootstrap::follow() {
 }
 
 Task<Status<std::string>> Bootstrap::look() {
+  co_await recheck_source();
   const std::string wanted = co_await asked_for();
   const bool half = applied_.version.empty();
   if (!half && (wanted.empty() || wanted == applied_.version || wanted == gone_)) co_return Status<std::string>();

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "node/boot/ignition.h"
+#include "node/boot/pending_reboot.h"
 #include "node/runtime/instance_metadata.h"
 #include "node/runtime/settings.h"
 
@@ -34,6 +35,7 @@ struct Applied {
   std::string boot;                          // boot_identity() of when it was taken up
   std::map<std::string, std::string> files;  // SHA-256 by path: what this node wrote, and may remove
   std::vector<std::string> unsettled;        // paths that have changed, and whose units do not know of it yet
+  std::map<std::string, int64_t> removed;    // by path, in nanoseconds since 1970; only files that a unit read
 };
 
 // The version of a configuration: the first half of its SHA-256, in hex.
@@ -53,6 +55,9 @@ class Bootstrap {
   Task<Status<std::string>> apply();
   // The same where this boot has not seen it yet, or the last time was interrupted.
   Task<void> apply_after_boot();
+  // The same before Docker and the agent start. It waits for no unit to start, because units wait for it. The agent
+  // later runs the hooks, and restarts the changed units that had already started.
+  Task<Status<std::string>> apply_early();
   // What follows from it: the hooks, /etc/terrace/hooks.d/*, once a version, in order, five minutes each; then units
   // that changed are restarted.
   Task<void> settle();
@@ -61,6 +66,8 @@ class Bootstrap {
 
   const Applied& applied() const { return applied_; }
   const std::string& problem() const { return problem_; }  // of the last apply; empty where it went well
+  // Returns the files whose changes wait for a reboot, with the time of their last change.
+  WaitingFiles waiting_files() const;
 
  private:
   struct Source {
@@ -78,8 +85,11 @@ class Bootstrap {
   Task<void> remove_unwanted(std::vector<std::string>& changed);
   Task<Status<std::string>> keep_user(ConfiguredUser user);
   Task<int> run_tool(std::vector<std::string> arguments, Duration limit);
+  Task<std::set<std::string>> enable_units();
   Task<void> restart(std::vector<std::string> changed);
-  Task<void> end_unit(std::string unit);
+  Task<void> end_unit(std::string path);
+  bool is_current() const;
+  Task<void> recheck_source();
   Task<std::string> asked_for();
   // One look for the marker, and what follows from it.
   Task<Status<std::string>> look();
@@ -100,6 +110,7 @@ class Bootstrap {
   std::set<std::string> wanted_;     // its files
   bool is_member_ = false;           // of etcd
   std::string problem_;
+  std::optional<Duration> source_failed_;  // monotonic; set while problem_ is that the newest one cannot be read
   std::optional<ObjectAddress> source_;
   std::string gone_;  // a version that was asked for and is not in the bucket any more
 };

@@ -4,9 +4,9 @@
 #include <filesystem>
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 
 #include "base/json_fields.h"
+#include "node/boot/disks.h"
 #include "node/etcd/documents.h"
 #include "node/runtime/certificates.h"
 
@@ -19,19 +19,13 @@ namespace fs = std::filesystem;
 
 constexpr Duration kEtcdLook = std::chrono::milliseconds(50);
 constexpr Duration kEtcdLimit = std::chrono::seconds(30);
+constexpr Duration kStartLasted = std::chrono::minutes(1);
 constexpr const char* kPeerSecurity = "peer-transport-security";
 constexpr uint32_t kOwnerOnly = 0700;
 
 Status<std::string> plain(const Status<FileError>& status) {
   if (status.ok()) return {};
   return Failure{status.error().message};
-}
-
-bool is_mounted(const std::string& path) {
-  struct stat place {};
-  struct stat above {};
-  return ::stat(path.c_str(), &place) == 0 && ::stat(directory_of(path).c_str(), &above) == 0 &&
-         place.st_dev != above.st_dev;
 }
 
 }  // namespace
@@ -52,8 +46,8 @@ LocalEtcd::LocalEtcd(Loop& loop, FileSystem& files, BucketStore& store, Supervis
 
 // A disk that is detached leaves the empty directory that it was mounted on.
 Status<std::string> LocalEtcd::find_disk() {
-  const bool mounted = is_mounted(paths_.etcd);
-  if (has_own_disk_ && !mounted) return Failure{"no disk is mounted at " + paths_.etcd + " any more"};
+  const bool mounted = is_mount_point(files_, paths_.etcd);
+  if (has_own_disk_ && !mounted) return Failure{"no disk is mounted at " + paths_.etcd};
   has_own_disk_ = mounted;
   return {};
 }
@@ -178,25 +172,58 @@ Status<std::string> LocalEtcd::write_configuration(const EtcdStart& how) {
   return plain(files_.write_atomic(paths_.etcd_config, text, 0600));
 }
 
+Task<void> LocalEtcd::stop() {
+  started_.reset();
+  return supervisor_.stop();
+}
+
+// The texts of a repeated failure can differ, for example in a container's ID. The first is kept for a while, because
+// each new text is written to the bucket.
+void LocalEtcd::note_failure(std::string why) {
+  const Duration now = loop_.clock().monotonic();
+  if (!start_failure_.empty() && now - failure_noted_ < kStartLasted) return;
+  start_failure_ = std::move(why);
+  failure_noted_ = now;
+}
+
+Task<bool> LocalEtcd::running() {
+  const bool runs = co_await supervisor_.running();
+  if (!started_) co_return runs;
+  if (runs && loop_.clock().monotonic() - *started_ >= kStartLasted) {
+    started_.reset();
+    start_failure_.clear();
+  } else if (!runs) {
+    const std::string exit = co_await supervisor_.last_exit();
+    // Without a status, the process is still being stopped or has been started again.
+    if (exit.empty()) co_return runs;
+    started_.reset();
+    note_failure("etcd exited soon after its start, with " + exit);
+  }
+  co_return runs;
+}
+
 Task<Status<std::string>> LocalEtcd::start(EtcdStart how) {
   Status<std::string> status = make_place();
   if (!status.ok()) co_return status;
   if (how.fresh) {
-    co_await supervisor_.stop();  // it may be about to start etcd again
+    co_await stop();  // it may be about to start etcd again
     // What a start that failed before the log was written may have left.
     std::error_code code;
     fs::remove_all(data_, code);
   }
   status = write_configuration(how);
-  if (!status.ok()) co_return status;
-  status = co_await supervisor_.start();
-  if (!status.ok()) co_return status;
+  if (status.ok()) status = co_await supervisor_.start();
+  if (!status.ok()) {
+    note_failure("etcd cannot be started: " + status.error());
+    co_return status;
+  }
+  started_ = loop_.clock().monotonic();
   const Duration end = loop_.clock().monotonic() + kEtcdLimit;
   while (true) {
     const Result<bool, std::string> made = has_data();
     if (!made.ok()) co_return Failure{made.error()};
     if (*made) break;
-    const bool runs = co_await supervisor_.running();
+    const bool runs = co_await running();
     if (!runs) co_return Failure{std::string("etcd exited before it had initialized its data")};
     if (loop_.clock().monotonic() >= end) co_return Failure{std::string("etcd did not initialize its data in time")};
     co_await loop_.sleep(kEtcdLook);
@@ -205,7 +232,7 @@ Task<Status<std::string>> LocalEtcd::start(EtcdStart how) {
 }
 
 Task<Status<std::string>> LocalEtcd::put_aside() {
-  co_await supervisor_.stop();  // one that has ended may be about to be started again, and would begin anew
+  co_await stop();  // one that has ended may be about to be started again, and would begin anew
   std::error_code code;
   const std::string previous = join_path(paths_.etcd, "previous");
   // The record goes first: data without one are nobody's, and are moved aside again after a crash here.
@@ -235,7 +262,7 @@ Task<Status<std::string>> LocalEtcd::restore(Record record, std::string key) {
   const Status<std::string> fetched = co_await store_.get_file(key, files_, snapshot);
   if (!fetched.ok()) co_return Failure{"the snapshot " + key + " cannot be had: " + fetched.error()};
   // Data first, then the record that says whose they are: data without one are moved aside.
-  co_await supervisor_.stop();
+  co_await stop();
   std::error_code code;
   fs::remove_all(data_, code);
   const Status<std::string> place = make_place();

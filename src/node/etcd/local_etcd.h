@@ -24,8 +24,8 @@ class LocalEtcd final : public EtcdProcess {
   Result<std::optional<Record>, std::string> record() override;
   Status<std::string> write_record(const Record& record) override;
   Task<Status<std::string>> start(EtcdStart how) override;
-  Task<void> stop() override { return supervisor_.stop(); }
-  Task<bool> running() override { return supervisor_.running(); }
+  Task<void> stop() override;
+  Task<bool> running() override;
   bool serves_privately() override;
   bool is_named() override;
   Task<Status<std::string>> put_aside() override;
@@ -37,13 +37,18 @@ class LocalEtcd final : public EtcdProcess {
   // From its next start on, peers must show a certificate that names them as members.
   void be_strict() { strict_ = true; }
   bool is_strict();
+  // From now on, a folder that is not a mount point is a missing disk, not lost data.
+  void require_disk() { has_own_disk_ = true; }
+  // Returns why etcd's recent starts did not last. It is empty once etcd has run for a minute.
+  const std::string& start_failure() const { return start_failure_; }
 
  private:
-  // The error says that the disk of etcd's data was there and is not any more.
+  // The error says that the disk of etcd's data is not mounted.
   Status<std::string> find_disk();
   Status<std::string> make_place();
   Status<std::string> write_configuration(const EtcdStart& how);
   Status<std::string> write_trusted();
+  void note_failure(std::string why);
   nlohmann::json security(bool of_peers) const;
 
   Loop& loop_;
@@ -58,7 +63,10 @@ class LocalEtcd final : public EtcdProcess {
   std::string record_;
   std::string trusted_;  // whom etcd trusts since its start: ca.pem of then
   bool strict_ = false;
-  bool has_own_disk_ = false;  // it has been seen at paths_.etcd
+  bool has_own_disk_ = false;        // it has been seen at paths_.etcd, or is required
+  std::optional<Duration> started_;  // monotonic; set while a start has neither lasted nor ended
+  std::string start_failure_;
+  Duration failure_noted_{0};  // monotonic
 };
 
 }  // namespace terrace::node

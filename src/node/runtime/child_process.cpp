@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <sstream>
 
 #include "base/age.h"
@@ -11,11 +13,12 @@ namespace {
 
 constexpr Duration kExitPollInterval = std::chrono::milliseconds(20);
 constexpr Duration kStopLimit = std::chrono::seconds(10);  // etcd may outlive SIGTERM while it has no quorum
+constexpr size_t kMaxOutputBytes = 64U << 10U;
 
 }  // namespace
 
-ChildProcess::ChildProcess(Loop& loop, std::vector<std::string> arguments)
-    : loop_(loop), arguments_(std::move(arguments)) {}
+ChildProcess::ChildProcess(Loop& loop, std::vector<std::string> arguments, int output)
+    : loop_(loop), arguments_(std::move(arguments)), output_(output) {}
 
 Status<std::string> ChildProcess::launch() {
   if (is_alive()) return {};
@@ -25,6 +28,7 @@ Status<std::string> ChildProcess::launch() {
   options.shell_fallback = true;
   options.inherit_environment = false;
   options.environment["PATH"] = path == nullptr ? "/usr/bin:/bin" : path;
+  options.output = output_;
   options.parent_death_signal = SIGKILL;
   Result<Subprocess, std::string> started = Subprocess::spawn(options);
   if (!started.ok()) return Failure{arguments_[0] + " cannot be run: " + started.error()};
@@ -50,6 +54,10 @@ Task<void> ChildProcess::stop() {
   }
 }
 
+Task<std::string> ChildProcess::last_exit() {
+  co_return child_ && !is_alive() ? child_->wait().text() : std::string();
+}
+
 Task<int> ChildProcess::ended() {
   while (is_alive()) co_await loop_.sleep(kExitPollInterval);
   co_return wait();
@@ -59,9 +67,9 @@ int ChildProcess::wait() {
   return child_ ? child_->wait().shell_code() : 0;
 }
 
-Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit) {
+Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit, int output) {
   const std::string name = arguments.front() + (arguments.size() > 1 ? " " + arguments[1] : "");
-  ChildProcess program(loop, std::move(arguments));
+  ChildProcess program(loop, std::move(arguments), output);
   const Status<std::string> started = program.launch();
   if (!started.ok()) co_return Failure{started.error()};
   const Duration end = loop.clock().monotonic() + limit;
@@ -73,6 +81,19 @@ Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> a
     co_await loop.sleep(kExitPollInterval);
   }
   co_return co_await program.ended();
+}
+
+Task<Result<std::string, std::string>> output_of_program(Loop& loop, std::vector<std::string> arguments,
+                                                         Duration limit) {
+  const std::string name = arguments.front();
+  const Descriptor file = memory_file("");
+  if (!file.valid()) co_return Failure{name + " cannot be run: " + std::strerror(errno)};
+  const Result<int, std::string> code = co_await run_to_end(loop, std::move(arguments), limit, file.get());
+  if (!code.ok()) co_return Failure{code.error()};
+  if (*code != 0) co_return Failure{name + " failed with status " + std::to_string(*code)};
+  std::string output(kMaxOutputBytes, '\0');
+  output.resize(static_cast<size_t>(std::max<ssize_t>(::pread(file.get(), output.data(), output.size(), 0), 0)));
+  co_return output;
 }
 
 std::string start_in(const std::string& stat) {

@@ -30,6 +30,7 @@ class Restarting final : public Supervisor {
     co_return;
   }
   Task<bool> running() override { co_return false; }  // it always waits to be started again
+  Task<std::string> last_exit() override { co_return "exit status 125: No such image"; }
   void begin() const {
     if (!wanted_) return;
     std::filesystem::create_directories(data_ + "/member/wal");
@@ -91,6 +92,24 @@ TEST_F(LocalEtcdTest, NothingBeginsAnewWhereTheDataWereMovedAway) {
   ASSERT_TRUE(loop_.run(etcd_.put_aside()).ok());
   supervisor_.begin();
   EXPECT_FALSE(*etcd_.has_data());
+}
+
+TEST_F(LocalEtcdTest, SaysWhyAStartDidNotLastUnlessItWasStopped) {
+  ASSERT_TRUE(loop_.run(etcd_.start(EtcdStart{})).ok());
+  loop_.run(etcd_.stop());
+  EXPECT_FALSE(loop_.run(etcd_.running()));
+  EXPECT_EQ(etcd_.start_failure(), "");
+  ASSERT_TRUE(loop_.run(etcd_.start(EtcdStart{})).ok());
+  EXPECT_FALSE(loop_.run(etcd_.running()));
+  EXPECT_EQ(etcd_.start_failure(), "etcd exited soon after its start, with exit status 125: No such image");
+}
+
+TEST_F(LocalEtcdTest, AMissingDiskIsNotLostData) {
+  etcd_.require_disk();
+  EXPECT_FALSE(etcd_.has_data().ok());
+  EXPECT_FALSE(etcd_.write_record(Record{}).ok());
+  EXPECT_FALSE(loop_.run(etcd_.start(EtcdStart{})).ok());
+  EXPECT_FALSE(std::filesystem::exists(NodePaths(root_).etcd));
 }
 
 // etcd reads whom to trust, and which peers to accept, when it starts.

@@ -84,6 +84,25 @@ TEST_F(SystemdUnitTest, SaysThatItCannotBeStarted) {
   EXPECT_EQ(started.error(), "systemctl start a.service failed with status 5; see systemctl status a.service");
 }
 
+TEST_F(SystemdUnitTest, KnowsWhenItStartedAndHowItEnded) {
+  const UnitState state = parse_unit_state(
+      "ExecMainPID=41\nExecMainCode=2\nExecMainStatus=9\nActiveState=activating\n"
+      "InactiveExitTimestamp=Thu 1970-01-01 00:01:00.000025 UTC\n");
+  EXPECT_EQ(state.active, "activating");
+  EXPECT_EQ(state.started, std::chrono::microseconds(60'000'025));
+  EXPECT_EQ(state.exit, "signal 9");
+  const UnitState never = parse_unit_state("ExecMainPID=0\nExecMainCode=0\nExecMainStatus=0\nInactiveExitTimestamp=\n");
+  EXPECT_FALSE(never.started);
+  EXPECT_EQ(never.exit + never.main_pid, "");
+}
+
+TEST(ExitReason, IsTheFatalMessageOrTheLastLines) {
+  EXPECT_EQ(exit_reason("a\nb\n\nc\nd\n"), "b c d");
+  EXPECT_EQ(exit_reason("a\npanic: no page\ngoroutine 1\nmain.go:1\nmain.go:2\n"), "panic: no page");
+  EXPECT_EQ(exit_reason(R"({"level":"fatal","ts":"now","msg":"discovery failed","error":"address in use"})"),
+            "discovery failed: address in use");
+}
+
 TEST_F(SystemdUnitTest, NeedsSystemctl) {
   setenv("PATH", folder_.c_str(), 1);
   const Status<std::string> started = loop_.run(unit_.start());

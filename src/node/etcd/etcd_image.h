@@ -1,0 +1,22 @@
+// The image that etcd runs from. terrace-etcd-image.service pulls it and writes the files that are read here.
+#pragma once
+
+#include <string>
+
+#include "base/file_system.h"
+#include "base/loop.h"
+#include "base/task.h"
+
+namespace terrace::node {
+
+// Names the last good image, which etcd's next start uses.
+inline constexpr const char* kEtcdImageRecord = "/var/lib/terrace/etcd-image.env";
+
+// Returns the ID of the last good image, or an empty string if none is recorded.
+std::string etcd_image_id(FileSystem& files, const std::string& root);
+// Returns why the image of etcd.env is not the last good one, or an empty string.
+std::string etcd_image_problem(FileSystem& files, const std::string& root);
+// Pulls the image of etcd.env now. On success, etcd's next start uses it. Does not restart etcd.
+Task<Status<std::string>> fetch_etcd_image(Loop& loop, FileSystem& files, std::string root);
+
+}  // namespace terrace::node

@@ -1,0 +1,210 @@
+#include "node/node_monitor.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "node/boot/file_units.h"
+#include "node/etcd/etcd_image.h"
+#include "node/runtime/background_task.h"
+#include "node/runtime/supervisor.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kConditionInterval = std::chrono::seconds(5);
+constexpr Duration kImageCleanupInterval = std::chrono::seconds(30);
+constexpr Duration kProblemsRetry = std::chrono::minutes(1);
+constexpr Duration kSystemctlTimeout = std::chrono::minutes(1);
+constexpr double kRemoveImagesAbove = 0.80;
+constexpr double kRemoveImagesDownTo = 0.70;
+
+}  // namespace
+
+NodeMonitor::NodeMonitor(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings,
+                         aws::Client& client, const Bootstrap& bootstrap)
+    : effects_(effects),
+      systemd_(options.systemd),
+      root_(options.root),
+      settings_(settings),
+      bootstrap_(bootstrap),
+      log_(effects.clock, "node"),
+      store_(client, settings.bucket),
+      processes_(effects.network),
+      docker_(effects.network, processes_, join_path(root_, "run/docker.sock")),
+      cleaner_(docker_, log_),
+      disks_(effects.files, root_),
+      pending_(effects.loop) {}
+
+void NodeMonitor::start(Registration& registration, std::function<std::string()> etcd_failure) {
+  registration_ = &registration;
+  etcd_failure_ = std::move(etcd_failure);
+  Loop& loop = effects_.loop;
+  loop.spawn(poll([this] { return check(); }, kConditionInterval, "checking the node"));
+  if (etcd_failure_) loop.spawn(poll([this] { return publish(); }, kConditionInterval, "publishing problems"));
+  // Without systemd, the disks and Docker are not the node's own.
+  if (!systemd_) return;
+  loop.spawn(poll([this] { return retry_mounts(); }, kConditionInterval, "mounting disks"));
+  loop.spawn(poll([this] { return remove_images(); }, kImageCleanupInterval, "removing unused images"));
+}
+
+Task<void> NodeMonitor::poll(std::function<Task<Status<std::string>>()> pass, Duration interval, std::string subject) {
+  while (true) {
+    const Status<std::string> done = co_await catch_exceptions(pass());
+    warnings_.check(subject, done);
+    co_await effects_.loop.sleep(interval);
+  }
+}
+
+Task<Status<std::string>> NodeMonitor::check() {
+  NodeCondition condition;
+  // Read before the pending files, so that a new version never appears without them.
+  if (bootstrap_.applied().unsettled.empty()) condition.configuration = bootstrap_.applied().version;
+  if (systemd_) {
+    disks_.refresh();
+    WaitingFiles waiting = bootstrap_.waiting_files();
+    if (const Result<FileInfo, FileError> image = effects_.files.info(root_ + kEtcdImageRecord); image.ok())
+      waiting[kEtcdImageRecord] = WaitingFile{kEtcdUnit, Duration(image->modified_ns)};
+    co_await pending_.refresh(std::move(waiting));
+  }
+  condition.problems = disks_.problems();
+  const auto add = [&](const char* code, const std::string& message) {
+    if (!message.empty()) condition.problems.push_back(node_problem(code, message));
+  };
+  if (etcd_failure_) {
+    add(problem_code::kEtcdStart, etcd_failure_());
+    add(problem_code::kEtcdImage, etcd_image_problem(effects_.files, root_));
+  }
+  add(problem_code::kConfiguration, bootstrap_.problem());
+  if (!pending_.paths().empty())
+    add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
+  set_condition(std::move(condition));
+  co_return Status<std::string>();
+}
+
+void NodeMonitor::set_condition(NodeCondition condition) {
+  for (const NodeProblem& each : condition.problems) {
+    const bool is_new = std::ranges::find(condition_.problems, each) == condition_.problems.end();
+    if (is_new) log_.write(LogLevel::kWarn, each.code + ": " + each.message);
+  }
+  for (const NodeProblem& each : condition_.problems) {
+    if (!condition.has(each.code)) log_.write(LogLevel::kInfo, each.code + ": resolved");
+  }
+  registration_->set_condition(condition);
+  condition_ = std::move(condition);
+}
+
+// systemd does not retry a mount that failed, nor start the units that failed with it.
+Task<Status<std::string>> NodeMonitor::retry_mounts() {
+  std::vector<std::string> units;
+  bool docker_lacks_disk = false;
+  for (const Disk& disk : disks_.disks()) {
+    if (disk.usage) continue;
+    units.push_back(disk.mount_unit);
+    docker_lacks_disk = docker_lacks_disk || disk.path != kEtcdDiskPath;
+  }
+  if (docker_lacked_disk_ && !docker_lacks_disk) {
+    units.insert(units.end(), {"docker.socket", "docker.service"});
+    if (etcd_failure_) units.emplace_back(kEtcdImageUnit);
+    // Each request to Docker has tried to start it, which may have exceeded the socket's limit.
+    std::vector<std::string> reset = {"systemctl", "reset-failed", "docker.socket", "docker.service"};
+    (void)co_await run_to_end(effects_.loop, std::move(reset), kSystemctlTimeout);
+  }
+  if (units.empty()) co_return Status<std::string>();
+  units.insert(units.begin(), {"systemctl", "start", "--no-block"});
+  docker_lacked_disk_ = docker_lacked_disk_ || docker_lacks_disk;
+  const Result<int, std::string> code = co_await run_to_end(effects_.loop, units, kSystemctlTimeout);
+  if (!code.ok()) co_return Failure{code.error()};
+  if (*code != 0) co_return Failure{fmt::format("{} failed with status {}", joined(units, " "), *code)};
+  docker_lacked_disk_ = docker_lacks_disk;
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> NodeMonitor::remove_images() {
+  const std::string path = join_path(root_, "var/lib/docker");
+  const auto is_above = [this, path](double share) {
+    const std::optional<DiskUsage> usage = disk_usage(path);
+    return usage && usage->used > share && is_mount_point(effects_.files, path);
+  };
+  std::string kept = etcd_image_id(effects_.files, root_);
+  // A member that has no record cannot tell which image is etcd's last good one.
+  if (!is_above(kRemoveImagesAbove) || (etcd_failure_ && kept.empty())) {
+    cleaner_.reset();
+    co_return Status<std::string>();
+  }
+  std::function<bool()> needs_space = [&is_above] { return is_above(kRemoveImagesDownTo); };
+  co_return co_await cleaner_.pass(std::move(kept), std::move(needs_space));
+}
+
+// A member registers through its own etcd. Without that, only the bucket can tell the operator why.
+Task<Status<std::string>> NodeMonitor::publish() {
+  const bool is_serious = std::ranges::any_of(
+      condition_.problems, [](const NodeProblem& each) { return each.code != problem_code::kRebootPending; });
+  nlohmann::json document = nlohmann::json::object();
+  write_condition(condition_, &document);
+  const std::string text = is_serious ? json_text(document, 2) + "\n" : "";
+  if (published_ == text) co_return Status<std::string>();
+  if (effects_.clock.monotonic() < next_publish_) co_return publish_result_;
+  const std::string key = member_problems_key(settings_.instance);
+  Status<std::string> done;
+  if (is_serious) {
+    done = co_await store_.put(key, text);
+  } else {
+    // Deleting a missing object would leave a delete marker at each start.
+    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
+    if (!object.ok() || *object) done = co_await store_.erase(key);
+  }
+  published_ = done.ok() ? std::optional(text) : std::nullopt;
+  if (!done.ok()) next_publish_ = effects_.clock.monotonic() + kProblemsRetry;
+  publish_result_ = done;
+  co_return done;
+}
+
+bool NodeMonitor::health(nlohmann::json& document) const {
+  nlohmann::json condition = nlohmann::json::object();
+  write_condition(condition_, &condition);
+  document["problems"] = list_at(condition, "problems");
+  std::string problem = bootstrap_.problem();
+  for (const NodeProblem& each : condition_.problems) {
+    if (each.code == problem_code::kEtcdImage) problem = problem.empty() ? each.message : each.message + "; " + problem;
+  }
+  document["configuration"] = nlohmann::json{
+      {"version", bootstrap_.applied().version}, {"problem", problem}, {"reboot_pending", pending_.paths()}};
+  for (const Disk& disk : disks_.disks()) {
+    const DiskUsage usage = disk.usage.value_or(DiskUsage{});
+    document["disks"][disk.label] = nlohmann::json{{"path", disk.path},
+                                                   {"mounted", disk.usage.has_value()},
+                                                   {"size_bytes", usage.size_bytes},
+                                                   {"available_bytes", usage.available_bytes}};
+  }
+  return disks_.problems().empty();
+}
+
+void NodeMonitor::metrics(Metrics& metrics) const {
+  using namespace problem_code;
+  for (const char* code :
+       {kDiskMissing, kDiskUnusable, kDiskFull, kEtcdStart, kEtcdImage, kConfiguration, kRebootPending})
+    metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
+                  fmt::format("code=\"{}\"", code));
+  if (!condition_.configuration.empty())
+    metrics.gauge("configuration_info", "The applied version of the configuration.", 1,
+                  "version=" + json_text(condition_.configuration));
+  const auto label = [](const Disk& disk) { return fmt::format("disk=\"{}\"", disk.label); };
+  for (const Disk& disk : disks_.disks())
+    metrics.gauge("disk_mounted", "Whether a disk is mounted.", disk.usage ? 1 : 0, label(disk));
+  for (const Disk& disk : disks_.disks()) {
+    if (disk.usage)
+      metrics.gauge("disk_size_bytes", "Size of a disk.", static_cast<double>(disk.usage->size_bytes), label(disk));
+  }
+  for (const Disk& disk : disks_.disks()) {
+    if (disk.usage)
+      metrics.gauge("disk_available_bytes", "Free space of a disk.", static_cast<double>(disk.usage->available_bytes),
+                    label(disk));
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,63 @@
+// Finds a node's own problems, and repairs what is safe to repair: it retries mounts, and removes unused images.
+// /health, the metrics, the registry and, on members of etcd, the bucket get its results.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/processes.h"
+#include "node/boot/bootstrap.h"
+#include "node/boot/disks.h"
+#include "node/program.h"
+#include "node/runtime/bucket_store.h"
+#include "node/runtime/journal.h"
+#include "node/runtime/report_page.h"
+#include "node/runtime/warn_once.h"
+#include "node/swarm/machines.h"
+#include "node/swarm/unused_images.h"
+
+namespace terrace::node {
+
+class NodeMonitor final : public Reporter {
+ public:
+  NodeMonitor(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings,
+              aws::Client& client, const Bootstrap& bootstrap);
+
+  // Starts its tasks. `etcd_failure` returns why etcd does not start; it is empty on nodes that are not members.
+  void start(Registration& registration, std::function<std::string()> etcd_failure);
+  // A node is unhealthy while a disk is missing, unusable or full.
+  bool health(nlohmann::json& document) const override;
+  void metrics(Metrics& metrics) const override;
+
+ private:
+  Task<void> poll(std::function<Task<Status<std::string>>()> pass, Duration interval, std::string subject);
+  Task<Status<std::string>> check();
+  Task<Status<std::string>> retry_mounts();
+  Task<Status<std::string>> remove_images();
+  Task<Status<std::string>> publish();
+  void set_condition(NodeCondition condition);
+
+  const ProgramEffects& effects_;
+  const bool systemd_;
+  const std::string root_;
+  const Settings& settings_;
+  const Bootstrap& bootstrap_;
+  Journal log_;
+  WarnOnce warnings_{log_};
+  BucketStore store_;
+  SystemProcesses processes_;
+  DockerEngine docker_;
+  ImageCleaner cleaner_;
+  NodeDisks disks_;
+  PendingReboot pending_;
+  Registration* registration_ = nullptr;
+  std::function<std::string()> etcd_failure_;
+  NodeCondition condition_;
+  bool docker_lacked_disk_ = false;
+  std::optional<std::string> published_;  // the bucket's object; empty if there is none, nullopt if unknown
+  Status<std::string> publish_result_;
+  Duration next_publish_{0};  // monotonic
+};
+
+}  // namespace terrace::node
