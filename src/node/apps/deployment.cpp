@@ -8,6 +8,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/parameters.h"
+#include "node/apps/selinux.h"
 #include "node/runtime/api_error.h"
 
 namespace terrace::node {
@@ -30,10 +31,14 @@ DeploymentError permanent(const AppProblem& problem) {
 
 bool is_transient(const DockerError& error) {
   if (error.kind != DockerError::kRejected) return true;
-  // Docker's own messages for a swarm that has no leader, is busy or is unreachable. It has no codes for them.
-  constexpr std::array kMessages = {"does not have a leader", "Cannot connect",      "context deadline",
-                                    "DeadlineExceeded",       "code = Unavailable",  "out of sequence",
-                                    "connection refused",     "not a swarm manager", "connection reset"};
+  // Docker's own messages for a swarm that has no leader, is busy or is unreachable. It has no codes for them. The
+  // last is for a network that another application has yet to create.
+  constexpr std::array kMessages = {"does not have a leader", "Cannot connect",
+                                    "context deadline",       "DeadlineExceeded",
+                                    "code = Unavailable",     "out of sequence",
+                                    "connection refused",     "not a swarm manager",
+                                    "connection reset",       "failed to connect to the docker API",
+                                    "error during connect",   "declared as external, but could not be found"};
   return std::any_of(kMessages.begin(), kMessages.end(),
                      [&](const char* text) { return error.message.find(text) != std::string::npos; });
 }
@@ -126,8 +131,23 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
   if (*detaches_) arguments.emplace_back("--detach=true");
   arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
   const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kDeployTimeout);
-  if (ran.ok()) co_return Status<DeploymentError>();
+  if (ran.ok()) co_return co_await disable_selinux_labels(app);
   co_return Failure{DeploymentError{last_line(ran.error().message), is_transient(ran.error())}};
+}
+
+Task<Status<DeploymentError>> AppDeployment::disable_selinux_labels(std::string app) {
+  const std::string list = list_path("/services", app);
+  const DockerEngine::Response services = co_await parts_.docker.get(list);
+  if (!services.ok()) co_return Failure{retryable(services.error().message)};
+  for (const Json& service : *services) {
+    std::optional<Json> spec = unlabeled_spec(service);
+    if (!spec) continue;
+    const std::string path = "/services/" + text_at(service, "ID") +
+                             "/update?version=" + std::to_string(number_at(object_at(service, "Version"), "Index"));
+    const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(*spec));
+    if (!updated.ok()) co_return Failure{DeploymentError{updated.error().message, is_transient(updated.error())}};
+  }
+  co_return Status<DeploymentError>();
 }
 
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {

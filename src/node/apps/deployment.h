@@ -43,6 +43,7 @@ class AppDeployment {
   Task<Result<Composition, DeploymentError>> read(std::string app, std::string version);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
   Task<Status<DeploymentError>> write_files(std::string folder, Rendering rendering);
+  Task<Status<DeploymentError>> disable_selinux_labels(std::string app);
   Task<Status<DeploymentError>> run_docker(std::string app, std::string folder);
 
   Parts parts_;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "node/apps/selinux.h"
 
 namespace terrace::node {
 
@@ -34,15 +35,18 @@ void escape(Json& value) {
 std::string format_of(const Json& services) {
   const bool is_new = std::any_of(services.begin(), services.end(), [](const Json& service) {
     const Json& networks = object_at(service, "networks");
-    return service.contains("oom_score_adj") || object_at(service, "healthcheck").contains("start_interval") ||
-           std::any_of(networks.begin(), networks.end(),
-                       [](const Json& network) { return network.is_object() && network.contains("driver_opts"); });
+    return service.contains("oom_score_adj") || std::any_of(networks.begin(), networks.end(), [](const Json& network) {
+             return network.is_object() && network.contains("driver_opts");
+           });
   });
   const bool limits_processes = std::any_of(services.begin(), services.end(), [](const Json& service) {
     const Json& resources = object_at(object_at(service, "deploy"), "resources");
     return object_at(resources, "limits").contains("pids");
   });
-  return is_new ? "3.13" : limits_processes ? "3.10" : "3.9";
+  const bool has_start_interval = std::any_of(services.begin(), services.end(), [](const Json& service) {
+    return object_at(service, "healthcheck").contains("start_interval");
+  });
+  return is_new ? "3.13" : has_start_interval ? "3.12" : limits_processes ? "3.10" : "3.9";
 }
 
 void scale(const std::string& app, Json& services, const Scales& scales) {
@@ -66,6 +70,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   Json& document = composition.document;
   Json& services = document["services"];
   scale(app, services, scales);
+  for (Json& service : services) mark_unlabeled(service);
   for (const auto& [name, service] : services.items()) rendering.services.push_back(name);
   for (const auto& [key, text] : composition.configs) {
     const std::string name = name_in_docker(app, key, text);

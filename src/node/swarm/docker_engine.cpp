@@ -26,19 +26,41 @@ std::string docker_path(const std::string& path, const std::map<std::string, std
   return path + "?filters=" + percent_encode(json_text(Json(filters)));
 }
 
-Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, std::string path, std::string body,
-                                                          size_t limit) {
+HttpRequest DockerEngine::request_for(const std::string& method, const std::string& path) const {
   HttpRequest request;
   request.method = method;
   request.url = "http://docker" + path;
   request.unix_socket = socket_;
+  request.timeout = kSilenceTimeout;
+  return request;
+}
+
+// Paths without an API version are deprecated, and engines refuse versions much older than their own.
+Task<Status<DockerError>> DockerEngine::negotiate() {
+  HttpRequest request = request_for("GET", "/_ping");
+  request.on_body = [](std::string_view) {};
+  const HttpResult response = co_await network_.send(std::move(request));
+  if (!response.ok()) co_return Failure{no_response(response.error().message)};
+  const std::string* version = find_header(response->headers, "Api-Version");
+  version_prefix_ = version == nullptr ? "" : "/v" + percent_encode(*version);
+  co_return Status<DockerError>();
+}
+
+Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, std::string path, std::string body,
+                                                          size_t limit) {
+  if (!version_prefix_) {
+    const Status<DockerError> negotiated = co_await negotiate();
+    if (!negotiated.ok()) co_return Failure{negotiated.error()};
+  }
+  HttpRequest request = request_for(method, version_prefix_.value_or("") + path);
   request.headers.emplace_back("Content-Type", "application/json");
   request.body = std::move(body);
-  request.timeout = kSilenceTimeout;
   request.max_body_bytes = limit;
   std::string content;
   request.on_body = [&content](std::string_view bytes) { content += bytes; };
   const HttpResult response = co_await network_.send(std::move(request));
+  // The engine may have been replaced by another version, which responds with 400 to one that it lacks.
+  if (!response.ok() || response->status == 400) version_prefix_.reset();
   if (!response.ok()) co_return Failure{no_response(response.error().message)};
   if (response->status / 100 == 2) co_return content;
   std::string message = text_at(checked_json(response->body), "message");

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,12 +47,15 @@ class DockerEngine {
   Task<Result<std::string, DockerError>> run(std::vector<std::string> arguments, Duration timeout);
 
  private:
+  HttpRequest request_for(const std::string& method, const std::string& path) const;
+  Task<Status<DockerError>> negotiate();
   Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit);
   Task<Response> call(std::string method, std::string path, Json body);
 
   Network& network_;
   Processes& processes_;
   std::string socket_;
+  std::optional<std::string> version_prefix_;  // such as "/v1.48"; nullopt until the engine has responded
 };
 
 // Returns the path of a filtered list: "/tasks?filters=..." for the filters {{"service", {"web"}}}.

@@ -60,7 +60,7 @@ TEST(AppsRender, UsesTheOldestSufficientFormat) {
   };
   EXPECT_EQ(format({{"image", "a"}}), "3.9");
   EXPECT_EQ(format({{"deploy", {{"resources", {{"limits", {{"pids", 9}}}}}}}}), "3.10");
-  EXPECT_EQ(format({{"healthcheck", {{"start_interval", "2s"}}}}), "3.13");
+  EXPECT_EQ(format({{"healthcheck", {{"start_interval", "2s"}}}}), "3.12");
 }
 
 TEST(AppsRender, ReportsMissingInputs) {

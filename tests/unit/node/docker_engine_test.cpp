@@ -34,7 +34,7 @@ class DockerEngineTest : public testing::Test {
     std::filesystem::remove_all(folder_);
   }
 
-  // Responds to the next request, and records it.
+  // Responds to the next request other than /_ping, and records it.
   void respond(const std::string& status, const std::string& body) {
     const int listener = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_un address{};
@@ -43,11 +43,15 @@ class DockerEngineTest : public testing::Test {
     ASSERT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
     ASSERT_EQ(::listen(listener, 1), 0);
     server_ = std::thread([this, listener, text = "HTTP/1.0 " + status + "\r\nServer: Docker\r\n\r\n" + body] {
-      const int peer = ::accept(listener, nullptr, nullptr);
-      char buffer[4096];
-      request_.assign(buffer, static_cast<size_t>(std::max<ssize_t>(::read(peer, buffer, sizeof(buffer)), 0)));
-      (void)!::write(peer, text.data(), text.size());
-      ::close(peer);
+      for (bool is_ping = true; is_ping;) {
+        const int peer = ::accept(listener, nullptr, nullptr);
+        char buffer[4096];
+        request_.assign(buffer, static_cast<size_t>(std::max<ssize_t>(::read(peer, buffer, sizeof(buffer)), 0)));
+        is_ping = request_.starts_with("GET /_ping ");
+        const std::string reply = is_ping ? "HTTP/1.0 200 OK\r\nApi-Version: 1.41\r\n\r\nOK" : text;
+        (void)!::write(peer, reply.data(), reply.size());
+        ::close(peer);
+      }
       ::close(listener);
     });
   }
@@ -72,7 +76,7 @@ TEST_F(DockerEngineTest, ParsesResponsesAndErrors) {
   const DockerEngine::Response nodes = loop_.run(engine.get(docker_path("/nodes", {{"role", {"manager"}}})));
   ASSERT_TRUE(nodes.ok()) << nodes.error().message;
   EXPECT_EQ((*nodes)[0]["ID"], "n1");
-  EXPECT_THAT(request(), StartsWith("GET /nodes?filters=%7B%22role%22%3A%5B%22manager%22%5D%7D HTTP/1.1\r\n"));
+  EXPECT_THAT(request(), StartsWith("GET /v1.41/nodes?filters=%7B%22role%22%3A%5B%22manager%22%5D%7D HTTP/1.1\r\n"));
   std::filesystem::remove(socket_);
   respond("503 Service Unavailable", R"({"message":"This node is not a swarm manager."})");
   const DockerEngine::Response rejected = loop_.run(engine.post("/services/create", {{"Name", "web"}}));
