@@ -301,12 +301,14 @@ class NodeConfigTest(Folder):
         self.assertIn("Wants=network-online.target docker.service\n", changed["terraced.service"][1])
         self.assertIn("Wants=network-online.target\n", changed["terraced.service"][0])
 
-    def test_disks_are_formatted_once_and_mounted_by_label(self):
+    def test_ignition_formats_nothing_and_disks_are_mounted_by_label(self):
         for role, where in {"etcd": "/var/lib/etcd", "worker": "/opt/data", "admiral": "/opt/data"}.items():
             config = json.loads(self.configs[role])
-            disks = {disk["label"]: disk for disk in config["storage"]["filesystems"]}
-            self.assertEqual(sorted(disks), ["data", "docker"])
-            self.assertTrue(all(disk["wipeFilesystem"] is False for disk in disks.values()))
+            self.assertEqual(sorted(config["storage"]), ["files"])
+            units = {unit["name"]: unit["contents"] for unit in config["systemd"]["units"]}
+            mount = where[1:].replace("/", "-") + ".mount"
+            self.assertIn(f"WantedBy=var-lib-docker.mount {mount}\n", units["terrace-disks.service"])
+            self.assertEqual(f"BindsTo={mount}\n" in units.get("terrace-data.target", ""), role != "etcd")
             mounts = [unit["contents"] for unit in config["systemd"]["units"] if unit["name"].endswith(".mount")]
             for label, path in {"docker": "/var/lib/docker", "data": where}.items():
                 self.assertEqual(sum(f"What=/dev/disk/by-label/{label}\nWhere={path}\n" in mount for mount in mounts), 1, role)

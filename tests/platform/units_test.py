@@ -1,45 +1,191 @@
-"""What the units of etcd's nodes do when something that they need is away."""
+"""The scripts of the nodes' units. Each runs below a temporary root: its disks are files, and Docker, nvme and iptables
+are stand-ins."""
+import os
 import pathlib
 import re
-import shlex
 import subprocess
 import tempfile
 import unittest
 
-ETCD = pathlib.Path(__file__).resolve().parents[2] / "platform/nodes/etcd"
-IMAGE = "registry.example.com/etcd:v1"
+NODES = pathlib.Path(__file__).resolve().parents[2] / "platform/nodes"
+MIB = 1 << 20
 
 
-def commands(path, key):
-    """The commands of a unit, as systemd gets them."""
-    return re.findall(rf"^{key}=(.+)$", path.read_text().replace("$${", "${"), re.MULTILINE)
+class Script(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="units-")
+        self.addCleanup(folder.cleanup)
+        self.root = pathlib.Path(folder.name)
+
+    def write(self, path, text):
+        file = self.root / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        return file
+
+    def read(self, path):
+        return (self.root / path).read_text() if (self.root / path).exists() else None
+
+    def tool(self, name, body):
+        self.write(f"bin/{name}", f'#!/bin/bash\ncd {self.root}\necho "{name} $*" >> asked\n{body}\n').chmod(0o755)
+
+    def asked(self):
+        """What the stand-ins were asked since the last call."""
+        lines = (self.read("asked") or "").splitlines()
+        self.write("asked", "")
+        return lines
+
+    def run_script(self, path, *arguments, **environment):
+        text = re.sub(r"(?m)^%\{.*\n", "", (NODES / path).read_text())
+        self.assertNotIn("${", text, "the template would replace it")
+        return subprocess.run(["bash", "-c", text, path, self.root, *arguments], text=True, capture_output=True, timeout=60,
+                              env={"PATH": f"{self.root}/bin:{os.environ['PATH']}:/usr/sbin", **environment})
 
 
-class Units(unittest.TestCase):
-    def asked_of_docker(self, folder, images):
-        """What the service asks of a Docker that has these images."""
-        docker = pathlib.Path(folder, "docker")
-        docker.write_text(f'#!/bin/sh\necho "$1" >> {folder}/asked\n[ "$1" != image ] || [ "$3" = "{images}" ]\n')
-        docker.chmod(0o755)
-        for command in commands(ETCD / "units/terrace-etcd-image.service", "ExecStart"):
-            if "docker" in command:
-                words = shlex.split(command.replace("${ETCD_IMAGE}", IMAGE).replace("/usr/bin/docker", str(docker)).removeprefix("-"))
-                subprocess.run(words, check=True, timeout=30)
-        return pathlib.Path(folder, "asked").read_text().split()
+class Disks(Script):
+    def setUp(self):
+        super().setUp()
+        self.tool("udevadm", "")
+        self.tool("nvme", 'cat "$3.controller"')
 
-    def test_an_image_that_is_there_is_not_pulled(self):
-        for images, first in (("", ["image", "pull"]), (IMAGE, ["image"])):
-            with tempfile.TemporaryDirectory() as folder:
-                self.assertEqual(self.asked_of_docker(folder, images), [*first, "rm", "create", "cp", "rm"])
+    def disk(self, device, name=None, model="Amazon Elastic Block Store"):
+        file = self.write(f"dev/{device}", "")
+        os.truncate(file, 16 * MIB)
+        if name is not None:
+            self.write(f"dev/{device}.controller", ("\0" * 24 + model.ljust(40)).ljust(3072, "\0") + name.ljust(1024))
+        return file
 
-    def test_a_pull_that_hangs_ends(self):
-        self.assertTrue(commands(ETCD / "units/terrace-etcd-image.service", "TimeoutStartSec"), "a oneshot has no limit by itself")
+    def prepare(self):
+        """Returns the label of each device, and the code of each report."""
+        done = self.run_script("common/files/etc/terrace/prepare-disks", "0")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        labels = {}
+        for device in self.root.glob("dev/*"):
+            if device.is_file() and not device.suffix and (label := device.read_bytes()[1144:1160].strip(b"\0")):
+                labels[device.name] = label.decode()
+        return labels, {file.name: file.read_text().split()[0] for file in self.root.glob("run/terrace/disks/*")}
 
-    def test_the_agent_does_not_start_without_the_disk_of_the_data(self):
-        mount, = (path.name for path in (ETCD / "units").glob("*.mount") if commands(path, "Where") == ["/var/lib/etcd"])
-        drop_in = ETCD / "files/etc/systemd/system/terraced.service.d/10-data-disk.conf"
-        self.assertEqual(commands(drop_in, "ExecStartPre"), [f"/usr/bin/systemctl start {mount}"])
-        self.assertIn(f"\"{mount}\"", (ETCD.parents[2] / "src/node/etcd_node.cpp").read_text(), "the agent has it mounted again")
+    def test_volumes_are_found_by_the_name_that_ebs_keeps(self):
+        self.disk("nvme0n1", "/dev/xvdc")
+        self.disk("nvme1n1", "xvda")
+        self.disk("nvme2n1", "xvdb", model="Amazon EC2 NVMe Instance Storage")
+        self.disk("nvme3n1", "xvdbb")
+        self.disk("nvme4n1")
+        self.assertEqual(self.prepare(), ({"nvme0n1": "data"}, {"docker": "disk_missing"}))
+        self.disk("nvme10n1", "xvdb")
+        self.assertEqual(self.prepare(), ({"nvme0n1": "data", "nvme10n1": "docker"}, {}))
+
+    def test_of_two_volumes_with_one_name_neither_is_formatted(self):
+        for device in ("nvme1n1", "nvme2n1"):
+            self.disk(device, "xvdc")
+        self.assertEqual(self.prepare()[0], {})
+
+    def test_only_a_blank_volume_is_formatted(self):
+        without_start = 'dd if=/dev/zero of="$0" bs=64k count=1 conv=notrunc'
+        for what, command in {
+                "our own": 'mkfs.ext4 -q -L data "$0"',
+                "another label": 'mkfs.ext4 -q -L backup "$0"',
+                "no label": 'mkfs.ext4 -q "$0"',
+                "swap": 'mkswap "$0"',
+                "a partition table": r'printf "\x55\xaa" | dd of="$0" bs=1 seek=510 conv=notrunc',
+                "LUKS": r'printf "LUKS\xba\xbe\x00\x01" | dd of="$0" conv=notrunc',
+                "a damaged superblock": f'mkfs.ext4 -q -L data "$0" && {without_start}'}.items():
+            with self.subTest(what):
+                disk = self.disk("xvdc")
+                subprocess.run(["bash", "-c", command, disk], check=True, capture_output=True,
+                               env={"PATH": f"{os.environ['PATH']}:/usr/sbin"})
+                before = disk.read_bytes()
+                self.assertEqual(self.prepare()[1].get("data"), None if what == "our own" else "disk_unusable")
+                self.assertTrue(disk.read_bytes() == before)
+        # The last one is also what an interrupted mkfs leaves.
+        self.write("var/lib/terrace/formatting-data", "")
+        self.assertEqual(self.prepare()[0], {"xvdc": "data"})
+        self.assertIsNone(self.read("var/lib/terrace/formatting-data"))
+
+    def test_a_volume_that_cannot_be_read_is_not_blank(self):
+        (self.root / "dev/xvdc").mkdir(parents=True)
+        self.prepare()
+        self.assertIn("cannot be read", self.read("run/terrace/disks/data"))
+
+    def test_disks_that_an_earlier_version_swapped_stay_in_use(self):
+        (self.root / "dev/disk/by-label").mkdir(parents=True)
+        for device, label in (("xvdb", "data"), ("xvdc", "docker")):
+            subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-L", label, self.disk(device)], check=True)
+            (self.root / "dev/disk/by-label" / label).symlink_to(f"../../{device}")
+        self.assertEqual(self.prepare(), ({"xvdb": "data", "xvdc": "docker"}, {}))
+
+
+class EtcdImage(Script):
+    """An image is a file in registry/ or images/, which holds what its etcd prints."""
+
+    def setUp(self):
+        super().setUp()
+        (self.root / "images").mkdir()
+        for tag in ("3.5.1", "3.6.1", "3.8.0"):
+            self.write(f"registry/etcd:{tag}", f"etcd Version: {tag}")
+        self.write("registry/nginx:1", "nginx")
+        self.tool("docker", r"""case "$1 $2" in
+  "image inspect") [ -f "images/$6" ] && echo "id-$6" ;;
+  "image ls") ls images ;;
+  pull*) cp "registry/$4" images/ 2>/dev/null || { echo "manifest unknown" >&2; exit 1; } ;;
+  create*) cp "images/$4" created ;;
+  cp*) for name in etcd etcdutl; do printf '#!/bin/sh\necho %s\n' "$(<created)" > "$3/$name"; chmod +x "$3/$name"; done ;;
+  container*) exit 1 ;;
+esac""")
+
+    def switch(self, image):
+        """Returns the exit code, and the image of etcd's next start."""
+        done = self.run_script("etcd/files/etc/terrace/pull-etcd-image", ETCD_IMAGE=image)
+        self.assertEqual(self.read("run/terrace/etcd-image.problem") is None, done.returncode == 0, done.stderr)
+        return done.returncode, (self.read("var/lib/terrace/etcd-image.env") or "\n").splitlines()[0].partition("=")[2]
+
+    def test_a_known_image_is_neither_pulled_nor_copied_again(self):
+        self.assertEqual(self.switch("etcd:3.5.1"), (0, "etcd:3.5.1"))
+        self.asked()
+        self.assertEqual(self.switch("etcd:3.5.1"), (0, "etcd:3.5.1"))
+        self.assertEqual({line.split()[1] for line in self.asked()}, {"image"})
+
+    def test_the_last_good_image_stays_until_another_works(self):
+        self.switch("etcd:3.5.1")
+        for image, code, why in (("etcd:typo", 1, "manifest unknown"), ("nginx:1", 3, "has no /usr/local/bin/etcd"),
+                                 ("etcd:3.8.0", 3, "from 3.5 to 3.8"), ("", 3, "does not set ETCD_IMAGE")):
+            self.assertEqual(self.switch(image), (code, "etcd:3.5.1"))
+            self.assertIn(why, self.read("run/terrace/etcd-image.problem"))
+            self.assertIn("3.5.1", self.read("opt/terrace/bin/etcdutl"))
+        self.assertEqual(self.switch("etcd:3.6.1"), (0, "etcd:3.6.1"))
+        self.assertIn("3.6.1", self.read("opt/terrace/bin/etcdutl"))
+
+    def test_a_new_docker_disk_gets_the_last_good_image_again(self):
+        self.switch("etcd:3.5.1")
+        (self.root / "images/etcd:3.5.1").unlink()
+        self.assertEqual(self.switch("etcd:typo"), (1, "etcd:3.5.1"))
+        self.assertIsNotNone(self.read("images/etcd:3.5.1"))
+
+    def test_a_node_of_an_earlier_configuration_keeps_its_image(self):
+        self.assertEqual(self.switch("etcd:typo"), (1, ""))
+        self.write("images/etcd:3.5.1", "etcd Version: 3.5.1")
+        self.assertEqual(self.switch("etcd:typo"), (1, "etcd:3.5.1"))
+
+
+class Flannel(Script):
+    def connect(self, subnet):
+        self.write("run/flannel/started", "")
+        self.write("run/flannel/subnet.env", f"FLANNEL_NETWORK=10.2.0.0/16\nFLANNEL_SUBNET={subnet}\nFLANNEL_MTU=8951\n")
+        done = self.run_script("flatcar/files/etc/terrace/connect-flannel")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return [line for line in self.asked() if "--insert" in line or "restart" in line]
+
+    def test_rules_are_added_once_and_docker_restarts_only_for_a_new_subnet(self):
+        (self.root / "var/lib/terrace").mkdir(parents=True)
+        self.tool("systemctl", "")
+        self.tool("iptables", 'case $4 in --check) [ -e "$3.rule" ] ;; --insert) touch "$3.rule" ;; esac')
+        rule = "--source 10.2.0.0/16 --destination 10.2.0.0/16 --jump ACCEPT"
+        restart = "systemctl try-restart docker.service"
+        self.assertEqual(self.connect("10.2.7.1/24"), [f"iptables --wait --table filter --insert DOCKER-USER {rule}",
+                                                       f"iptables --wait --table raw --insert PREROUTING {rule}", restart])
+        self.assertEqual(self.connect("10.2.7.1/24"), [])
+        self.assertEqual(self.connect("10.2.8.1/24"), [restart])
+        self.assertEqual(self.read("var/lib/terrace/flannel-docker.env"), "DOCKER_OPTS=--bip=10.2.8.1/24 --mtu=8951\n")
 
 
 if __name__ == "__main__":

@@ -17,12 +17,6 @@ locals {
   ]
   leftover = "(^|/)(${join("|", local.leftovers)})(/|$)"
 
-  # The second and the third disk, as the image names them on a first boot. From then on they go by label.
-  disks = {
-    flatcar       = { docker = "/dev/xvdb", data = "/dev/xvdc" }
-    fedora-coreos = { docker = "/dev/nvme1n1", data = "/dev/nvme2n1" }
-  }[var.os]
-
   # The agent is stored in the bucket under the hash of its content: a node whose configuration names one archive never
   # gets another, and the one that running groups were made with stays until they have been told of the next.
   agent_path   = "${local.nodes}/terraced.tar.gz"
@@ -76,7 +70,7 @@ locals {
   }
 
   ignition = templatefile("${local.nodes}/ignition.json.tftpl", {
-    disks   = local.disks
+    disks   = {} # for an edited template of an earlier version; terrace-disks.service formats the disks
     files   = local.files
     fetched = local.fetched
     units   = local.units
