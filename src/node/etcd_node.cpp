@@ -34,29 +34,35 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       options_(options),
       settings_(settings),
       client_(client),
+      metadata_(metadata),
       log_(effects.clock, "etcd"),
       certificate_(effects.files, effects.clock, effects.random, NodePaths(options.root).tls, holder_of(settings)),
       etcd_(effects.network, certificate_.paths()),
       store_(client, settings.bucket),
       activity_(effects.loop),
+      watch_(store_, effects.clock, activity_),
       groups_(effects.loop, client, settings.cluster, settings.group),
+      termination_(metadata, LifecycleHook(client, settings.group, settings.instance)),
       group_(client, metadata, settings.group, Instance{settings.instance, settings.address, {}}),
       supervisor_(supervisor_for(effects, options)),
       process_(effects.loop, effects.files, store_, *supervisor_, NodePaths(options.root), certificate_.paths(),
                settings.instance, settings.address),
       snapshots_(effects.loop, effects.files, etcd_, store_, join_path(NodePaths(options.root).state, "snapshot.db"),
                  log_),
-      agent_(AgentEffects{effects.loop, effects.clock, effects.random, etcd_, process_, store_, group_, snapshots_,
-                          log_, [this] { return containers_.must_leave_swarm_first(); }},
+      agent_(AgentEffects{effects.loop, effects.clock, effects.random, etcd_, process_, store_, watch_, groups_,
+                          termination_, snapshots_, log_, [this] { return containers_.must_leave_swarm_first(); }},
              Policy{}, Identity{settings.instance, settings.address}),
-      signer_(client, store_, effects.clock, effects.random, settings.cluster, certificate_, log_),
-      duties_(LeaderDuties::Parts{effects.loop, effects.clock, agent_, etcd_, store_, snapshots_, signer_, log_,
-                                  settings.flannel}),
+      signer_(effects.loop, client, store_, effects.random, settings.cluster, certificate_, log_),
+      duties_(LeaderDuties::Parts{effects.loop, effects.clock, agent_, etcd_, store_, watch_, groups_, activity_,
+                                  snapshots_, signer_, log_, settings.flannel}),
+      feed_(
+          etcd_, [this] { return own_endpoint(); }, [this] { return duties_.leads(); }),
       image_ages_(effects.loop, client, settings.cluster, log_),
       registration_(
           effects.loop, etcd_, client, [this] { return own_endpoint(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
-                                    [this] { return own_endpoint(); }, &group_, certificate_.paths(), *this}),
+                                    [this] { return own_endpoint(); }, &group_, certificate_.paths(), *this, &groups_,
+                                    &activity_}),
       reboot_lock_(
           RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_, [this] { return own_endpoint(); },
                             [this] { return !own_endpoint().empty() && agent_.status().leader != 0; },
@@ -70,7 +76,9 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
   const bool valid = certificate_.valid();
   const Result<Authority, std::string> authority =
       co_await read_authority(client_, settings_.cluster, !valid, effects_.clock, effects_.random);
+  signer_.use(std::nullopt);
   if (!authority.ok()) co_return Failure{authority.error()};
+  if (certificate_.trusts(*authority)) signer_.use(*authority);
   if (!certificate_.due(&*authority)) co_return Status<std::string>();
   const bool foreign = !certificate_.trusts(*authority);
   if (foreign && valid)
@@ -164,6 +172,7 @@ Task<void> EtcdNode::run() {
   effects_.loop.spawn(keep_certificate());
   if (options_.systemd) effects_.loop.spawn(keep_disk());
   co_await certified_;
+  effects_.loop.spawn(activity_.watch(metadata_));
   effects_.loop.spawn(keep_etcd_current());
   effects_.loop.spawn(duties_.keep());
   effects_.loop.spawn(image_ages_.poll());
@@ -201,7 +210,9 @@ Task<bool> EtcdNode::may_be_without_one() {
 
 Task<bool> EtcdNode::may_reboot_one() {
   if (!containers_.can_spare_one()) co_return false;
-  co_return co_await may_be_without_one();
+  const bool may = co_await may_be_without_one();
+  if (may) activity_.note();  // a leader then goes down with fresh reports
+  co_return may;
 }
 
 bool EtcdNode::health(nlohmann::json& document) const {

@@ -7,8 +7,10 @@
 #include "node/containers.h"
 #include "node/etcd/agent.h"
 #include "node/etcd/aws_groups.h"
+#include "node/etcd/lifecycle_hook.h"
 #include "node/etcd/local_etcd.h"
 #include "node/etcd/reboot_lock.h"
+#include "node/etcd/repository_feed.h"
 #include "node/etcd/scaling_group.h"
 #include "node/etcd/snapshots.h"
 #include "node/leader_duties.h"
@@ -47,12 +49,15 @@ class EtcdNode final : public RoleNode {
   const ProgramOptions& options_;
   const Settings& settings_;
   aws::Client& client_;
+  InstanceMetadata& metadata_;
   Journal log_;
   NodeCertificate certificate_;
   EtcdClient etcd_;
   BucketStore store_;
   Activity activity_;
+  BucketWatch watch_;
   AwsGroups groups_;
+  OwnTermination termination_;
   ScalingGroup group_;
   std::unique_ptr<Supervisor> supervisor_;
   LocalEtcd process_;
@@ -60,6 +65,7 @@ class EtcdNode final : public RoleNode {
   EtcdAgent agent_;
   CertificateSigner signer_;
   LeaderDuties duties_;
+  EtcdRepositoryFeed feed_;
   ImageAges image_ages_;
   Registration registration_;
   Containers containers_;

@@ -1,6 +1,7 @@
 #include "node/leader_duties.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/json_fields.h"
 #include "node/etcd/documents.h"
@@ -12,13 +13,23 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kRound = std::chrono::seconds(3);
-constexpr Duration kBucketEvery = std::chrono::seconds(20);
-constexpr Duration kJoining = std::chrono::minutes(3);  // since a node asked last, or this one began to lead
+constexpr Duration kIdlePoll = std::chrono::seconds(24);
+constexpr Duration kActiveListingAge = std::chrono::seconds(10);
+constexpr Duration kJoining = std::chrono::minutes(10);  // how long a new instance is expected to request a certificate
 constexpr Duration kSnapshotEvery = std::chrono::hours(1);
 constexpr Duration kSnapshotRetry = std::chrono::minutes(1);
-constexpr Duration kPublishEvery = std::chrono::seconds(30);
+constexpr Duration kRegistryPausePerMachine = std::chrono::milliseconds(30);
+constexpr Duration kInspectEvery = std::chrono::seconds(6);
+constexpr Duration kMakeSpaceEvery = std::chrono::seconds(30);
 constexpr Duration kDefragmentEvery = std::chrono::hours(1);
 constexpr uint64_t kWorthDefragmenting = 64U << 20U;
+
+// Returns the report without the figures that change all the time.
+std::string lasting_state_of(ClusterReport report) {
+  for (MemberReport& each : report.members)
+    each.status.index = each.status.database_bytes = each.status.database_bytes_in_use = 0;
+  return to_text(report);
+}
 
 }  // namespace
 
@@ -48,33 +59,73 @@ Task<void> LeaderDuties::keep() {
 Task<void> LeaderDuties::round() {
   if (!led_) {
     led_ = true;
-    defragmented_ = led_since_ = parts_.clock.monotonic();
-    bucket_read_.reset();
+    defragmented_ = parts_.clock.monotonic();
+    published_members_.clear();  // another leader may have replaced the object
+    parts_.activity.note();
     parts_.log.write(LogLevel::kInfo, "this node's etcd is the leader");
     const Result<std::optional<Duration>, std::string> newest = co_await parts_.snapshots.newest();
     if (newest.ok()) newest_snapshot_ = *newest;
   }
-  // Each look into the bucket costs: often only while nodes are joining.
-  const Duration now = parts_.clock.monotonic();
-  const bool joining = now - std::max(led_since_, requested_) < kJoining;
-  if (!bucket_read_ || joining || now - *bucket_read_ >= kBucketEvery) {
-    bucket_read_ = now;
-    co_await fulfil("answering requests for certificates", answer_certificate_requests());
-    co_await fulfil("answering a request for a snapshot", answer_request());
-  }
+  co_await fulfil("polling for requests", poll_for_requests());
   co_await fulfil("taking snapshots", back_up());
   co_await fulfil("releasing reboot locks", free_reboot_places());
   if (!parts_.flannel.empty() && !flannel_configured_) co_await fulfil("configuring flannel", configure_flannel());
   co_await fulfil("publishing the cluster's state", publish());
 }
 
+// Polls in every round after activity and while instances are joining. Otherwise it lists the bucket and the groups in
+// turn, because either shows a joining node.
+Task<void> LeaderDuties::poll_for_requests() {
+  const Duration now = parts_.clock.monotonic();
+  const bool is_joining =
+      std::any_of(joining_.begin(), joining_.end(), [&](const auto& each) { return now - each.second < kJoining; });
+  const bool is_busy = parts_.activity.is_recent() || is_joining;
+  if (!is_busy && now - polled_ < kIdlePoll) co_return;
+  polled_ = now;
+  bool has_requests = true;
+  bool has_backup = true;
+  if (is_busy) {
+    co_await poll_groups(kActiveListingAge);
+  } else if (!parts_.activity.may_sleep()) {
+    co_await poll_groups(kIdleListingAge);
+  } else if (std::exchange(polls_bucket_next_, !polls_bucket_next_)) {
+    co_await parts_.watch.refresh();
+    has_requests = parts_.watch.may_have(kRequestPrefix);
+    has_backup = parts_.watch.may_have(kBackupRequestObject);
+  } else {
+    co_await poll_groups(kIdlePoll);
+    co_return;
+  }
+  if (has_requests) co_await fulfil("answering requests for certificates", answer_certificate_requests());
+  if (has_backup) co_await fulfil("answering a request for a snapshot", answer_request());
+}
+
+Task<void> LeaderDuties::poll_groups(Duration max_age) {
+  const ClusterGroups::Listed listing = co_await parts_.groups.list(max_age);
+  running_.clear();
+  if (!listing.ok()) co_return;
+  listing_ = *listing;
+  std::map<std::string, Duration> joining;
+  for (const auto& [role, group] : listing_->groups) {
+    for (const Instance& each : group.instances) {
+      if (each.leaving()) continue;
+      running_.insert(each.id);
+      if (role == "etcd" || registered_.contains(each.id)) continue;
+      const auto known = joining_.find(each.id);
+      joining[each.id] = known == joining_.end() ? parts_.clock.monotonic() : known->second;
+    }
+  }
+  joining_ = std::move(joining);
+}
+
 Task<void> LeaderDuties::answer_certificate_requests() {
-  const Status<std::string> answered = co_await parts_.signer.answer_all();
+  std::set<std::string> running = running_;
+  const Status<std::string> answered = co_await parts_.signer.answer_all(std::move(running));
   warnings_.check("requests for certificates", answered);
-  if (parts_.signer.found() > 0) requested_ = parts_.clock.monotonic();
 }
 
 Task<Result<bool, std::string>> LeaderDuties::is_gone(std::string instance) {
+  if (running_.contains(instance)) co_return false;
   const Result<bool, std::string> ours = co_await parts_.signer.is_ours(std::move(instance));
   if (!ours.ok()) co_return Failure{ours.error()};
   co_return !*ours;
@@ -114,6 +165,10 @@ Task<void> LeaderDuties::back_up() {
   warnings_.check("snapshot", taken);
   if (!taken.ok()) co_return;
   newest_snapshot_ = snapshot_time(parts_.snapshots.last());
+  co_await trim_snapshots();
+}
+
+Task<void> LeaderDuties::trim_snapshots() {
   const Status<std::string> trimmed = co_await parts_.snapshots.trim();
   warnings_.check("old snapshots", trimmed);
 }
@@ -137,34 +192,44 @@ Task<void> LeaderDuties::answer_request() {
   if (!published_) co_return;  // the request stays until its answer is there
   const Status<std::string> erased = co_await parts_.store.erase(key);
   warnings_.check("backup request", erased);
+  // Frequent requests put off the scheduled snapshot.
+  if (taken.ok()) co_await trim_snapshots();
 }
 
-Task<void> LeaderDuties::publish() {
-  const std::string endpoint = client_endpoint(parts_.agent.view().address);
-  const Result<std::vector<KeyValue>, std::string> registered = co_await parts_.etcd.list(endpoint, kMachinePrefix);
-  std::vector<Machine> machines;
-  if (registered.ok()) {
-    for (const KeyValue& each : *registered) {
-      Result<Machine, std::string> machine = parse_machine(each.value);
-      if (machine.ok()) machines.push_back(std::move(*machine));
-    }
+Task<void> LeaderDuties::publish_registry() {
+  std::string endpoint = client_endpoint(parts_.agent.view().address);
+  Result<std::vector<Machine>, std::string> machines = co_await registered_machines(parts_.etcd, std::move(endpoint));
+  if (!machines.ok()) co_return;
+  bool has_unlisted_newcomer = false;
+  std::set<std::string> registered;
+  for (const Machine& each : *machines) {
+    registered.insert(each.id);
+    if (!registered_.contains(each.id) && !running_.contains(each.id)) has_unlisted_newcomer = true;
   }
-  const std::string machines_now = to_text(std::move(machines));
+  registered_ = std::move(registered);
+  if (has_unlisted_newcomer) {
+    parts_.activity.note();
+    co_await poll_groups(kBusyListingAge);
+  }
+  // The object grows with the cluster, so a large one rewrites it less often.
   const Duration now = parts_.clock.monotonic();
-  const bool changed = registered.ok() && machines_now != published_members_;
-  if (changed) {
-    const std::string key = kMachinesObject;
-    const Status<std::string> put = co_await parts_.store.put(key, machines_now);
-    if (put.ok()) published_members_ = machines_now;
-    warnings_.check("the registry", put);
-  }
-  if (published_ && now - *published_ < kPublishEvery && !changed) co_return;
-  const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
-  if (!cluster.ok()) co_return;
+  const Duration pause = kRegistryPausePerMachine * static_cast<int>(running_.size());
+  if (!listing_ || (registry_published_ && now - *registry_published_ < pause)) co_return;
+  const std::string text = to_text(listed_machines(std::move(*machines), *listing_));
+  if (text == published_members_) co_return;
+  parts_.activity.note();
+  published_.reset();
+  registry_published_ = now;
+  const std::string key = kMachinesObject;
+  const Status<std::string> put = co_await parts_.store.put(key, text);
+  if (put.ok()) published_members_ = text;
+  warnings_.check("the registry", put);
+}
+
+Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Alarm>& full) {
   ClusterReport report;
-  report.time = rfc3339(parts_.clock.wall());
-  report.cluster_id = cluster->cluster_id;
-  for (const Member& member : cluster->members) {
+  report.cluster_id = cluster.cluster_id;
+  for (const Member& member : cluster.members) {
     MemberReport each{member, {}};
     const Result<EtcdStatus, std::string> status = co_await parts_.etcd.status(client_endpoint(member.address));
     each.member.healthy = status.ok() && status->member_id == member.id && status->leader != 0;
@@ -174,8 +239,8 @@ Task<void> LeaderDuties::publish() {
     }
     report.members.push_back(std::move(each));
   }
+  const std::string endpoint = client_endpoint(parts_.agent.view().address);
   const Result<std::vector<Alarm>, std::string> alarms = co_await parts_.etcd.alarms(endpoint);
-  std::vector<Alarm> full;  // members that are out of space
   if (alarms.ok()) {
     for (const Alarm& each : *alarms) {
       report.alarms.push_back(each.name);
@@ -184,12 +249,35 @@ Task<void> LeaderDuties::publish() {
   }
   if (newest_snapshot_) report.newest_snapshot = snapshot_key(*newest_snapshot_);
   report.backup = backup_;
-  const std::string key = kStatusObject;
-  const std::string text = to_text(report);
-  const Status<std::string> put = co_await parts_.store.put(key, text);
-  warnings_.check("the cluster's state", put);
-  if (put.ok()) published_ = now;
+  co_return report;
+}
+
+Task<void> LeaderDuties::publish() {
+  co_await publish_registry();
+  const Duration now = parts_.clock.monotonic();
+  const bool is_due = !published_ || now - *published_ >= parts_.activity.report_interval();
+  if (!is_due && inspected_ && now - *inspected_ < kInspectEvery) co_return;
+  inspected_ = now;
+  const std::string endpoint = client_endpoint(parts_.agent.view().address);
+  const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
+  if (!cluster.ok()) co_return;
+  std::vector<Alarm> full;  // members that are out of space
+  ClusterReport report = co_await inspect(*cluster, full);
+  const std::string state = lasting_state_of(report);
+  if (is_due || state != published_state_) {
+    report.time = rfc3339(parts_.clock.wall());
+    const std::string key = kStatusObject;
+    const std::string text = to_text(report);
+    const Status<std::string> put = co_await parts_.store.put(key, text);
+    warnings_.check("the cluster's state", put);
+    if (put.ok()) {
+      published_ = now;
+      published_state_ = state;
+    }
+  }
   if (!full.empty()) {
+    if (space_made_ && now - *space_made_ < kMakeSpaceEvery) co_return;
+    space_made_ = now;
     std::vector<Member> members = cluster->members;
     co_await make_space(std::move(members), std::move(full));
   } else if (now - *defragmented_ >= kDefragmentEvery) {

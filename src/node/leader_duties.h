@@ -9,6 +9,7 @@
 #include "node/etcd/agent.h"
 #include "node/etcd/cluster_report.h"
 #include "node/etcd/snapshots.h"
+#include "node/runtime/bucket_watch.h"
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
@@ -23,6 +24,9 @@ class LeaderDuties {
     EtcdAgent& agent;
     EtcdClient& etcd;
     BucketStore& store;
+    BucketWatch& watch;
+    ClusterGroups& groups;
+    Activity& activity;
     Snapshots& snapshots;
     CertificateSigner& signer;
     Log& log;
@@ -36,11 +40,17 @@ class LeaderDuties {
 
  private:
   Task<void> round();
+  Task<void> poll_for_requests();
+  Task<void> poll_groups(Duration max_age);
   Task<void> back_up();
+  Task<void> trim_snapshots();
   Task<void> answer_request();
   Task<void> free_reboot_places();
   Task<Result<bool, std::string>> is_gone(std::string instance);
   Task<void> publish();
+  Task<void> publish_registry();
+  // Returns the state of `cluster`, without a time. Adds the members that are out of space to `full`.
+  Task<ClusterReport> inspect(const Cluster& cluster, std::vector<Alarm>& full);
   Task<void> configure_flannel();
   Task<void> make_space(std::vector<Member> members, std::vector<Alarm> alarms);
   // Of those that are `larger_than` bytes, and of which at least the part `unused` is not in use.
@@ -54,9 +64,16 @@ class LeaderDuties {
   std::optional<Duration> newest_snapshot_;
   std::optional<Duration> snapshot_tried_;  // monotonic
   std::optional<Duration> published_;       // monotonic
-  std::optional<Duration> bucket_read_;     // monotonic
-  Duration led_since_{0};                   // monotonic
-  Duration requested_{0};                   // monotonic: when a node asked last
+  std::optional<Duration> inspected_;       // monotonic
+  std::optional<Duration> space_made_;      // monotonic
+  Duration polled_{0};                      // monotonic: the last poll for requests
+  bool polls_bucket_next_ = true;
+  std::optional<Duration> registry_published_;   // monotonic
+  std::shared_ptr<const GroupListing> listing_;  // the last one that succeeded
+  std::set<std::string> running_;                // the instances of the groups, without those that are leaving
+  std::set<std::string> registered_;
+  std::map<std::string, Duration> joining_;  // since when each running instance has been unregistered; monotonic
+  std::string published_state_;              // the parts of the last report whose changes are published at once
   std::string published_members_;
   std::optional<Duration> defragmented_;
   bool flannel_configured_ = false;

@@ -152,6 +152,7 @@ Task<Status<std::string>> Effects::restore(Record record, std::string key) {
 }
 
 Task<Result<std::optional<node::StoredObject>, std::string>> Effects::get(std::string key) {
+  ++machine_.store_reads;
   co_await travel();
   if (!world_.store_answers(machine_)) co_return Failure{kNoAnswer};
   std::optional<node::StoredObject> object;
@@ -222,12 +223,47 @@ Task<Result<std::vector<std::string>, std::string>> Effects::list_keys(std::stri
   co_return keys;
 }
 
-Task<Result<GroupView, std::string>> Effects::list() {
+Task<Result<std::optional<node::StoredObject>, std::string>> Effects::get_cached(std::string key) {
+  if (world_.now() < cached_until_) co_return cached_;
+  Result<std::optional<node::StoredObject>, std::string> object = co_await get(key);
+  if (!object.ok()) co_return object;
+  cached_ = *object;
+  cached_until_ = world_.now() + std::chrono::seconds(90);
+  co_return object;
+}
+
+Task<node::ClusterGroups::Listed> Effects::list(Duration max_age) {
+  const Duration now = world_.now() + machine_.skew;
+  if (listing_ && now - listing_->time < max_age) co_return listing_;
+  listing_.reset();
+  ++machine_.management_calls;
   co_await travel();
   std::optional<GroupView> view = world_.listing(machine_);
   co_await travel();
   if (!view) co_return Failure{kNoAnswer};
-  co_return *view;
+  auto listing = std::make_shared<node::GroupListing>();
+  listing->time = now;
+  listing->groups["etcd"] = std::move(*view);
+  listing_ = std::move(listing);
+  co_return listing_;
+}
+
+Task<std::set<std::string>> Effects::terminated(std::set<std::string> instances) {
+  ++machine_.management_calls;
+  co_await travel();
+  std::erase_if(instances, [&](const std::string& id) { return !world_.shows_terminated(machine_, id); });
+  co_return instances;
+}
+
+Task<Result<bool, std::string>> Effects::is_announced() {
+  co_return machine_.held_until.has_value();
+}
+
+Task<Status<std::string>> Effects::extend() {
+  co_await travel();
+  const Fate fate = draw_fate();
+  if (fate == Fate::kLostBefore || !world_.extend(machine_) || fate != Fate::kDone) co_return Failure{kNoAnswer};
+  co_return Status<std::string>();
 }
 
 Task<Status<std::string>> Effects::release() {

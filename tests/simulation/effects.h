@@ -9,7 +9,9 @@ namespace terrace::simulation {
 class Effects final : public node::EtcdCluster,
                       public node::EtcdProcess,
                       public node::DurableStore,
-                      public node::Group,
+                      public node::ObjectCache,
+                      public node::ClusterGroups,
+                      public node::Termination,
                       public node::Backups {
  public:
   Effects(World& world, Machine& machine) : world_(world), machine_(machine), life_(machine.life) {}
@@ -40,7 +42,12 @@ class Effects final : public node::EtcdCluster,
   Task<Result<bool, std::string>> put_if_match(std::string key, std::string content, std::string etag) override;
   Task<Result<std::vector<std::string>, std::string>> list_keys(std::string prefix) override;
 
-  Task<Result<GroupView, std::string>> list() override;
+  Task<Result<std::optional<node::StoredObject>, std::string>> get_cached(std::string key) override;
+
+  Task<Listed> list(Duration max_age) override;
+  Task<std::set<std::string>> terminated(std::set<std::string> instances) override;
+  Task<Result<bool, std::string>> is_announced() override;
+  Task<Status<std::string>> extend() override;
   Task<Status<std::string>> release() override;
   Task<Status<std::string>> take(std::string endpoint, std::string why) override;
 
@@ -58,6 +65,9 @@ class Effects final : public node::EtcdCluster,
   World& world_;
   Machine& machine_;
   uint64_t life_;
+  std::shared_ptr<const node::GroupListing> listing_;
+  std::optional<node::StoredObject> cached_;  // the marker
+  Duration cached_until_{0};
 };
 
 }  // namespace terrace::simulation

@@ -16,6 +16,7 @@ namespace {
 
 using terrace::node::Policy;
 using terrace::simulation::Chaos;
+using terrace::simulation::Drill;
 using terrace::simulation::World;
 
 using Mutation = terrace::simulation::Mutation<Policy, Chaos>;
@@ -28,6 +29,11 @@ void much_at_once(Chaos& chaos) {
 void lost_disks(Chaos& chaos) {
   chaos.wipes = chaos.cuts = chaos.slow_disks = true;
   chaos.size = 3;
+}
+
+template <Drill kDrill>
+void drill(Chaos& chaos) {
+  prepare(chaos, kDrill);
 }
 
 const Mutation kMutations[] = {
@@ -68,6 +74,22 @@ const Mutation kMutations[] = {
     {"a wiped member starts again under its old id", [](Policy& policy) { policy.rejoin_after_wipe = false; },
      lost_disks, 4},
     {"a node is added as a voter at once", [](Policy& policy) { policy.join_as_learner = false; }, nullptr, 1},
+    {"a steady node never uses its caches", [](Policy& policy) { policy.idle_when_steady = false; },
+     drill<Drill::kIdle>, 1},
+    {"a node stays idle while a member is silent", [](Policy& policy) { policy.idle_only_when_all_respond = false; },
+     drill<Drill::kVanishedMember>, 1},
+    {"the member of a terminated instance gets the grace period",
+     [](Policy& policy) { policy.remove_terminated = false; }, drill<Drill::kTerminatedMember>, 1},
+    {"a restore waits for an instance that has not seen the request",
+     [](Policy& policy) { policy.restore_notice = policy.restore_patience; }, drill<Drill::kRestoreWithoutTheFirst>, 1},
+    {"the only member does not extend its hook", [](Policy& policy) { policy.extend_limit = terrace::Duration{0}; },
+     drill<Drill::kSlowSuccessor>, 1},
+    {"the only member extends its hook without a limit",
+     [](Policy& policy) { policy.extend_limit = std::chrono::hours(48); }, drill<Drill::kStuckSuccessor>, 1},
+    {"the only member extends its hook without a successor",
+     [](Policy& policy) { policy.extend_for_successor_only = false; }, drill<Drill::kNoSuccessor>, 1},
+    {"a node suggests a restore while the cluster forms",
+     [](Policy& policy) { policy.forming_patience = terrace::Duration{0}; }, drill<Drill::kIdle>, 1},
 };
 
 int run_seeds(uint64_t count, uint64_t first) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/etcd/documents.h"
+#include "simulation/drills.h"
 #include "simulation/effects.h"
 
 namespace terrace::simulation {
@@ -10,6 +11,8 @@ namespace terrace::simulation {
 namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(6);
 constexpr Duration kCalmLasts = std::chrono::minutes(25);
+constexpr Duration kHookTimeout = std::chrono::minutes(4);
+constexpr uint64_t kSeedsPerDrill = 50;
 }  // namespace
 
 // A machine's own clock: it is off by a fixed amount.
@@ -29,7 +32,8 @@ struct World::Agent {
       : effects(world, machine),
         log(world, machine.id),
         clock(world.clock_, machine.skew),
-        agent(node::AgentEffects{world.loop_, clock, world.random_, effects, effects, effects, effects, effects, log},
+        agent(node::AgentEffects{world.loop_, clock, world.random_, effects, effects, effects, effects, effects,
+                                 effects, effects, log},
               policy, node::Identity{machine.id, machine.address}) {}
   Effects effects;
   TraceLog log;
@@ -42,7 +46,17 @@ World::World(uint64_t seed, Policy policy, bool trace, void (*focus)(Chaos&)) : 
   policy_.learner_grace = std::chrono::minutes(3);
   policy_.leave_timeout = std::chrono::minutes(2);
   draw_chaos();
-  if (focus != nullptr) focus(chaos);
+  if (focus != nullptr) {
+    focus(chaos);
+  } else if (seed % kSeedsPerDrill == 0) {
+    prepare(chaos, static_cast<Drill>(1 + seed / kSeedsPerDrill % static_cast<uint64_t>(Drill::kNoSuccessor)));
+  }
+}
+
+void prepare(Chaos& chaos, Drill drill) {
+  chaos = Chaos{};
+  chaos.drill = drill;
+  chaos.size = drill >= Drill::kSlowSuccessor ? 1 : 3;
 }
 
 World::~World() = default;
@@ -78,6 +92,7 @@ void World::draw_chaos() {
   chaos.old_markers = maybe(0.15);
   chaos.broken_objects = maybe(0.15);
   chaos.authorities = maybe(0.15);
+  chaos.silent_ec2 = maybe(0.4);
 }
 
 Task<void> World::travel(Machine& machine, uint64_t life) {
@@ -140,7 +155,7 @@ Machine& World::launch() {
   }
   group_.instances.push_back(Instance{machine.id, machine.address, "InService"});
   say("launched " + machine.id + " at " + machine.address);
-  boot(machine);
+  loop_.spawn(mend(machine, machine.life, boot_time_));
   return machine;
 }
 
@@ -189,6 +204,30 @@ std::optional<GroupView> World::listing(const Machine& machine) {
   if (stale_until_ > now() && !group_history_.empty()) view = group_history_.front().second;
   if (glitch_until_ > now()) std::erase_if(view.instances, [&](const Instance& each) { return each.id == glitch_; });
   return view;
+}
+
+bool World::shows_terminated(const Machine& asker, const std::string& instance) {
+  const Machine* machine = machine_of(instance);
+  return !chaos.silent_ec2 && asker.side == 0 && machine != nullptr && !machine->alive;
+}
+
+void World::begin_termination(Instance& instance) {
+  instance.lifecycle = "Terminating:Wait";
+  say(instance.id + " is to go");
+  Machine& machine = *machine_of(instance.id);
+  machine.held_until = now() + kHookTimeout;
+  loop_.spawn(hold(machine));
+}
+
+Task<void> World::hold(Machine& machine) {
+  while (now() < *machine.held_until) co_await loop_.sleep(*machine.held_until - now());
+  if (machine.alive) terminate(machine);
+}
+
+bool World::extend(Machine& machine) {
+  if (!machine.held_until || machine.side != 0 || group_down_until_ > now()) return false;
+  machine.held_until = now() + kHookTimeout;
+  return true;
 }
 
 void World::release(Machine& machine) {
@@ -307,15 +346,13 @@ Task<void> World::autoscale() {
     while (group_history_.front().first + std::chrono::seconds(12) < now()) group_history_.pop_front();
     int staying = 0;
     for (const Instance& each : group_.instances) staying += each.leaving() ? 0 : 1;
-    if (staying < group_.desired) {
+    if (staying < group_.desired && launches_) {
       co_await loop_.sleep(draw_duration(1, 20));
       launch();
     } else if (staying > group_.desired) {
       for (Instance& each : group_.instances) {
         if (each.leaving()) continue;
-        each.lifecycle = "Terminating:Wait";
-        say(each.id + " is to go");
-        loop_.spawn(close(each, std::chrono::minutes(4)));
+        begin_termination(each);
         break;
       }
     }
@@ -417,9 +454,7 @@ void World::harm() {
       if (!chaos.departures) return;
       for (Instance& each : group_.instances) {
         if (each.id != victim->id || each.leaving()) continue;
-        each.lifecycle = "Terminating:Wait";
-        say(each.id + " is to go");
-        loop_.spawn(close(each, std::chrono::minutes(4)));
+        begin_termination(each);
       }
       break;
     }
@@ -558,6 +593,17 @@ void World::begin_with_nothing() {
   say("the operator removes the reports");
 }
 
+void World::request_restore() {
+  ++generation_;
+  node::Marker marker;
+  marker.kind = node::Marker::Kind::kRestore;
+  marker.generation = generation_;
+  marker.snapshot = std::to_string(snapshots.size());
+  marker.restore = "request-" + std::to_string(generation_);
+  write_marker(node::to_text(marker));
+  say("the operator restores snapshot " + marker.snapshot);
+}
+
 // The operator takes snapshots, and restores one when the data of a quorum are lost.
 Task<void> World::operate() {
   Duration lost_since{0};
@@ -601,14 +647,7 @@ Task<void> World::operate() {
       lost_since = Duration{0};
       continue;
     }
-    ++generation_;
-    node::Marker marker;
-    marker.kind = node::Marker::Kind::kRestore;
-    marker.generation = generation_;
-    marker.snapshot = std::to_string(snapshots.size());
-    marker.restore = "request-" + std::to_string(generation_);
-    write_marker(node::to_text(marker));
-    say("the operator restores snapshot " + marker.snapshot);
+    request_restore();
     lost_since = Duration{0};
   }
 }
@@ -656,6 +695,12 @@ Task<void> World::play() {
   loop_.spawn(autoscale());
   loop_.spawn(heartbeat());
   loop_.spawn(clients());
+  if (chaos.drill != Drill::kNone) {
+    Drills drills(*this);
+    co_await drills.run();
+    over_ = true;
+    co_return;
+  }
   loop_.spawn(do_harm());
   loop_.spawn(operate());
   const Duration end = kChaosLasts + kCalmLasts;

@@ -62,7 +62,22 @@ struct Machine {
   int side = 0;            // of a cut network
   int authority = 0;       // whose certificates it shows and believes
   Duration skew{0};
+  std::optional<Duration> held_until;  // by its lifecycle hook
+  int management_calls = 0;
+  int store_reads = 0;
   node::EtcdAgent* agent = nullptr;
+};
+
+// A scenario with one scripted event and no other fault, which checks times and costs (drills.h).
+enum class Drill : uint8_t {
+  kNone,
+  kIdle,
+  kTerminatedMember,
+  kVanishedMember,
+  kRestoreWithoutTheFirst,
+  kSlowSuccessor,
+  kStuckSuccessor,
+  kNoSuccessor,
 };
 
 // The rules of a scenario that the seed draws.
@@ -92,9 +107,14 @@ struct Chaos {
   bool broken_objects = false;   // with values of another type
   bool authorities = false;      // another certificate authority, which the nodes take one after the other
   bool resizes = false;
-  bool disasters = false;  // a majority of the disks at once
-  bool early = false;      // faults begin before there is a cluster
+  bool disasters = false;   // a majority of the disks at once
+  bool early = false;       // faults begin before there is a cluster
+  bool silent_ec2 = false;  // it never says that an instance is terminated
+  Drill drill = Drill::kNone;
 };
+
+// Turns all faults off, and chooses the group's size for `drill`.
+void prepare(Chaos& chaos, Drill drill);
 
 class World : public Scenario {
  public:
@@ -136,6 +156,8 @@ class World : public Scenario {
   std::vector<std::string> marker_versions;
   std::map<std::string, std::vector<Entry>> snapshots;
   std::optional<GroupView> listing(const Machine& machine);
+  bool shows_terminated(const Machine& asker, const std::string& instance);
+  bool extend(Machine& machine);
   void release(Machine& machine);
   void cut_seed_off(Machine& seed);
   void write_marker(std::string content);
@@ -172,6 +194,9 @@ class World : public Scenario {
   Task<void> operate();
   Task<void> live(Agent& agent);
   Task<void> mend(Machine& machine, uint64_t life, Duration after);
+  void begin_termination(Instance& instance);
+  Task<void> hold(Machine& machine);
+  void request_restore();
   Task<void> close(Instance instance, Duration after);
   Task<void> forget(std::string instance, Duration after);
   Task<void> believe(Machine& machine, Duration after);
@@ -212,7 +237,10 @@ class World : public Scenario {
   Duration stale_until_{0};
   Duration glitch_until_{0};
   std::string glitch_;
+  bool launches_ = true;
+  Duration boot_time_{0};  // of new instances
 
+  friend class Drills;
   friend class Effects;
 };
 

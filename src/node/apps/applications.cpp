@@ -5,7 +5,7 @@
 namespace terrace::node {
 
 Applications::Applications(const Parts& parts)
-    : desired_(parts.store, parts.client, parts.clock, parts.settings.cluster, parts.log),
+    : desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
       observed_(parts.docker, parts.etcd, client_endpoint(parts.settings.address), parts.clock, parts.log),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
@@ -15,8 +15,8 @@ Applications::Applications(const Parts& parts)
                  join_path(parts.root, "run/terrace/apps")},
                 desired_, observed_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
-      workers_(parts.client, parts.clock, parts.settings.cluster + "-worker", parts.log),
-      publisher_(parts.store, parts.clock),
+      workers_(parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker", parts.log),
+      publisher_(parts.store, parts.clock, *parts.activity),
       logs_(parts.loop, parts.store, parts.docker, observed_, parts.log),
       warnings_(parts.log) {}
 

@@ -29,8 +29,8 @@ class Applications {
     const Settings& settings;
     std::string root;  // of the node's file system
     Log& log;
-    ClusterGroups* groups = nullptr;
-    Activity* activity = nullptr;
+    ClusterGroups* groups;  // neither is null
+    Activity* activity;
     std::function<bool()> has_old_agents = {};
   };
   explicit Applications(const Parts& parts);

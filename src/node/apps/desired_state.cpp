@@ -8,6 +8,10 @@ namespace {
 
 constexpr Duration kNotificationInterval = std::chrono::seconds(3);
 constexpr Duration kReloadInterval = std::chrono::minutes(1);
+// While the node sleeps. A released `terrace apps logs`, which cannot wake it, waits for two minutes.
+constexpr Duration kIdleNotificationInterval = std::chrono::seconds(100);
+constexpr Duration kIdleReloadInterval = std::chrono::minutes(30);
+constexpr Duration kIdleSecretsInterval = std::chrono::minutes(3);  // for each request that reading them takes
 
 // Returns "shop" for "etcd/apps/wanted/shop.json".
 std::string app_name_in(const std::string& key) {
@@ -26,51 +30,73 @@ void DesiredState::reset() {
 
 Task<Result<bool, std::string>> DesiredState::refresh(std::map<std::string, AppRecord> records) {
   const Duration now = clock_.monotonic();
-  if (polled_ && now - *polled_ < kNotificationInterval) co_return false;
+  const Duration interval = activity_.may_sleep() && loaded_ ? kIdleNotificationInterval : kNotificationInterval;
+  if (polled_ && now - *polled_ < interval) co_return false;
   polled_ = now;
   const std::string key = kAppsNotification;
   const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
   if (!object.ok()) co_return Failure{object.error()};
   const std::string notification = *object ? (*object)->body : "";
-  if (loaded_ && notification == notification_ && now - *loaded_ < kReloadInterval) co_return false;
-  const Status<std::string> apps = co_await load_apps();
-  if (!apps.ok()) co_return Failure{apps.error()};
-  const Status<std::string> secrets = co_await load_secret_versions(std::move(records));
-  if (!secrets.ok()) co_return Failure{secrets.error()};
+  const bool is_notified = !loaded_ || notification != notification_;
+  if (is_notified) activity_.note();
+  const bool reloads = is_notified || now - *loaded_ >= (activity_.is_recent() ? kReloadInterval : kIdleReloadInterval);
+  if (reloads) {
+    const Status<std::string> apps = co_await load_apps();
+    if (!apps.ok()) co_return Failure{apps.error()};
+  }
+  if (is_notified || (reloads && activity_.is_recent()) || now >= secrets_due_) {
+    const Status<std::string> secrets = co_await load_secret_versions(std::move(records));
+    if (!secrets.ok()) co_return Failure{secrets.error()};
+  }
   notification_ = notification;
-  loaded_ = now;
-  co_return true;
+  if (reloads) loaded_ = now;
+  co_return reloads;
 }
 
 Task<Status<std::string>> DesiredState::load_apps() {
   const std::string prefix = kDesiredApps;
-  const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
-  if (!keys.ok()) co_return Failure{keys.error()};
-  std::map<std::string, DesiredApp> apps;
-  for (const std::string& key : *keys) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
+  const Result<std::vector<ListedObject>, std::string> listed = co_await store_.list(prefix);
+  if (!listed.ok()) co_return Failure{listed.error()};
+  std::map<std::string, StoredObject> objects;
+  for (const ListedObject& each : *listed) {
+    const auto known = objects_.find(each.key);
+    if (known != objects_.end() && known->second.etag == each.etag) {
+      objects.insert(*known);
+      continue;
+    }
+    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(each.key);
     if (!object.ok()) co_return Failure{object.error()};
-    const std::string name = app_name_in(key);
-    if (!*object || !check_app_name(name).ok()) continue;
-    const Result<DesiredApp, std::string> app = parse_desired_app((*object)->body);
-    warnings_.check(key, app);
-    if (app.ok()) apps[name] = *app;
+    if (*object) objects[each.key] = **object;
   }
-  apps_ = std::move(apps);
+  objects_ = std::move(objects);
+  apps_.clear();
+  for (const auto& [key, object] : objects_) {
+    const std::string name = app_name_in(key);
+    if (!check_app_name(name).ok()) continue;
+    const Result<DesiredApp, std::string> app = parse_desired_app(object.body);
+    warnings_.check(key, app);
+    if (app.ok()) apps_[name] = *app;
+  }
   co_return Status<std::string>();
 }
 
 Task<Status<std::string>> DesiredState::load_secret_versions(std::map<std::string, AppRecord> records) {
-  std::map<std::string, SecretVersions> versions;
+  std::set<std::string> names;
   for (const auto& [app, record] : records) {
-    std::set<std::string> keys;
-    for (const auto& [key, version] : record.secrets) keys.insert(key);
-    if (keys.empty()) continue;
-    Result<SecretVersions, std::string> read = co_await read_secret_versions(client_, cluster_, app, std::move(keys));
-    if (!read.ok()) co_return Failure{read.error()};
-    versions[app] = std::move(*read);
+    for (const auto& [key, version] : record.secrets) names.insert(secret_parameter(cluster_, app, key));
   }
-  secret_versions_ = std::move(versions);
+  const auto requests = static_cast<int>((names.size() + kMaxParameterNames - 1) / kMaxParameterNames);
+  secrets_due_ = clock_.monotonic() + kIdleSecretsInterval * requests;
+  const Result<SecretVersions, std::string> read = co_await read_parameter_versions(client_, std::move(names));
+  if (!read.ok()) co_return Failure{read.error()};
+  secret_versions_.clear();
+  for (const auto& [app, record] : records) {
+    for (const auto& [key, version] : record.secrets) {
+      SecretVersions& versions = secret_versions_[app];
+      const auto found = read->find(secret_parameter(cluster_, app, key));
+      if (found != read->end()) versions[key] = found->second;
+    }
+  }
   co_return Status<std::string>();
 }
 

@@ -8,18 +8,25 @@
 
 #include "aws/client.h"
 #include "node/apps/documents.h"
-#include "node/runtime/store.h"
+#include "node/runtime/activity.h"
+#include "node/runtime/bucket_store.h"
 #include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
 class DesiredState {
  public:
-  DesiredState(DurableStore& store, aws::Client& client, const Clock& clock, std::string cluster, Log& log)
-      : store_(store), client_(client), clock_(clock), cluster_(std::move(cluster)), warnings_(log) {}
+  DesiredState(BucketStore& store, aws::Client& client, const Clock& clock, Activity& activity, std::string cluster,
+               Log& log)
+      : store_(store),
+        client_(client),
+        clock_(clock),
+        activity_(activity),
+        cluster_(std::move(cluster)),
+        warnings_(log) {}
 
-  // Polls the change notification, and reloads everything if it has changed or a minute has passed. `records` name the
-  // secrets in use. Returns whether it reloaded.
+  // Polls the change notification, and reloads everything if it has changed. Also reloads now and then without one.
+  // `records` name the secrets in use. Returns whether it reloaded the applications.
   Task<Result<bool, std::string>> refresh(std::map<std::string, AppRecord> records);
   // Discards the cache.
   void reset();
@@ -40,15 +47,18 @@ class DesiredState {
   Task<Status<std::string>> load_apps();
   Task<Status<std::string>> load_secret_versions(std::map<std::string, AppRecord> records);
 
-  DurableStore& store_;
+  BucketStore& store_;
   aws::Client& client_;
   const Clock& clock_;
+  Activity& activity_;
   std::string cluster_;
   WarnOnce warnings_;
-  std::optional<Duration> polled_;  // both times are monotonic
+  std::optional<Duration> polled_;  // all times are monotonic
   std::optional<Duration> loaded_;
+  Duration secrets_due_{0};
   std::string notification_;  // as of the last reload
   std::map<std::string, DesiredApp> apps_;
+  std::map<std::string, StoredObject> objects_;  // the requests as last read, by key
   std::map<std::string, SecretVersions> secret_versions_;
 };
 

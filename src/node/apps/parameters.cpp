@@ -9,12 +9,6 @@ namespace terrace::node {
 
 using Json = nlohmann::json;
 
-namespace {
-
-constexpr size_t kMaxNames = 10;  // SSM's limit for one request
-
-}  // namespace
-
 std::string secret_parameter(const std::string& cluster, const std::string& app, const std::string& key) {
   return fmt::format("/{}/apps/secrets/{}/{}", cluster, app, key);
 }
@@ -23,25 +17,34 @@ std::string registries_parameter(const std::string& cluster) {
   return fmt::format("/{}/apps/registries", cluster);
 }
 
-Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
-                                                               std::string app, std::set<std::string> keys) {
-  SecretVersions secret_versions;
-  const std::string prefix = secret_parameter(cluster, app, "");
-  while (!keys.empty()) {
-    Json names = Json::array();
-    while (!keys.empty() && names.size() < kMaxNames) names.push_back(prefix + keys.extract(keys.begin()).value());
-    Json params{{"Names", std::move(names)}, {"WithDecryption", false}};
+Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& client, std::set<std::string> names) {
+  SecretVersions versions;
+  while (!names.empty()) {
+    Json batch = Json::array();
+    while (!names.empty() && batch.size() < kMaxParameterNames) batch.push_back(names.extract(names.begin()).value());
+    Json params{{"Names", std::move(batch)}, {"WithDecryption", false}};
     const std::string service = "ssm";
     const std::string operation = "GetParameters";
     const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
     if (!response.ok()) co_return Failure{error_message(response.error())};
     for (const Json& each : list_at(*response, "Parameters")) {
       // SSM's version number restarts when a parameter is deleted and created again, so the date is included.
-      const std::string secret_version =
+      versions[text_at(each, "Name")] =
           fmt::format("{} {}", number_at(each, "Version"), text_at(each, "LastModifiedDate"));
-      secret_versions[text_at(each, "Name").substr(prefix.size())] = secret_version;
     }
   }
+  co_return versions;
+}
+
+Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
+                                                               std::string app, std::set<std::string> keys) {
+  const std::string prefix = secret_parameter(cluster, app, "");
+  std::set<std::string> names;
+  for (const std::string& key : keys) names.insert(prefix + key);
+  const Result<SecretVersions, std::string> read = co_await read_parameter_versions(client, std::move(names));
+  if (!read.ok()) co_return Failure{read.error()};
+  SecretVersions secret_versions;
+  for (const auto& [name, version] : *read) secret_versions[name.substr(prefix.size())] = version;
   co_return secret_versions;
 }
 

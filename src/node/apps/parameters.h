@@ -15,6 +15,10 @@ std::string secret_parameter(const std::string& cluster, const std::string& app,
 // Returns the name of the parameter with the credentials of private registries, in the format of Docker's config.json.
 std::string registries_parameter(const std::string& cluster);
 
+inline constexpr size_t kMaxParameterNames = 10;  // SSM's limit for one request
+
+// Returns the current version of each parameter, by its name. Missing parameters are omitted.
+Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& client, std::set<std::string> names);
 // Returns the current version of each secret in `keys`. Missing secrets are omitted.
 Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
                                                                std::string app, std::set<std::string> keys);

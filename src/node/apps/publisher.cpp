@@ -6,8 +6,6 @@ namespace terrace::node {
 
 namespace {
 
-constexpr Duration kHeartbeatInterval = std::chrono::seconds(30);
-
 std::vector<std::string> unreachable_nodes(const nlohmann::json& nodes) {
   std::vector<std::string> sentences;
   for (const nlohmann::json& node : nodes) {
@@ -37,7 +35,8 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
 Task<Status<std::string>> StatusPublisher::publish(AppsReport report) {
   const std::string content = to_text(report);
   const Duration now = clock_.monotonic();
-  if (published_ && content == content_ && now - *published_ < kHeartbeatInterval) co_return Status<std::string>();
+  if (published_ && content == content_ && now - *published_ < activity_.report_interval())
+    co_return Status<std::string>();
   report.time = rfc3339(clock_.wall());
   const std::string key = kAppsStatus;
   const std::string text = to_text(report);

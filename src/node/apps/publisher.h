@@ -7,6 +7,7 @@
 #include "node/apps/desired_state.h"
 #include "node/apps/observed_state.h"
 #include "node/apps/report.h"
+#include "node/runtime/activity.h"
 
 namespace terrace::node {
 
@@ -15,9 +16,10 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
 
 class StatusPublisher {
  public:
-  StatusPublisher(DurableStore& store, const Clock& clock) : store_(store), clock_(clock) {}
+  StatusPublisher(DurableStore& store, const Clock& clock, const Activity& activity)
+      : store_(store), clock_(clock), activity_(activity) {}
 
-  // Sets the report's time and writes it. An unchanged report is written every 30 seconds, as a heartbeat.
+  // Sets the report's time and writes it. An unchanged report is written as a heartbeat, at the activity's interval.
   Task<Status<std::string>> publish(AppsReport report);
   // Makes the next publish() write.
   void reset() { published_.reset(); }
@@ -25,6 +27,7 @@ class StatusPublisher {
  private:
   DurableStore& store_;
   const Clock& clock_;
+  const Activity& activity_;
   std::optional<Duration> published_;  // monotonic
   std::string content_;                // of the last report, without its time
 };

@@ -1,5 +1,7 @@
 #include "node/apps/repository_sync.h"
 
+#include <filesystem>
+
 #include "node/apps/repository.h"
 
 namespace terrace::node {
@@ -19,8 +21,12 @@ void RepositorySync::reset() {
 
 Task<Status<std::string>> RepositorySync::reconcile() {
   const Duration now = clock_.monotonic();
-  if (!desired_.is_loaded() || (synced_ && now - *synced_ < kSyncInterval)) co_return Status<std::string>();
+  std::error_code no_link;
+  const std::string release = std::filesystem::read_symlink(checkout_, no_link).string();
+  const bool is_due = !synced_ || now - *synced_ >= kSyncInterval || release != release_;
+  if (!desired_.is_loaded() || !is_due) co_return Status<std::string>();
   synced_ = now;
+  release_ = release;
   const RepositoryView view = read_repository(files_, checkout_, variables_);
   problems_ = view.problems;
   const std::vector<RepositoryChange> changes =

@@ -22,7 +22,7 @@ class RepositorySync {
         checkout_(std::move(checkout)),
         variables_(std::move(variables)) {}
 
-  // Stores new versions and their desired state, at most once a minute.
+  // Stores new versions and their desired state, when the checkout has changed and once a minute.
   Task<Status<std::string>> reconcile();
   // Starts a new term as the leader. In its first two minutes, only new applications are added.
   void reset();
@@ -38,6 +38,7 @@ class RepositorySync {
   Variables variables_;
   Duration leader_since_{0};  // both times are monotonic
   std::optional<Duration> synced_;
+  std::string release_;  // the target of the link at that time
   std::vector<std::string> problems_;
 };
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
-#include "base/json_fields.h"
 #include "node/runtime/api_error.h"
 
 namespace terrace::node {
@@ -20,20 +20,13 @@ constexpr Duration kChangeShownFor = std::chrono::hours(1);
 
 }  // namespace
 
-Task<Result<WorkerGroup::Group, std::string>> WorkerGroup::read() {
-  Json params{{"AutoScalingGroupNames", Json::array({name_})}};
-  const std::string service = "autoscaling";
-  const std::string operation = "DescribeAutoScalingGroups";
-  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
-  Group group;
-  for (const Json& each : list_at(*response, "AutoScalingGroups")) {
-    group = {false, number_at(each, "MinSize"), number_at(each, "MaxSize"), number_at(each, "DesiredCapacity")};
-    for (const Json& tag : list_at(each, "Tags"))
-      group.is_automatic =
-          group.is_automatic || (text_at(tag, "Key") == "Automatic" && text_at(tag, "Value") == "true");
-  }
-  co_return group;
+Task<Result<WorkerGroup::Group, std::string>> WorkerGroup::read(Duration max_age) {
+  const ClusterGroups::Listed listing = co_await groups_.list(max_age);
+  if (!listing.ok()) co_return Failure{listing.error()};
+  const GroupView* group = (*listing)->find("worker");
+  if (group == nullptr) co_return Group{};
+  co_return Group{group->is_automatic, static_cast<uint64_t>(group->min), static_cast<uint64_t>(group->max),
+                  static_cast<uint64_t>(group->desired)};
 }
 
 void WorkerGroup::changed(std::string message) {
@@ -85,7 +78,11 @@ Task<Status<std::string>> WorkerGroup::reconcile(const DockerView& docker) {
   const bool is_spare = !spare.empty() && now - spare_since_ >= kSpareFor;
   const bool may_change = !changed_ || now - *changed_ >= kCooldown;
   if (!may_change || (shortage.workers == 0 && !is_spare)) co_return Status<std::string>();
-  const Result<Group, std::string> group = co_await read();
+  // A spare worker or a shortage can last for days. Only a group that can change is worth a new listing.
+  Result<Group, std::string> group = co_await read(kIdleListingAge);
+  if (group.ok() && group->is_automatic &&
+      (shortage.workers > 0 ? group->desired < group->max : group->desired > group->min))
+    group = co_await read(Duration{0});
   if (!group.ok()) co_return Failure{group.error()};
   if (!group->is_automatic) co_return Status<std::string>();
   Group known = *group;

@@ -9,13 +9,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/apps/capacity.h"
+#include "node/etcd/cluster_groups.h"
 
 namespace terrace::node {
 
 class WorkerGroup {
  public:
-  WorkerGroup(aws::Client& client, const Clock& clock, std::string name, Log& log)
-      : client_(client), clock_(clock), name_(std::move(name)), log_(log) {}
+  WorkerGroup(aws::Client& client, ClusterGroups& groups, const Clock& clock, std::string name, Log& log)
+      : client_(client), groups_(groups), clock_(clock), name_(std::move(name)), log_(log) {}
 
   // Runs one reconcile pass. Changes the group at most once in five minutes.
   Task<Status<std::string>> reconcile(const DockerView& docker);
@@ -29,12 +30,13 @@ class WorkerGroup {
     uint64_t max = 0;
     uint64_t desired = 0;
   };
-  Task<Result<Group, std::string>> read();
+  Task<Result<Group, std::string>> read(Duration max_age);
   Task<Status<std::string>> grow(Group group, WorkerShortage shortage);
   Task<Status<std::string>> shrink(Group group, std::string instance);
   void changed(std::string message);
 
   aws::Client& client_;
+  ClusterGroups& groups_;
   const Clock& clock_;
   std::string name_;
   Log& log_;

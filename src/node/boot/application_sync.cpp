@@ -24,6 +24,11 @@ namespace {
 
 constexpr Duration kEvery = std::chrono::seconds(55);  // and up to ten seconds more, so that nodes do not ask in step
 constexpr Duration kSpread = std::chrono::seconds(10);
+// With a feed: how often its source lists the repository, how often the others read the feed, and how often they list
+// the repository without a reason.
+constexpr Duration kSourceInterval = std::chrono::seconds(105);
+constexpr Duration kFeedInterval = std::chrono::seconds(10);
+constexpr Duration kFollowerInterval = std::chrono::hours(1);
 constexpr Duration kSyncLimit = std::chrono::minutes(5);
 constexpr size_t kReleasesKept = 2;
 
@@ -74,7 +79,8 @@ Task<Status<std::string>> ApplicationSync::write_key() {
 Task<Result<std::string, std::string>> ApplicationSync::newest_commit() {
   const Status<FileError> made = parts_.files.make_directories(source_.state, 0700);
   if (!made.ok()) co_return Failure{made.error().message};
-  if (by_ssh(source_.url)) {
+  // Each read of the key is a billed decryption, so it is read again only after a failed fetch.
+  if (by_ssh(source_.url) && !has_key_) {
     const Status<std::string> key = co_await write_key();
     if (!key.ok()) co_return Failure{key.error()};
   }
@@ -87,6 +93,7 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_commit() {
   std::vector<std::string> fetch = {
       "--git-dir=" + repository(), "fetch", "--quiet", "--depth=1", "--no-tags", source_.url, wanted};
   const Status<std::string> fetched = co_await git(std::move(fetch));
+  has_key_ = fetched.ok();
   if (!fetched.ok()) co_return Failure{fetched.error()};
   const Result<std::string, FileError> commit = parts_.files.read(repository() + "/refs/heads/wanted");
   if (!commit.ok()) co_return Failure{commit.error().message};
@@ -174,6 +181,7 @@ Task<Status<std::string>> ApplicationSync::run_hooks() {
 
 Task<Result<std::string, std::string>> ApplicationSync::step() {
   const Result<std::string, std::string> wanted = co_await newest();
+  listed_ = wanted.ok() ? *wanted : "";
   if (!wanted.ok()) co_return Failure{wanted.error()};
   std::error_code error;
   const fs::path current = fs::read_symlink(source_.folder, error);
@@ -202,15 +210,48 @@ Task<Result<std::string, std::string>> ApplicationSync::step() {
   co_return version_;
 }
 
+Task<void> ApplicationSync::sync() {
+  const Result<std::string, std::string> done = co_await catch_exceptions(step());
+  const std::string problem = done.ok() ? "" : done.error();
+  if (!problem.empty() && problem != problem_)
+    parts_.log.write(LogLevel::kWarn, problem + "; the last good version stays");
+  problem_ = problem;
+}
+
+Task<void> ApplicationSync::rest() {
+  const Clock& clock = parts_.loop.clock();
+  const Duration start = clock.monotonic();
+  const Duration usual = kEvery + std::chrono::duration_cast<Duration>(kSpread * parts_.random.uniform());
+  if (!source_.url.starts_with("s3://")) {
+    co_await parts_.loop.sleep(usual);
+    co_return;
+  }
+  Duration interval = usual;
+  bool has_announced = false;
+  while (clock.monotonic() - start < interval) {
+    if (feed_ != nullptr && feed_->is_source()) {
+      interval = kSourceInterval;
+      if (!has_announced) co_await feed_->announce(listed_);
+      has_announced = true;
+    } else if (feed_ != nullptr) {
+      const std::optional<std::string> version = co_await feed_->announced();
+      if (version && *version != followed_) {
+        followed_ = *version;
+        if (followed_ != listed_) co_return;
+      }
+      // A node that could not get the announced version tries again each minute.
+      const bool is_current = version && *version == listed_ && (listed_.empty() || version_ == listed_);
+      interval = is_current ? kFollowerInterval : usual;
+    }
+    Duration pause = std::clamp(start + interval - clock.monotonic(), Duration{0}, kFeedInterval);
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
 Task<void> ApplicationSync::keep() {
   while (true) {
-    const Result<std::string, std::string> done = co_await catch_exceptions(step());
-    const std::string problem = done.ok() ? "" : done.error();
-    if (!problem.empty() && problem != problem_)
-      parts_.log.write(LogLevel::kWarn, problem + "; the last good version stays");
-    problem_ = problem;
-    Duration pause = kEvery + std::chrono::duration_cast<Duration>(kSpread * parts_.random.uniform());
-    co_await parts_.loop.sleep(pause);
+    co_await sync();
+    co_await log_exceptions(parts_.log, rest());
   }
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "aws/client.h"
@@ -24,6 +25,17 @@ struct ApplicationSource {
   bool with_hooks = true;
 };
 
+// Passes the version of a repository in S3 from one node to the others, which then need not list it.
+class RepositoryFeed {
+ public:
+  virtual ~RepositoryFeed() = default;
+  // Returns whether this is the node that lists the repository.
+  virtual bool is_source() const = 0;
+  virtual Task<void> announce(std::string version) = 0;
+  // Returns nullopt if no node has announced a version lately, or the feed cannot be read.
+  virtual Task<std::optional<std::string>> announced() = 0;
+};
+
 class ApplicationSync {
  public:
   struct Parts {
@@ -35,8 +47,9 @@ class ApplicationSync {
   };
   ApplicationSync(const Parts& parts, ApplicationSource source) : parts_(parts), source_(std::move(source)) {}
 
-  // Looks each minute.
+  // Looks each minute. With a feed, a repository in S3 is listed by the feed's source, and here when it has changed.
   Task<void> keep();
+  void use(RepositoryFeed& feed) { feed_ = &feed; }
   // One look: fetches what is new, switches to it and runs its hooks. Gives the version that counts. On an error the
   // one before still does, unless it is of a hook.
   Task<Result<std::string, std::string>> step();
@@ -45,6 +58,9 @@ class ApplicationSync {
   const std::string& problem() const { return problem_; }
 
  private:
+  Task<void> sync();
+  // Waits until the next sync is due.
+  Task<void> rest();
   Task<Result<std::string, std::string>> newest();
   Task<Result<std::string, std::string>> newest_commit();
   Task<Result<std::string, std::string>> newest_objects();
@@ -60,6 +76,10 @@ class ApplicationSync {
   Parts parts_;
   ApplicationSource source_;
   std::vector<std::string> objects_;  // keys under the prefix, at the last look
+  RepositoryFeed* feed_ = nullptr;
+  std::string followed_;  // the announced version that caused the last sync
+  std::string listed_;    // the repository's version at the last sync; empty if it could not be read
+  bool has_key_ = false;  // the deploy key on the disk worked for the last fetch
   std::string version_;
   std::string problem_;
 };

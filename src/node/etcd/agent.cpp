@@ -62,8 +62,13 @@ void EtcdAgent::check(const Status<std::string>& status) {
 Task<Action> EtcdAgent::step() {
   error_.clear();
   co_await observe();
+  if (is_idle_ && !is_idle(policy_, view_, decide(policy_, view_))) {
+    is_idle_ = false;
+    co_await observe();
+  }
   seen_ = view_;
   action_ = decide(policy_, view_);
+  is_idle_ = is_idle(policy_, view_, action_);
   if (const std::string say = fmt::format("{}: {}", to_string(action_.kind), action_.why); say != said_) {
     said_ = say;
     effects_.log.write(LogLevel::kInfo, say);
@@ -107,7 +112,9 @@ Task<void> EtcdAgent::observe_store() {
 
 Task<void> EtcdAgent::read_marker() {
   const std::string key = kMarkerKey;
-  const Result<std::optional<StoredObject>, std::string> object = co_await effects_.store.get(key);
+  Task<Result<std::optional<StoredObject>, std::string>> read =
+      is_idle_ ? effects_.cache.get_cached(key) : effects_.store.get(key);
+  const Result<std::optional<StoredObject>, std::string> object = co_await read;
   if (object.ok()) {
     view_.store_answers = true;
     if (*object) {
@@ -189,6 +196,9 @@ Task<void> EtcdAgent::observe_etcd() {
   // Who holds nothing, and may be about to begin a cluster, looks whether there is one.
   const bool may_begin = view_.store_answers && !view_.has_data;
   if (!formed && !member && !may_begin) co_return;
+  // A restore replaces this member's cluster. Asking that for a quorum would only wait for timeouts.
+  const bool is_replaced = view_.marker && !formed && member && view_.record->generation < view_.marker->generation;
+  if (is_replaced && !view_.terminating) co_return;
   if (view_.answers && !view_.serves_privately) co_await ask_for_members(own);
   // A member of another cluster than the marked one has to know whether that one answers.
   const bool beside = formed && member && view_.record->token != view_.marker->token;
@@ -238,20 +248,44 @@ Task<void> EtcdAgent::observe() {
   view_.running = co_await effects_.process.running();
   view_.serves_privately = view_.running && effects_.process.serves_privately();
 
-  const Result<GroupView, std::string> group = co_await effects_.group.list();
-  if (group.ok()) view_.group = *group;
+  co_await observe_group();
+  co_await observe_store();
+  co_await observe_etcd();
+
+  const bool is_formed = view_.marker && view_.marker->kind == Marker::Kind::kFormed;
+  if (view_.store_answers && !is_formed) saw_forming_ = true;
+  if (view_.cluster) saw_forming_ = false;
+  if (view_.cluster || !is_formed || !no_quorum_since_) no_quorum_since_ = view_.now;
+  view_.saw_forming = saw_forming_;
+  view_.no_quorum_for = view_.now - *no_quorum_since_;
+  if (view_.cluster) co_await observe_members();
+}
+
+Task<void> EtcdAgent::observe_group() {
+  const Result<bool, std::string> announced = co_await effects_.termination.is_announced();
+  view_.may_be_terminating = !announced.ok() || *announced;
+  const Duration max_age = is_idle_ ? kIdleListingAge : Duration{0};
+  const ClusterGroups::Listed listing = co_await effects_.groups.list(max_age);
+  if (const GroupView* group = listing.ok() ? (*listing)->find("etcd") : nullptr) {
+    view_.group = *group;
+    listed_ = (*listing)->time;
+    // The group may drop an instance from its list before it terminates it.
+    if (announced.ok() && *announced && group->find(me_.instance) == nullptr)
+      view_.group->instances.push_back(Instance{me_.instance, me_.address, "Terminating:Wait"});
+  }
   if (const Instance* mine = view_.group ? view_.group->find(me_.instance) : nullptr; mine && mine->leaving()) {
     if (!terminating_since_) terminating_since_ = view_.now;
   }
   if (terminating_since_) {
     view_.terminating = true;
     view_.terminating_for = view_.now - *terminating_since_;
+    view_.extended_after = extended_after_;
+    view_.extend_tried_after = extend_tried_after_;
     view_.in_swarm = effects_.in_swarm && effects_.in_swarm();
   }
-  co_await observe_store();
-  co_await observe_etcd();
+}
 
-  if (!view_.cluster) co_return;
+Task<void> EtcdAgent::observe_members() {
   std::map<uint64_t, Duration> learners;
   for (const Member& each : view_.cluster->members) {
     if (!each.learner) continue;
@@ -259,11 +293,16 @@ Task<void> EtcdAgent::observe() {
     learners.emplace(each.id, known == learners_.end() ? view_.now : known->second);
   }
   learners_ = std::move(learners);
-  if (view_.group) absences_.observe(*view_.group, me_.instance, view_.cluster->members, policy_, view_.now);
+  if (view_.group) absences_.observe(*view_.group, me_.instance, view_.cluster->members, policy_, listed_);
+  view_.is_missing_one = absences_.is_counting();
   for (const Member& each : view_.cluster->members)
     if (absences_.gone(name_of(each), policy_)) view_.gone.insert(name_of(each));
   for (const auto& [id, since] : learners_)
     if (view_.now - since >= policy_.learner_grace) view_.stuck.insert(id);
+  std::set<std::string> silent;
+  for (const Member& each : view_.cluster->members)
+    if (!each.healthy && !each.name.empty()) silent.insert(each.name);
+  if (!silent.empty()) view_.terminated = co_await effects_.groups.terminated(std::move(silent));
 }
 
 // Before the lock, which a snapshot may outlast, and before the look that decides. A change that is tried again and
@@ -486,8 +525,16 @@ Task<void> EtcdAgent::save() {
   saved_ = status.ok();
 }
 
+// If this fails, the node still leaves within the hook's own timeout.
+Task<void> EtcdAgent::extend() {
+  extend_tried_after_ = view_.terminating_for;
+  const Status<std::string> status = co_await effects_.termination.extend();
+  warnings_.check("the lifecycle hook cannot be extended", status);
+  if (status.ok()) extended_after_ = extend_tried_after_;
+}
+
 Task<void> EtcdAgent::release() {
-  const Status<std::string> status = co_await effects_.group.release();
+  const Status<std::string> status = co_await effects_.termination.release();
   check(status);
   if (status.ok()) released_ = true;
 }
@@ -547,6 +594,9 @@ Task<void> EtcdAgent::perform(Action action) {
     }
     case Kind::kSave:
       co_await save();
+      break;
+    case Kind::kExtend:
+      co_await extend();
       break;
     case Kind::kRelease:
       co_await release();

@@ -9,8 +9,10 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/random.h"
+#include "node/etcd/cluster_groups.h"
 #include "node/etcd/effects.h"
 #include "node/etcd/membership.h"
+#include "node/runtime/warn_once.h"
 
 namespace terrace::node {
 
@@ -24,7 +26,9 @@ struct AgentEffects {
   EtcdCluster& etcd;
   EtcdProcess& process;
   DurableStore& store;
-  Group& group;
+  ObjectCache& cache;  // of the store
+  ClusterGroups& groups;
+  Termination& termination;
   Backups& backups;
   Log& log;
   // Whether this node, which is to go, has a place in the swarm of its containers still.
@@ -60,6 +64,8 @@ class EtcdAgent {
   Task<void> round();
   Task<void> observe();
   void observe_disk();
+  Task<void> observe_group();
+  Task<void> observe_members();
   Task<void> observe_store();
   Task<void> read_marker();
   Task<void> read_reports();
@@ -79,6 +85,7 @@ class EtcdAgent {
   Task<void> promote(uint64_t member);
   Task<void> remove(uint64_t member);
   Task<void> save();
+  Task<void> extend();
   Task<void> release();
   Task<void> perform_under_lock(Action action);
   Task<void> publish();
@@ -98,19 +105,26 @@ class EtcdAgent {
   EtcdStatus status_;
   uint64_t changes_ = 0;
 
+  bool is_idle_ = false;  // the next look may use caches
+  Duration listed_{0};    // when the group of `view_` was listed
   Absences absences_;
   std::map<uint64_t, Duration> learners_;     // since when each has been one
   std::map<std::string, std::string> known_;  // endpoints that have been members', by address
   std::optional<Report> reported_;
   std::optional<std::string> published_;
   std::optional<Duration> silent_since_;  // the store
+  std::optional<Duration> no_quorum_since_;
+  bool saw_forming_ = false;
   std::optional<Duration> terminating_since_;
+  Duration extended_after_{0};
+  Duration extend_tried_after_{0};
   std::string restore_;  // the request that the marker made last, and since when it does
   Duration restore_since_{0};
   bool saved_ = false;
   bool released_ = false;
   std::optional<Duration> backed_up_;  // before a change that has not been made yet
   std::string said_;
+  WarnOnce warnings_{effects_.log};
 };
 
 }  // namespace terrace::node

@@ -14,7 +14,7 @@
 namespace terrace::node {
 
 // The oldest listing to accept while nothing is changing, and while a change is expected.
-inline constexpr Duration kIdleListingAge = std::chrono::seconds(45);
+inline constexpr Duration kIdleListingAge = std::chrono::seconds(60);
 inline constexpr Duration kBusyListingAge = std::chrono::seconds(4);
 
 struct GroupListing {

@@ -58,6 +58,7 @@ std::string to_text(const Record& record) {
 std::string to_text(const Report& report) {
   json document{{"version", 1}, {"instance", report.instance}, {"address", report.address}, {"data", report.has_data}};
   if (report.named) document["member_name"] = true;
+  if (!report.restore.empty()) document["restore"] = report.restore;
   if (report.has_data) document["token"] = report.token;
   if (report.has_data) document["generation"] = report.generation;
   return json_text(document, 2) + "\n";
@@ -100,7 +101,8 @@ Result<Record, std::string> parse_record(const std::string& text) {
 Result<Report, std::string> parse_report(const std::string& text) {
   return parse<Report>(text, "a node's report", [](const json& document) {
     return Report{need_text(document, "instance"), need_text(document, "address"),    need_flag(document, "data"),
-                  text_at(document, "token"),      number_at(document, "generation"), flag_at(document, "member_name")};
+                  text_at(document, "token"),      number_at(document, "generation"), flag_at(document, "member_name"),
+                  text_at(document, "restore")};
   });
 }
 

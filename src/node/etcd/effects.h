@@ -89,6 +89,18 @@ class Group {
   virtual Task<Status<std::string>> release() = 0;
 };
 
+// The termination of this instance by its group.
+class Termination {
+ public:
+  virtual ~Termination() = default;
+  // Returns whether instance metadata announces it. That costs no request to AWS.
+  virtual Task<Result<bool, std::string>> is_announced() = 0;
+  // Restarts the timeout of the lifecycle hook that delays it.
+  virtual Task<Status<std::string>> extend() = 0;
+  // Completes that hook.
+  virtual Task<Status<std::string>> release() = 0;
+};
+
 // Snapshots of the cluster in the durable store.
 class Backups {
  public:

@@ -43,4 +43,12 @@ Task<Status<std::string>> LifecycleHook::extend() {
   co_return Status<std::string>();
 }
 
+// EC2 Auto Scaling User Guide, "Retrieve the target lifecycle state through instance metadata".
+Task<Result<bool, std::string>> OwnTermination::is_announced() {
+  const std::string path = "meta-data/autoscaling/target-lifecycle-state";
+  const Result<std::optional<std::string>, std::string> state = co_await metadata_.get(path);
+  if (!state.ok()) co_return Failure{state.error()};
+  co_return state->value_or("") == "Terminated";
+}
+
 }  // namespace terrace::node

@@ -4,6 +4,8 @@
 #include <string>
 
 #include "aws/client.h"
+#include "node/etcd/effects.h"
+#include "node/runtime/instance_metadata.h"
 
 namespace terrace::node {
 
@@ -24,6 +26,19 @@ class LifecycleHook {
   aws::Client& client_;
   std::string group_;
   std::string instance_;
+};
+
+class OwnTermination final : public Termination {
+ public:
+  OwnTermination(InstanceMetadata& metadata, LifecycleHook hook) : metadata_(metadata), hook_(std::move(hook)) {}
+
+  Task<Result<bool, std::string>> is_announced() override;
+  Task<Status<std::string>> extend() override { return hook_.extend(); }
+  Task<Status<std::string>> release() override { return hook_.release(); }
+
+ private:
+  InstanceMetadata& metadata_;
+  LifecycleHook hook_;
 };
 
 }  // namespace terrace::node

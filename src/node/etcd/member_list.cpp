@@ -9,6 +9,8 @@ namespace terrace::node {
 
 namespace {
 constexpr Duration kMembersLook = std::chrono::seconds(2);
+constexpr Duration kSettledMembersLook = std::chrono::seconds(10);
+constexpr Duration kMembersSettle = std::chrono::minutes(1);
 }  // namespace
 
 std::vector<std::string> MemberList::addresses() {
@@ -52,10 +54,15 @@ Task<void> MemberList::refresh() {
 }
 
 Task<void> MemberList::follow() {
+  Duration changed = loop_.clock().monotonic();
   while (true) {
+    const std::vector<std::string> before = addresses_;
     const Status<std::string> done = co_await catch_exceptions(refresh());
     if (!done.ok()) reached_ = false;
-    co_await loop_.sleep(kMembersLook);
+    const Duration now = loop_.clock().monotonic();
+    if (!reached_ || addresses_ != before) changed = now;
+    Duration pause = now - changed < kMembersSettle ? kMembersLook : kSettledMembersLook;
+    co_await loop_.sleep(pause);
   }
 }
 

@@ -93,6 +93,8 @@ const char* to_string(Action::Kind kind) {
       return "put-aside";
     case Kind::kSave:
       return "save";
+    case Kind::kExtend:
+      return "extend-hook";
     case Kind::kRelease:
       return "release";
   }
@@ -111,8 +113,9 @@ bool is_marked(const View& view) {
 
 Report report_of(const View& view) {
   const bool counts = is_marked(view) || (view.record && view.record->phase == Phase::kMember);
-  if (!counts) return Report{view.me, view.address, false, {}, 0, view.named};
-  return Report{view.me, view.address, true, view.record->token, view.record->generation, view.named};
+  const std::string restore = view.marker ? view.marker->restore : "";
+  if (!counts) return Report{view.me, view.address, false, {}, 0, view.named, restore};
+  return Report{view.me, view.address, true, view.record->token, view.record->generation, view.named, restore};
 }
 
 namespace {
@@ -133,7 +136,7 @@ class Decision {
   Action decide() const {
     // It may come back with the data that this node is a member by.
     const bool disk_away = policy_.wait_for_disk && !view_.disk_fault.empty();
-    const bool may_end = view_.released || view_.terminating_for >= policy_.leave_timeout;
+    const bool may_end = view_.released || held_for() >= policy_.leave_timeout;
     if (disk_away && !(view_.terminating && may_end)) return wait("etcd's data cannot be read: " + view_.disk_fault);
     if (view_.terminating) return leave();
     if (view_.has_data && policy_.own_data_only && (!view_.record || view_.record->instance != view_.me))
@@ -151,6 +154,9 @@ class Decision {
   static Action wait(std::string why) { return Action{Kind::kWait, std::move(why), 0}; }
   static Action steady() { return Action{Kind::kWait, "everything is as it should be", 0, Reason::kSteady}; }
   static Action terminating(Kind kind) { return Action{kind, "this instance goes", 0, Reason::kTerminating}; }
+
+  // Returns how much of the lifecycle hook's timeout has passed.
+  Duration held_for() const { return view_.terminating_for - view_.extended_after; }
 
   bool is_member_data() const { return view_.record && view_.record->phase == Phase::kMember; }
   bool is_seeding() const { return view_.record && view_.record->phase == Phase::kSeeding; }
@@ -218,12 +224,16 @@ class Decision {
     for (const Instance& instance : view_.group->instances) {
       if (instance.leaving()) continue;
       ++staying;
-      const bool heard = std::any_of(view_.reports.begin(), view_.reports.end(),
-                                     [&](const Report& each) { return each.instance == instance.id; });
+      const auto report = std::find_if(view_.reports.begin(), view_.reports.end(),
+                                       [&](const Report& each) { return each.instance == instance.id; });
+      const bool heard = report != view_.reports.end();
       if (!heard && from_nothing) return instance.id + " has not reported";
       if (!heard || instance.id >= view_.me) continue;
-      patience += policy_.restore_patience;
-      if (from_nothing || view_.restore_for < patience) return instance.id + " seeds the cluster";
+      // An instance that does not report the restore request is probably down.
+      const bool is_restoring = !view_.marker || report->restore == view_.marker->restore;
+      if (is_restoring) patience += policy_.restore_patience;
+      if (from_nothing || view_.restore_for < std::max(patience, policy_.restore_notice))
+        return instance.id + " seeds the cluster";
     }
     if (from_nothing && staying != view_.group->desired)
       return std::to_string(staying) + " of " + std::to_string(view_.group->desired) + " instances are running";
@@ -348,6 +358,8 @@ class Decision {
   std::optional<Action> tidy() const {
     for (const Member& each : view_.cluster->members) {
       if (each.id == view_.record.value_or(Record{}).member_id && each.name == view_.me) continue;
+      if (policy_.remove_terminated && view_.terminated.contains(each.name))
+        return remove(each, each.name + " is terminated");
       if (view_.gone.contains(name_of(each))) return remove(each, name_of(each) + " is gone from the group");
       if (each.learner && view_.stuck.contains(each.id))
         return act(Kind::kRemove, name_of(each) + " has not become a voter for too long", each.id);
@@ -382,6 +394,8 @@ class Decision {
       if (!policy_.never_form_again) return act(Kind::kSeed, "nobody answers");
       if (view_.other_cluster_answers)
         return wait(std::string("the cluster that answers is not the one in etcd/cluster.json: ") + kCure);
+      if (view_.no_quorum_for < (view_.saw_forming ? policy_.forming_patience : policy_.quorum_patience))
+        return wait("waiting for the cluster to answer");
       return wait(
           "no quorum answers and this node has no data: if the data is lost, restore a snapshot with `terrace etcd "
           "restore`");
@@ -409,11 +423,11 @@ class Decision {
   }
 
   Action leave() const {
-    if (view_.in_swarm && !view_.released && view_.terminating_for < policy_.swarm_patience)
+    if (view_.in_swarm && !view_.released && held_for() < policy_.swarm_patience)
       return wait("this node leaves the swarm first");
     if (view_.released) return terminating(view_.running ? Kind::kStop : Kind::kWait);
     const bool has_own_data = view_.has_data && view_.record && view_.record->instance == view_.me;
-    if (has_own_data && is_seeding() && view_.terminating_for < policy_.leave_timeout) {
+    if (has_own_data && is_seeding() && held_for() < policy_.leave_timeout) {
       // The marker would name a cluster that nobody has.
       if (is_marked(view_)) return reported() ? confirm() : report();
       const bool tried = view_.record->cluster_id != 0;
@@ -425,11 +439,10 @@ class Decision {
     if (view_.saved && !view_.running) return release("its data is in a snapshot");
     const bool answered = view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id;
     // Whoever comes needs the marker to join.
-    if (answered && view_.store_answers && !view_.marker && view_.terminating_for < policy_.leave_timeout)
-      return rewrite_marker();
+    if (answered && view_.store_answers && !view_.marker && held_for() < policy_.leave_timeout) return rewrite_marker();
     const Member* mine = answered ? find(view_.record->member_id) : nullptr;
     if (mine != nullptr && !mine->learner && count_voters() == 1) return leave_last();
-    if (view_.terminating_for >= policy_.leave_timeout) return end("it could not leave in time");
+    if (held_for() >= policy_.leave_timeout) return end("it could not leave in time");
     if (!answered) {
       if (!view_.running) return act(Kind::kStart, "it must answer to leave");
       return wait("it cannot leave while no quorum answers");
@@ -438,12 +451,24 @@ class Decision {
     return remove(*mine, "this instance goes");
   }
 
+  bool has_successor() const {
+    return view_.group && std::any_of(view_.group->instances.begin(), view_.group->instances.end(),
+                                      [&](const Instance& each) { return each.id != view_.me && !each.leaving(); });
+  }
+
+  bool should_extend() const {
+    return (has_successor() || !policy_.extend_for_successor_only) && view_.terminating_for < policy_.extend_limit &&
+           view_.terminating_for - view_.extend_tried_after >= policy_.extend_interval;
+  }
+
   // Nobody else has the data: they go to the next instance, or at least into a snapshot.
   Action leave_last() const {
     const bool another_comes = !view_.group || view_.group->desired > 0;
-    if (another_comes && view_.terminating_for < policy_.leave_timeout)
+    if (another_comes && held_for() < policy_.leave_timeout) {
+      if (should_extend()) return act(Kind::kExtend, "only this node has the data, and its successor is starting");
       return wait("only this node has the data, and is waiting for another member to copy it");
-    if (!view_.saved && view_.terminating_for < policy_.leave_timeout + policy_.last_snapshot)
+    }
+    if (!view_.saved && held_for() < policy_.leave_timeout + policy_.last_snapshot)
       return act(Kind::kSave, "only this node has the data");
     return terminating(view_.running ? Kind::kStop : Kind::kRelease);
   }
@@ -461,6 +486,14 @@ class Decision {
 
 Action decide(const Policy& policy, const View& view) {
   return Decision(policy, view).decide();
+}
+
+bool is_idle(const Policy& policy, const View& view, const Action& action) {
+  if (!policy.idle_when_steady || action.reason != Reason::kSteady || !view.cluster) return false;
+  if (!view.store_answers || !view.group || view.may_be_terminating) return false;
+  if (!policy.idle_only_when_all_respond) return true;
+  return !view.is_missing_one && std::all_of(view.cluster->members.begin(), view.cluster->members.end(),
+                                             [](const Member& each) { return each.healthy; });
 }
 
 }  // namespace terrace::node

@@ -53,7 +53,8 @@ struct Report {
   bool has_data = false;
   std::string token;  // of its data
   uint64_t generation = 0;
-  bool named = false;  // its certificate names it as a member of etcd; those of earlier agents do not
+  bool named = false;        // its certificate names it as a member of etcd; those of earlier agents do not
+  std::string restore = {};  // the restore request that it has seen in the marker; earlier agents do not say
   bool operator==(const Report&) const = default;
 };
 
@@ -108,11 +109,18 @@ struct Policy {
   Duration listing_gap = std::chrono::seconds(12);    // without a listing for longer, counting begins anew
   Duration learner_grace = std::chrono::minutes(10);  // how long a learner may hold the one place for learners
   // How long a node tries to leave before it ends anyway, and how much longer for a snapshot of what only it has. The
-  // group holds it back for five minutes.
+  // group holds it back for five minutes. Each extension of the lifecycle hook restarts these times.
   Duration leave_timeout = std::chrono::minutes(4);
   Duration last_snapshot = std::chrono::seconds(30);
   Duration swarm_patience = std::chrono::seconds(90);   // how long of it the swarm may take
   Duration restore_patience = std::chrono::minutes(5);  // for each instance that may restore before this one
+  Duration restore_notice = std::chrono::seconds(15);   // for those of them that have not reported the request
+  // The only member extends its lifecycle hook this often, and for this long. AWS allows 100 times the hook's timeout.
+  Duration extend_interval = std::chrono::seconds(30);
+  Duration extend_limit = std::chrono::minutes(30);
+  // How long a node without data finds no quorum before it suggests a restore, and the same in a new cluster.
+  Duration quorum_patience = std::chrono::seconds(15);
+  Duration forming_patience = std::chrono::minutes(5);
   Duration store_patience =
       std::chrono::seconds(30);  // how long a member waits for the marker before it starts without
 
@@ -131,6 +139,10 @@ struct Policy {
   bool newer_restore_only = true;
   bool rejoin_after_wipe = true;
   bool join_as_learner = true;
+  bool remove_terminated = true;
+  bool extend_for_successor_only = true;
+  bool idle_when_steady = true;
+  bool idle_only_when_all_respond = true;
 };
 
 // Counts how long each instance has been missing from the group's listing.
@@ -182,15 +194,22 @@ struct View {
   bool marked_cluster_answers = false;  // with a quorum, at an address of this group
   bool other_cluster_answers = false;   // any that is neither of the two
   std::optional<GroupView> group;
-  std::set<std::string> gone;  // instances and addresses of members that are gone for the grace period
-  std::set<uint64_t> stuck;    // learners that have held their place for too long
-  Duration restore_for{0};     // how long the marker has asked for its restore
+  std::set<std::string> gone;        // instances and addresses of members that are gone for the grace period
+  std::set<std::string> terminated;  // instances of members that EC2 calls terminated
+  bool is_missing_one = false;       // the group's last listing lacks a member
+  Duration no_quorum_for{0};
+  bool saw_forming = false;  // the marker named no cluster yet, and none has answered since
+  std::set<uint64_t> stuck;  // learners that have held their place for too long
+  Duration restore_for{0};   // how long the marker has asked for its restore
 
-  bool terminating = false;  // my instance is about to be terminated
+  bool may_be_terminating = false;  // instance metadata says so, or does not answer
+  bool terminating = false;         // my instance is about to be terminated
   Duration terminating_for{0};
-  bool in_swarm = false;  // it has a place in the swarm to leave before
-  bool saved = false;     // a snapshot was taken when nobody else had the data
-  bool released = false;  // the group has been told that it may
+  Duration extended_after{0};      // how long it had been terminating when its hook was last extended
+  Duration extend_tried_after{0};  // the same for the last attempt
+  bool in_swarm = false;           // it has a place in the swarm to leave before
+  bool saved = false;              // a snapshot was taken when nobody else had the data
+  bool released = false;           // the group has been told that it may
 };
 
 struct Action {
@@ -211,6 +230,7 @@ struct Action {
     kStop,
     kPutAside,  // move the data out of etcd's way
     kSave,      // take a snapshot of what only this node has
+    kExtend,    // restart the timeout of this instance's lifecycle hook
     kRelease,   // tell the group that this instance may go
   };
   Kind kind = Kind::kWait;
@@ -230,5 +250,9 @@ Report report_of(const View& view);
 
 // The one next step.
 Action decide(const Policy& policy, const View& view);
+
+// Whether nothing suggests a change, given the step that was decided from `view`. The next view may then have a cached
+// marker and listing. No step but waiting is ever taken on such a view.
+bool is_idle(const Policy& policy, const View& view, const Action& action);
 
 }  // namespace terrace::node

@@ -108,9 +108,15 @@ Task<Result<std::vector<std::string>, std::string>> BucketStore::list_keys(std::
 }
 
 Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list(std::string prefix) {
-  Json params = Json::object();
+  return list_with(Json{{"Prefix", std::move(prefix)}});
+}
+
+Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list_folder(std::string folder) {
+  return list_with(Json{{"Prefix", std::move(folder)}, {"Delimiter", "/"}});
+}
+
+Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list_with(Json params) {
   params["Bucket"] = bucket_;
-  params["Prefix"] = std::move(prefix);
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult answer = co_await client_.call_all(service, operation, std::move(params));
@@ -118,9 +124,10 @@ Task<Result<std::vector<ListedObject>, std::string>> BucketStore::list(std::stri
   std::vector<ListedObject> objects;
   for (const Json& each : list_at(*answer, "Contents")) {
     const std::string storage_class = text_at(each, "StorageClass");
-    objects.push_back(
-        {text_at(each, "Key"), number_at(each, "Size"), storage_class.empty() ? "STANDARD" : storage_class});
+    objects.push_back({text_at(each, "Key"), number_at(each, "Size"),
+                       storage_class.empty() ? "STANDARD" : storage_class, text_at(each, "ETag")});
   }
+  for (const Json& each : list_at(*answer, "CommonPrefixes")) objects.push_back({text_at(each, "Prefix"), 0, ""});
   co_return objects;
 }
 

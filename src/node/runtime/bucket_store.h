@@ -13,6 +13,7 @@ struct ListedObject {
   std::string key;
   uint64_t size = 0;
   std::string storage_class;  // "STANDARD"; an object of another may have to be restored before it can be read
+  std::string etag = {};
 };
 
 class BucketStore final : public DurableStore {
@@ -26,14 +27,18 @@ class BucketStore final : public DurableStore {
   Task<Result<std::vector<std::string>, std::string>> list_keys(std::string prefix) override;
   // The same with what S3 tells of each without handing it out.
   Task<Result<std::vector<ListedObject>, std::string>> list(std::string prefix);
+  // Returns the objects directly in `folder`, which ends with a slash, and the key of each folder in it.
+  Task<Result<std::vector<ListedObject>, std::string>> list_folder(std::string folder);
   // For objects that memory may not hold: from a file, whose SHA-256 is given in hex, and into one, whole or with an
   // error.
   Task<Status<std::string>> put_file(std::string key, std::string path, std::string sha256);
   Task<Status<std::string>> get_file(std::string key, FileSystem& files, std::string path);
   // One that is not there is no error.
   Task<Status<std::string>> erase(std::string key);
+  const std::string& bucket() const { return bucket_; }
 
  private:
+  Task<Result<std::vector<ListedObject>, std::string>> list_with(nlohmann::json params);
   Task<Result<bool, std::string>> write(std::string key, std::string content, std::string header, std::string etag);
 
   aws::Client& client_;

@@ -1,9 +1,12 @@
 #include "node/runtime/certificate_requests.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
 #include "node/runtime/api_error.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
@@ -11,8 +14,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kAskAgain = std::chrono::seconds(30);
+constexpr Duration kAskAgain = std::chrono::seconds(30);  // times the number of unanswered requests, up to four
 constexpr uint64_t kLargestRequest = 16384;
+constexpr size_t kRequestsPerBatch = 100;
+constexpr size_t kRequestsAtOnce = 10;
 
 }  // namespace
 
@@ -66,7 +71,10 @@ Task<Status<std::string>> CertificateRequester::ask() {
   const std::string object = kRequestPrefix + role_id_ + ":" + instance;
   const std::string text = *request;
   const Status<std::string> put = co_await store_.put(object, text);
-  if (put.ok()) asked_ = clock_.monotonic();
+  if (put.ok()) {
+    asked_ = clock_.monotonic();
+    ++unanswered_;
+  }
   co_return put;
 }
 
@@ -74,7 +82,9 @@ Task<Status<std::string>> CertificateRequester::step() {
   if (!certificate_.due(nullptr)) co_return Status<std::string>();
   const Result<bool, std::string> taken = co_await take_answer();
   if (!taken.ok()) co_return Failure{taken.error()};
-  if (*taken || (asked_ && clock_.monotonic() - *asked_ < kAskAgain)) co_return Status<std::string>();
+  if (*taken) unanswered_ = 0;
+  if (*taken || (asked_ && clock_.monotonic() - *asked_ < kAskAgain * std::clamp(unanswered_, 1, 4)))
+    co_return Status<std::string>();
   co_return co_await ask();
 }
 
@@ -100,7 +110,7 @@ Result<std::string, std::string> CertificateSigner::judge(const Authority& autho
   return certify(authority, holder, request->public_key, kCertificateLife, clock_, random_);
 }
 
-Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, ListedObject object) {
+Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, ListedObject object, bool is_running) {
   const std::string instance = requester_of(object.key);
   Result<std::string, std::string> made = Failure{std::string("no running instance of this cluster has that id")};
   if (object.size > kLargestRequest) {
@@ -111,7 +121,8 @@ Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, 
     const Result<std::optional<StoredObject>, std::string> request = co_await store_.get(object.key);
     if (!request.ok()) co_return Failure{request.error()};
     if (!*request) co_return Status<std::string>();
-    const Result<bool, std::string> ours = co_await is_ours(instance);
+    Result<bool, std::string> ours = true;
+    if (!is_running) ours = co_await is_ours(instance);
     if (!ours.ok()) co_return Failure{ours.error()};
     if (*ours) made = judge(authority, instance, (*request)->body);
   }
@@ -127,26 +138,42 @@ Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, 
   co_return co_await store_.erase(object.key);
 }
 
-Task<Status<std::string>> CertificateSigner::answer_all() {
+Task<Status<std::string>> CertificateSigner::answer_all(std::set<std::string> running) {
   const std::string prefix = kRequestPrefix;
   const Result<std::vector<ListedObject>, std::string> requests = co_await store_.list(prefix);
   if (!requests.ok()) co_return Failure{requests.error()};
-  found_ = requests->size();
   if (requests->empty()) {
     warnings_.reset_all();
     co_return Status<std::string>();
   }
-  const Result<Authority, std::string> authority = co_await read_authority(client_, cluster_, false, clock_, random_);
-  if (!authority.ok()) co_return Failure{authority.error()};
+  std::optional<Authority> authority = authority_;
+  if (!authority) {
+    const Result<Authority, std::string> read = co_await read_authority(client_, cluster_, false, clock_, random_);
+    if (!read.ok()) co_return Failure{read.error()};
+    authority = *read;
+  }
   if (!own_.trusts(*authority))
     co_return Failure{ca_parameter(cluster_) + " holds a CA that this cluster does not trust"};
-  for (const ListedObject& each : *requests) {
-    ListedObject request = each;
-    const Authority& by = *authority;
-    const Status<std::string> answered = co_await answer(by, std::move(request));
-    warnings_.check("the request " + each.key + " cannot be answered yet", answered);
-  }
+  std::vector<ListedObject> queue;
+  const size_t count = std::min(requests->size(), kRequestsPerBatch);
+  for (size_t i = count; i-- > 0;) queue.push_back((*requests)[(next_ + i) % requests->size()]);
+  next_ = count == requests->size() ? 0 : next_ + count;
+  TaskGroup group(loop_);
+  for (size_t i = 0; i < kRequestsAtOnce; ++i) group.add(log_exceptions(log_, drain(queue, *authority, running)));
+  co_await group.join();
   co_return Status<std::string>();
+}
+
+Task<void> CertificateSigner::drain(std::vector<ListedObject>& queue, const Authority& authority,
+                                    const std::set<std::string>& running) {
+  while (!queue.empty()) {
+    ListedObject request = std::move(queue.back());
+    queue.pop_back();
+    const std::string subject = "the request " + request.key + " cannot be answered yet";
+    const bool is_running = running.contains(requester_of(request.key));
+    const Status<std::string> answered = co_await answer(authority, std::move(request), is_running);
+    warnings_.check(subject, answered);
+  }
 }
 
 }  // namespace terrace::node

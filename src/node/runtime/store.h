@@ -27,4 +27,11 @@ class DurableStore {
   virtual Task<Result<std::vector<std::string>, std::string>> list_keys(std::string prefix) = 0;
 };
 
+// Reads objects that seldom change, with few requests. The result may be a minute or two old.
+class ObjectCache {
+ public:
+  virtual ~ObjectCache() = default;
+  virtual Task<Result<std::optional<StoredObject>, std::string>> get_cached(std::string key) = 0;  // nullopt if missing
+};
+
 }  // namespace terrace::node

@@ -231,7 +231,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         local.put("a", "1")
         self.assertEqual(local.get("a"), "1")
         grpc = subprocess.run(["etcdctl", f"--endpoints={worker.address}:2399", "get", "--print-value-only", "a"], text=True,
-                              capture_output=True, timeout=30, env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})
+                              capture_output=True, timeout=30, env={"PATH": os.environ["PATH"]})
         self.assertEqual(grpc.stdout, "1\n", grpc.stderr)
 
         # Zincati's question, as Fedora CoreOS asks it; the answer comes with this node's turn.
@@ -378,7 +378,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
 
         def etcdctl(*words):
             return subprocess.run(["etcdctl", f"--endpoints={worker.address}:2399", "--command-timeout=10s", *words], text=True,
-                                  capture_output=True, timeout=30, env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})
+                                  capture_output=True, timeout=30, env={"PATH": os.environ["PATH"]})
         for words in (("member", "add", "thief", "--peer-urls=https://127.0.0.9:2380"), ("snapshot", "save", f"{self.folder.name}/all.db"),
                       ("user", "add", "thief:secret"), ("defrag",)):
             done = etcdctl(*words)

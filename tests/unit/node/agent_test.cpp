@@ -12,7 +12,13 @@ namespace {
 constexpr Duration kSecond = std::chrono::seconds(1);
 
 // Three members, of which this node's leads.
-class World final : public EtcdCluster, public EtcdProcess, public DurableStore, public Group, public Backups {
+class World final : public EtcdCluster,
+                    public EtcdProcess,
+                    public DurableStore,
+                    public ObjectCache,
+                    public ClusterGroups,
+                    public Termination,
+                    public Backups {
  public:
   explicit World(VirtualClock& clock) : clock_(clock) {
     marker.token = "t";
@@ -102,9 +108,20 @@ class World final : public EtcdCluster, public EtcdProcess, public DurableStore,
     co_return keys;
   }
 
-  Task<Result<GroupView, std::string>> list() override {
+  Task<Result<std::optional<StoredObject>, std::string>> get_cached(std::string) override {
+    co_return std::optional<StoredObject>(StoredObject{to_text(cached_marker.value_or(marker)), "etag"});
+  }
+
+  Task<Listed> list(Duration) override {
+    auto listing = std::make_shared<GroupListing>(GroupListing{clock_.monotonic(), {{"etcd", group}}});
     if (on_look) on_look();
-    co_return group;
+    co_return Listed(std::shared_ptr<const GroupListing>(listing));
+  }
+  Task<std::set<std::string>> terminated(std::set<std::string>) override { co_return std::set<std::string>(); }
+  Task<Result<bool, std::string>> is_announced() override { co_return is_terminating; }
+  Task<Status<std::string>> extend() override {
+    ++extensions;
+    co_return Failure{std::string("AccessDenied")};
   }
   Task<Status<std::string>> release() override { co_return Status<std::string>(); }
   Task<Status<std::string>> take(std::string, std::string) override {
@@ -114,6 +131,7 @@ class World final : public EtcdCluster, public EtcdProcess, public DurableStore,
   }
 
   Marker marker;
+  std::optional<Marker> cached_marker;
   Cluster cluster;
   GroupView group;
   std::map<std::string, std::string> reports;  // by key; empty where S3 does not hand it out
@@ -122,7 +140,9 @@ class World final : public EtcdCluster, public EtcdProcess, public DurableStore,
   bool data = true;
   bool disk_full = false;
   bool restored = false;
+  bool is_terminating = false;  // as instance metadata says
   int added = 0;
+  int extensions = 0;
   std::function<void()> on_look;  // runs in the middle of each
   Duration snapshot_takes{0};
   int snapshots = 0;
@@ -143,8 +163,8 @@ class EtcdAgentTest : public testing::Test {
   SeededRandom random_{1};
   Journal log_{clock_, "test"};
   World world_{clock_};
-  EtcdAgent agent_{AgentEffects{loop_, clock_, random_, world_, world_, world_, world_, world_, log_}, Policy{},
-                   Identity{"i-1", "10.0.0.1"}};
+  EtcdAgent agent_{AgentEffects{loop_, clock_, random_, world_, world_, world_, world_, world_, world_, world_, log_},
+                   Policy{}, Identity{"i-1", "10.0.0.1"}};
 };
 
 TEST_F(EtcdAgentTest, ShowsWhatItSawUntilItHasLookedAgain) {
@@ -208,6 +228,32 @@ TEST_F(EtcdAgentTest, ChangesNothingUnderALockThatALookHasOutlasted) {
   EXPECT_FALSE(world_.removed_after);
   loop_.run(agent_.step());
   EXPECT_TRUE(world_.removed_after);
+}
+
+TEST_F(EtcdAgentTest, NeverActsOnACachedMarker) {
+  for (int step = 0; step < 2; ++step) loop_.run(agent_.step());
+  world_.cached_marker = Marker{Marker::Kind::kRestore, "", 9, 0, "", "snapshot", "cancelled", ""};
+  EXPECT_EQ(loop_.run(agent_.step()).reason, Reason::kSteady);
+}
+
+TEST_F(EtcdAgentTest, AnUnlistedInstanceLearnsOfItsTerminationFromMetadata) {
+  world_.group.instances.erase(world_.group.instances.begin());
+  loop_.run(agent_.step());
+  EXPECT_FALSE(agent_.view().terminating);
+  world_.is_terminating = true;
+  EXPECT_EQ(loop_.run(agent_.step()), (Action{Action::Kind::kRemove, "", 1}));
+}
+
+TEST_F(EtcdAgentTest, SavesItsDataInTimeIfItMayNotExtendItsHook) {
+  world_.cluster.members.resize(1);
+  world_.group.instances.front().lifecycle = "Terminating:Wait";
+  for (int second = 0; second <= 240; ++second) {
+    EXPECT_EQ(world_.snapshots, 0);
+    loop_.run(agent_.step());
+    clock_.advance(kSecond);
+  }
+  EXPECT_EQ(world_.snapshots, 1);
+  EXPECT_EQ(world_.extensions, 7);
 }
 
 TEST_F(EtcdAgentTest, IsNotAddedWhereItsDiskTakesNoRecord) {

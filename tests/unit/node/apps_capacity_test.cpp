@@ -6,6 +6,7 @@
 
 #include "base/loop.h"
 #include "node/apps/workers.h"
+#include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "support/scripted_network.h"
 
@@ -143,10 +144,12 @@ class WorkerGroupTest : public testing::Test {
   aws::ClientConfig config_ = in_region("eu-west-1");
   Journal log_{clock_, "test"};
   aws::Client client_{loop_, network_, random_, models_, keys_, config_, log_};
-  WorkerGroup workers_{client_, clock_, "harbor-worker", log_};
+  AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
+  WorkerGroup workers_{client_, groups_, clock_, "harbor-worker", log_};
   World world_;
   std::string group_ =
       "<R><DescribeAutoScalingGroupsResult><AutoScalingGroups><member><MinSize>1</MinSize><MaxSize>3</MaxSize>"
+      "<AutoScalingGroupName>harbor-worker</AutoScalingGroupName>"
       "<DesiredCapacity>2</DesiredCapacity><Tags><member><Key>Automatic</Key><Value>true</Value></member></Tags></"
       "member>"
       "</AutoScalingGroups></DescribeAutoScalingGroupsResult></R>";

@@ -9,6 +9,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/applications.h"
+#include "node/etcd/aws_groups.h"
 
 namespace terrace::node {
 namespace controller_test {
@@ -56,6 +57,7 @@ class FakeServices final : public Network, public Processes {
 
  private:
   static HttpResponse ok(std::string body) { return HttpResponse{200, {}, std::move(body)}; }
+  static std::string etag_of(const std::string& content) { return hex_encode(md5(content)); }
   static HttpResponse missing(const std::string& code) {
     return HttpResponse{404, {}, "<Error><Code>" + code + "</Code><Message>missing</Message></Error>"};
   }
@@ -101,12 +103,15 @@ class FakeServices final : public Network, public Processes {
       const std::string prefix = url.substr(at + 7, url.find('&', at) - at - 7);
       std::string listing;
       for (const auto& [key, content] : bucket) {
-        if (key.starts_with(prefix)) listing += "<Contents><Key>" + key + "</Key></Contents>";
+        if (key.starts_with(prefix))
+          listing += "<Contents><Key>" + key + "</Key><ETag>" + etag_of(content) + "</ETag></Contents>";
       }
       return ok("<ListBucketResult>" + listing + "</ListBucketResult>");
     }
     const std::string key = url.substr(url.find("etcd/"));
-    if (request.method == "GET") return bucket.contains(key) ? ok(bucket[key]) : missing("NoSuchKey");
+    if (request.method == "GET")
+      return bucket.contains(key) ? HttpResponse{200, {{"ETag", etag_of(bucket[key])}}, bucket[key]}
+                                  : missing("NoSuchKey");
     ++bucket_writes;
     bucket[key] = request.body;
     if (request.method == "DELETE") bucket.erase(key);
@@ -180,7 +185,9 @@ class AppsController : public testing::Test {
   EtcdClient etcd_{fake_, {}};
   DockerEngine docker_{fake_, fake_, "fake.sock"};
   Settings settings_;
-  DesiredState desired_{store_, client_, clock_, "harbor", log_};
+  Activity activity_{loop_};
+  AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
+  DesiredState desired_{store_, client_, clock_, activity_, "harbor", log_};
   ObservedState observed_{docker_, etcd_, "etcd:2379", clock_, log_};
   Deployer deployer_{loop_, client_, {files_, client_, store_, docker_, settings_, root_}, desired_, observed_, log_};
 };
@@ -316,7 +323,7 @@ TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnce) {
 }
 
 TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
-  StatusPublisher publisher(store_, clock_);
+  StatusPublisher publisher(store_, clock_, activity_);
   const auto writes_after = [&](Duration later) {
     refresh_after(later);
     EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_))).ok());
@@ -354,7 +361,8 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
 }
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
-  Applications applications({loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_});
+  Applications applications(
+      {loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_, &groups_, &activity_});
   request("shop", "v1");
   loop_.run(applications.reconcile(true));
   loop_.run(settle());

@@ -75,7 +75,7 @@ class CertificateSignerTest : public testing::Test {
   test::MemoryFileSystem files_;
   NodeCertificate own_{files_, clock_, random_, "/tls", {"i-1", {"10.0.0.1"}}};
   Authority ca_ = *parse_authority(*make_authority("harbor", clock_, random_));
-  CertificateSigner signer_{client_, store_, clock_, random_, "harbor", own_, log_};
+  CertificateSigner signer_{loop_, client_, store_, random_, "harbor", own_, log_};
   std::string listed_;
   std::map<std::string, std::string> requests_;
   std::string refused_;
@@ -94,6 +94,22 @@ TEST_F(CertificateSignerTest, NoRequestKeepsTheOthersFromTheirs) {
   EXPECT_EQ(read_, (std::vector<std::string>{"i-denied", "i-good"})) << "the others are refused unread";
   EXPECT_EQ(written_, std::vector<std::string>{"i-good.pem"});
   EXPECT_EQ(erased_, (std::vector<std::string>{"i-large", "i-cold", "i-good"}));
+}
+
+TEST_F(CertificateSignerTest, ARenewalCostsNoManagementEvent) {
+  ask("i-good", 500, "STANDARD");
+  signer_.use(ca_);
+  ASSERT_TRUE(loop_.run(signer_.answer_all({"i-good"})).ok());
+  EXPECT_EQ(written_, std::vector<std::string>{"i-good.pem"});
+  for (const HttpRequest& each : network_.requests()) EXPECT_NE(each.method, "POST") << each.url;
+}
+
+TEST_F(CertificateSignerTest, BatchesTakeTurns) {
+  for (int i = 0; i < 150; ++i) ask("i-" + std::to_string(i), 500, "GLACIER");
+  ASSERT_TRUE(loop_.run(signer_.answer_all()).ok());
+  EXPECT_EQ(erased_.size(), 100U);
+  ASSERT_TRUE(loop_.run(signer_.answer_all()).ok());  // the listing still has all of them
+  EXPECT_EQ(std::set<std::string>(erased_.begin(), erased_.end()).size(), 150U);
 }
 
 class CertificateRequesterTest : public testing::Test {

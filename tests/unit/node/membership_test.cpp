@@ -202,7 +202,13 @@ TEST(Membership, WithoutAQuorumItStartsAndWaits) {
 TEST(Membership, WithoutAQuorumAndWithoutDataTheOperatorIsAwaited) {
   View view = node_two();
   view.marker = formed();
+  EXPECT_EQ(decided(view).why, "waiting for the cluster to answer");
+  view.no_quorum_for = Policy{}.quorum_patience;
   EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_NE(decided(view).why.find("terrace etcd restore"), std::string::npos);
+  view.saw_forming = true;
+  EXPECT_EQ(decided(view).why, "waiting for the cluster to answer");
+  view.no_quorum_for = Policy{}.forming_patience;
   EXPECT_NE(decided(view).why.find("terrace etcd restore"), std::string::npos);
 }
 
@@ -285,6 +291,52 @@ TEST(Membership, WhoAloneHasTheDataGoesWhenAnotherHasThemOrInASnapshot) {
   EXPECT_EQ(decided(view).kind, Kind::kRelease);
 }
 
+TEST(Membership, TheOnlyMemberExtendsItsHookWhileASuccessorStarts) {
+  const Policy policy;
+  View view = member_two();
+  view.cluster->members = {voter(2, "i-2", "10.0.0.2")};
+  view.terminating = true;
+  view.terminating_for = policy.extend_interval;
+  EXPECT_EQ(decided(view).kind, Kind::kExtend);
+  view.extend_tried_after = view.terminating_for;
+  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  view.terminating_for = policy.leave_timeout;
+  EXPECT_EQ(decided(view).kind, Kind::kSave) << "an attempt that failed gains no time";
+  view.extended_after = view.extend_tried_after;
+  EXPECT_EQ(decided(view).kind, Kind::kExtend);
+  View alone = view;
+  for (Instance& each : alone.group->instances) each.lifecycle = "Terminating:Wait";
+  EXPECT_EQ(decided(alone).kind, Kind::kWait);
+  view.terminating_for = policy.extend_limit;
+  view.extended_after = policy.extend_limit - policy.extend_interval;
+  EXPECT_EQ(decided(view).kind, Kind::kWait);
+}
+
+TEST(Membership, ATerminatedMemberGoesAtOnceUnlessThatCostsTheQuorum) {
+  View view = member_two();
+  view.cluster->members[2].healthy = false;
+  view.terminated = {"i-3"};
+  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 3}));
+  view.cluster->members[0].healthy = false;
+  EXPECT_EQ(decided(view).kind, Kind::kWait);
+}
+
+TEST(Membership, AnySignOfChangeEndsIdling) {
+  const auto is_idle_after = [](void (*change)(View&)) {
+    View view = member_two();
+    change(view);
+    return is_idle(Policy{}, view, decided(view));
+  };
+  EXPECT_TRUE(is_idle_after([](View&) {}));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.cluster->members[0].healthy = false; }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.is_missing_one = true; }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.may_be_terminating = true; }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.store_answers = false; }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.group.reset(); }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.marker.reset(); }));
+  EXPECT_FALSE(is_idle_after([](View& view) { view.cluster.reset(); }));
+}
+
 TEST(Membership, ADetachedInstanceDoesNotJoin) {
   View view = node_two();
   view.marker = formed();
@@ -299,12 +351,18 @@ TEST(Membership, ARestoreMovesOldDataAwayAndIsMadeByTheFirst) {
   view.marker->generation = 2;
   view.marker->snapshot = "etcd/snapshots/1.db";
   view.marker->restore = "r1";
+  EXPECT_EQ(decided(view).kind, Kind::kReport);
+  view.reports[1] = report_of(view);
   EXPECT_EQ(decided(view).kind, Kind::kStop);
   view.running = false;
   EXPECT_EQ(decided(view).kind, Kind::kPutAside);
   view.has_data = false;
   view.record.reset();
   view.reports[1] = report_of(view);
+  EXPECT_EQ(decided(view).why, "i-1 seeds the cluster");
+  view.restore_for = Policy{}.restore_notice;
+  EXPECT_EQ(decided(view).kind, Kind::kRestoreData) << "i-1 has not seen the request";
+  view.reports[0].restore = "r1";
   EXPECT_EQ(decided(view).why, "i-1 seeds the cluster");
   view.restore_for = Policy{}.restore_patience;  // it cannot
   EXPECT_EQ(decided(view).kind, Kind::kRestoreData);

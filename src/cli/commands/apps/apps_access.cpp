@@ -1,12 +1,14 @@
 #include "cli/commands/apps/apps_access.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
 #include "cli/run/own_process.h"
+#include "cli/run/wake_nodes.h"
 #include "cluster/health_facts.h"
 
 namespace terrace::cli {
@@ -124,7 +126,10 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
 bool AppsAccess::notify_leader() {
   const std::string text = nlohmann::json{{"id", context_.random.uuid()}}.dump();
   const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
-  return written.ok() || refuse("Sending the request", written.error());
+  if (!written.ok()) return refuse("Sending the request", written.error());
+  // Once is enough: each notification keeps the leader awake.
+  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(context_, cluster_);
+  return true;
 }
 
 std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::string& app) {

@@ -61,6 +61,7 @@ class AppsAccess {
   ClusterAccess cluster_;
   std::optional<node::BucketStore> store_;
   bool has_request_ = false;  // this command has stored a request
+  bool has_woken_ = false;
 };
 
 // Flags that control how a command waits for its request.

@@ -1,0 +1,29 @@
+#include "cli/run/wake_nodes.h"
+
+#include "base/json_fields.h"
+#include "node/runtime/activity.h"
+
+namespace terrace::cli {
+
+void wake_etcd_nodes(Context& context, ClusterAccess& cluster) {
+  aws::Client& client = cluster.aws().client();
+  aws::CallOptions options;
+  options.max_attempts = 2;
+  nlohmann::json query{{"AutoScalingGroupNames", nlohmann::json::array({cluster.values().name + "-etcd"})}};
+  const aws::ApiResult listed =
+      context.loop.run(client.call("autoscaling", "DescribeAutoScalingGroups", std::move(query), options));
+  if (!listed.ok()) return;
+  nlohmann::json params;
+  for (const nlohmann::json& group : list_at(*listed, "AutoScalingGroups")) {
+    for (const nlohmann::json& instance : list_at(group, "Instances")) {
+      // One id that EC2 does not know yet would fail the whole request.
+      if (text_at(instance, "LifecycleState").starts_with("Pending")) continue;
+      params["Resources"].push_back(text_at(instance, "InstanceId"));
+    }
+  }
+  if (params.is_null()) return;
+  params["Tags"].push_back({{"Key", node::kWakeTag}, {"Value", context.random.uuid()}});
+  (void)context.loop.run(client.call("ec2", "CreateTags", std::move(params), options));
+}
+
+}  // namespace terrace::cli
