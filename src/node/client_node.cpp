@@ -6,7 +6,6 @@
 namespace terrace::node {
 
 namespace {
-constexpr Duration kAsking = std::chrono::seconds(2);
 
 // Nothing speaks against one worker less, if it is one at a time.
 Task<bool> always() {
@@ -26,6 +25,8 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       store_(client, settings.bucket),
       requester_(client, store_, effects.clock, certificate_),
       members_(effects.loop, effects.random, etcd_, store_),
+      feed_(
+          etcd_, [this] { return members_.endpoints(); }, [] { return false; }),
       forwarder_(
           effects.loop, effects.network, certificate_.paths(), [this] { return members_.addresses(); }, log_),
       registration_(
@@ -50,7 +51,7 @@ Task<void> ClientNode::keep_certificate() {
     if (was_due && !due) log_.write(LogLevel::kInfo, "a new certificate for this node");
     if (certificate_.valid()) certified_.set();
     if (due) {
-      Duration pause = kAsking;
+      Duration pause = requester_.poll_interval();
       co_await effects_.loop.sleep(pause);
     } else {
       co_await certificate_.rest(effects_.loop);

@@ -6,6 +6,7 @@
 #include "node/etcd/forwarder.h"
 #include "node/etcd/member_list.h"
 #include "node/etcd/reboot_lock.h"
+#include "node/etcd/repository_feed.h"
 #include "node/program.h"
 #include "node/role_node.h"
 #include "node/runtime/certificate_requests.h"
@@ -22,6 +23,7 @@ class ClientNode final : public RoleNode {
   Task<void> run() override;
   Task<void> stop() override;
   RebootLock& reboot_lock() override { return reboot_lock_; }
+  RepositoryFeed& repository_feed() override { return feed_; }
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
 
@@ -37,6 +39,7 @@ class ClientNode final : public RoleNode {
   BucketStore store_;
   CertificateRequester requester_;
   MemberList members_;
+  EtcdRepositoryFeed feed_;
   Forwarder forwarder_;
   Registration registration_;
   Containers containers_;

@@ -32,6 +32,8 @@ class EtcdNode final : public RoleNode {
   Task<void> run() override;
   Task<void> stop() override;
   RebootLock& reboot_lock() override { return reboot_lock_; }
+  RepositoryFeed& repository_feed() override { return feed_; }
+  BucketWatch* bucket_watch() override { return &watch_; }
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
 

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "base/task.h"
+#include "node/boot/application_sync.h"
 #include "node/etcd/reboot_lock.h"
+#include "node/runtime/bucket_watch.h"
 #include "node/runtime/report_page.h"
 
 namespace terrace::node {
@@ -14,6 +16,9 @@ class RoleNode : public Reporter {
   // Nothing more is begun; what is a child of this process has ended.
   virtual Task<void> stop() = 0;
   virtual RebootLock& reboot_lock() = 0;
+  virtual RepositoryFeed& repository_feed() = 0;
+  // Returns null on nodes that do not watch the bucket.
+  virtual BucketWatch* bucket_watch() { return nullptr; }
 };
 
 }  // namespace terrace::node

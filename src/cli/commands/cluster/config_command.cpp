@@ -13,6 +13,7 @@
 #include "cli/run/cluster_run.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
+#include "cli/run/wake_nodes.h"
 #include "cli/views/line_diff.h"
 #include "node/boot/bootstrap.h"
 
@@ -210,6 +211,7 @@ int take_up_now(Context& context, const std::string& role) {
   const Result<std::optional<std::string>, aws::ApiError> written = context.loop.run(
       aws::write_object(config.access().aws(), bucket, key, text, {{"ContentType", "application/json"}}));
   if (!written) return config.access().fail("Writing " + key, written.error());
+  if (role == "etcd") wake_etcd_nodes(context, config.access());
   context.print(fmt::format("The nodes of {} will apply configuration {} within a minute.\n", role, version));
   return 0;
 }
