@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "node/etcd/member_upgrade.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/warn_once.h"
 
@@ -111,28 +112,39 @@ Task<void> EtcdNode::keep_certificate() {
   }
 }
 
-// etcd reads whom to trust, and which peers to accept, when it starts. One member after the other does it again where
-// that has changed, while all of them serve and the others are a quorum.
-Task<Status<std::string>> EtcdNode::restart_in_turn() {
+// Returns false unless etcd serves, and would start again by itself: it might not if the marker names another cluster.
+bool EtcdNode::can_restart_etcd() const {
   const View& view = agent_.view();
   const bool serves = !own_endpoint().empty() && agent_.status().leader != 0;
-  // Where the marker names another cluster it might not start again by itself.
-  const bool is_marked = view.marker && view.record && view.marker->token == view.record->token;
-  if (!serves || !is_marked) co_return Status<std::string>();
+  return serves && view.marker && view.record && view.marker->token == view.record->token;
+}
+
+// etcd reads whom to trust, and which peers to accept, when it starts.
+Task<Status<std::string>> EtcdNode::reload_trust() {
+  if (!can_restart_etcd()) co_return Status<std::string>();
   if (!process_.is_strict()) {
     const bool all_named = co_await agent_.peers_are_named();
     if (all_named) process_.be_strict();
   }
   if (!process_.is_outdated()) co_return Status<std::string>();
+  std::string purpose = "to load the trusted CAs";
+  const Result<bool, std::string> restarted = co_await restart_in_turn(std::move(purpose));
+  if (!restarted.ok()) co_return Failure{restarted.error()};
+  co_return Status<std::string>();
+}
+
+// One member restarts at a time, while all of them serve and the others are a quorum. Returns whether this one did.
+Task<Result<bool, std::string>> EtcdNode::restart_in_turn(std::string purpose) {
+  if (!can_restart_etcd()) co_return false;
   const std::string endpoint = client_endpoint(settings_.address);
   const std::string name = kMembershipLock;
   const Result<std::optional<uint64_t>, std::string> lease =
       co_await etcd_.lock(endpoint, name, settings_.instance, kRestartLock);
   if (!lease.ok()) co_return Failure{lease.error()};
-  if (!*lease) co_return Status<std::string>();  // it is another's turn
+  if (!*lease) co_return false;  // it is another's turn
   const bool may = co_await may_be_without_one();
   if (may) {
-    log_.write(LogLevel::kInfo, "restarting etcd to load the trusted CAs");
+    log_.write(LogLevel::kInfo, "restarting etcd " + purpose);
     co_await process_.stop();  // the agent starts it
     const Duration end = effects_.loop.clock().monotonic() + std::chrono::seconds(kRestartLock);
     bool back = false;
@@ -143,7 +155,19 @@ Task<Status<std::string>> EtcdNode::restart_in_turn() {
       back = status.ok() && status->leader != 0;
     }
   }
-  co_return co_await etcd_.unlock(endpoint, **lease);
+  const Status<std::string> unlocked = co_await etcd_.unlock(endpoint, **lease);
+  if (!unlocked.ok()) log_.write(LogLevel::kWarn, "the lock stays until its lease ends: " + unlocked.error());
+  co_return may;
+}
+
+Task<void> EtcdNode::follow_upgrades() {
+  // With systemd, terrace-etcd-image.service writes this file once the image is pulled.
+  const std::string image_file = options_.systemd ? join_path(NodePaths(options_.root).state, "etcd-image.env")
+                                                  : join_path(options_.root, "etc/terrace/etcd.env");
+  MemberUpgrade upgrade(MemberUpgrade::Parts{effects_.loop, effects_.files, store_, log_, settings_.instance,
+                                             image_file, [this] { return agent_.status().version; },
+                                             [this] { return restart_in_turn("to upgrade it"); }});
+  co_await upgrade.run();
 }
 
 Task<void> EtcdNode::keep_etcd_current() {
@@ -151,7 +175,7 @@ Task<void> EtcdNode::keep_etcd_current() {
   while (!ended_) {
     Duration pause = kTrustCheck + std::chrono::duration_cast<Duration>(kTrustCheck * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
-    const Status<std::string> done = co_await catch_exceptions(restart_in_turn());
+    const Status<std::string> done = co_await catch_exceptions(reload_trust());
     warnings.check("etcd's certificates", done);
   }
 }
@@ -174,6 +198,7 @@ Task<void> EtcdNode::run() {
   co_await certified_;
   effects_.loop.spawn(activity_.watch(metadata_));
   effects_.loop.spawn(keep_etcd_current());
+  effects_.loop.spawn(follow_upgrades());
   effects_.loop.spawn(duties_.keep());
   effects_.loop.spawn(image_ages_.poll());
   effects_.loop.spawn(registration_.keep());

@@ -42,7 +42,10 @@ class EtcdNode final : public RoleNode {
   Task<void> keep_disk();
   Task<Status<std::string>> renew_certificate();
   Task<void> keep_etcd_current();
-  Task<Status<std::string>> restart_in_turn();
+  Task<Status<std::string>> reload_trust();
+  Task<void> follow_upgrades();
+  bool can_restart_etcd() const;
+  Task<Result<bool, std::string>> restart_in_turn(std::string purpose);
   std::vector<std::string> own_endpoint() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
