@@ -371,7 +371,7 @@ class Decision {
   Action member(const Marker& marker, std::string waiting) const {
     if (!answers_for(marker)) {
       if (!policy_.keep_data_alone && view_.answers && !view_.serves_privately && is_member_data())
-        return discard("no member trusts this node");
+        return act(Kind::kPutAside, "no member trusts this node");
       if (!policy_.never_form_again && view_.running && view_.record)
         return view_.gone.empty() ? wait(std::move(waiting)) : discard("nobody answers: forming a new cluster");
       if (!view_.running || view_.serves_privately) return serve("this disk holds a member's data");
