@@ -119,7 +119,7 @@ RebootStep next_reboot_step(const RebootView& view) {
                                  [&](const RebootHolder& each) { return each.instance == view.me; });
   if (mine != view.holders.end()) {
     if (mine->boot != view.boot) return view.well ? RebootStep::kGiveBack : RebootStep::kWait;  // it has rebooted
-    if (!view.wanted) return RebootStep::kGiveBack;
+    if (!view.wanted || (!view.took_place && !view.in_window)) return RebootStep::kGiveBack;
     // Another node may have failed since the place was taken.
     return view.group_well ? RebootStep::kReboot : RebootStep::kWait;
   }
@@ -142,14 +142,6 @@ Task<int> RebootLock::run_tool(std::vector<std::string> arguments) {
   co_return code.ok() ? *code : 127;
 }
 
-// Flatcar's update engine has staged an update, or somebody left the note that Debian's and others' tools leave.
-Task<bool> RebootLock::is_wanted() {
-  if (parts_.files.exists(join_path(root_, "run/reboot-required"))) co_return true;
-  std::vector<std::string> ask = {"sh", "-c", "update_engine_client -status 2>/dev/null | grep -q UPDATED_NEED_REBOOT"};
-  const int code = co_await run_tool(std::move(ask));
-  co_return code == 0;
-}
-
 bool RebootLock::may_reboot() {
   asked_ = parts_.loop.clock().monotonic();
   return granted_;
@@ -170,12 +162,14 @@ Task<Status<std::string>> RebootLock::write(std::vector<RebootHolder> holders, u
 Task<Status<std::string>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
                                                   std::function<Task<Result<bool, std::string>>(std::string)> is_gone,
                                                   Log& log) {
-  const std::string prefix = kPrefix;
-  const Result<std::vector<KeyValue>, std::string> groups = co_await etcd.list(endpoint, prefix);
-  if (!groups.ok()) co_return Failure{groups.error()};
-  for (const KeyValue& group : *groups) {
+  for (const char* role : {"etcd", "worker", "admiral"}) {
+    const std::string key = reboot_key(role);
+    const Result<std::optional<KeyValue>, std::string> found = co_await etcd.get(endpoint, key);
+    if (!found.ok()) co_return Failure{found.error()};
+    if (!*found) continue;
+    const KeyValue& group = **found;
     const Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders(group.value);
-    if (!holders.ok()) continue;  // its own nodes tell of it
+    if (!holders.ok()) continue;  // the next node that reboots overwrites it
     std::vector<RebootHolder> left;
     size_t asked = 0;
     for (const RebootHolder& each : *holders) {
@@ -209,28 +203,26 @@ Task<RebootStep> RebootLock::step() {
   if (endpoints.empty()) co_return RebootStep::kWait;
   const std::string endpoint = endpoints.front();
   const std::string key = reboot_key(group_);
-  const Result<std::vector<KeyValue>, std::string> found = co_await parts_.etcd.list(endpoint, key);
+  const Result<std::optional<KeyValue>, std::string> found = co_await parts_.etcd.get(endpoint, key);
   if (!found.ok()) {
     problem_ = found.error();
     co_return RebootStep::kWait;
   }
   RebootView view;
   uint64_t revision = 0;
-  for (const KeyValue& each : *found) {
-    if (each.key != key) continue;
-    Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders(each.value);
-    if (!holders.ok()) {
-      problem_ = holders.error();
-      co_return RebootStep::kWait;
-    }
-    view.holders = std::move(*holders);
-    revision = each.mod_revision;
+  if (*found) {
+    // Any node can write the key. A damaged value has no holders, or it would stop all reboots.
+    Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders((*found)->value);
+    if (holders.ok()) view.holders = std::move(*holders);
+    revision = (*found)->mod_revision;
   }
   view.me = instance_;
   view.boot = boot_identity(parts_.files);
   view.places = places_;
   const bool asked = asked_ && parts_.loop.clock().monotonic() - *asked_ < kAskedFor;
-  const bool own = co_await is_wanted();
+  // Flatcar's update engine creates this file when it has staged an update.
+  const bool own = parts_.files.exists(join_path(root_, "run/reboot-required"));
+  view.took_place = took_place_;
   view.wanted = own || asked;
   view.well = parts_.well();
   if (window_) {
@@ -253,6 +245,7 @@ Task<RebootStep> RebootLock::step() {
     holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall())});
     const Status<std::string> taken = co_await write(std::move(holders), revision);
     problem_ = taken.ok() ? "" : taken.error();
+    took_place_ = taken.ok();
     if (taken.ok()) parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
   } else if (step == RebootStep::kReboot && own) {
     parts_.log.write(LogLevel::kInfo, "rebooting");
@@ -263,6 +256,7 @@ Task<RebootStep> RebootLock::step() {
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
     const Status<std::string> given = co_await write(std::move(holders), revision);
     problem_ = given.ok() ? "" : given.error();
+    took_place_ = false;
     if (given.ok()) parts_.log.write(LogLevel::kInfo, "the reboot is complete, and the lock is released");
   }
   co_return step;

@@ -52,6 +52,7 @@ struct RebootView {
   size_t places = 1;
   bool wanted = false;  // something waits for a reboot of this node
   bool in_window = true;
+  bool took_place = true;  // this process wrote its entry; any node can write one
   bool well = true;        // this node
   bool group_well = true;  // nothing speaks against one node of the group less
 };
@@ -85,7 +86,6 @@ class RebootLock {
 
  private:
   Task<void> round();
-  Task<bool> is_wanted();
   Task<Status<std::string>> write(std::vector<RebootHolder> holders, uint64_t revision);
   Task<int> run_tool(std::vector<std::string> arguments);
 
@@ -97,7 +97,8 @@ class RebootLock {
   std::optional<RebootWindow> window_;
   std::string problem_;
   std::optional<Duration> asked_;  // when an updater asked last
-  bool granted_ = false;           // by the last step, and by no earlier one
+  bool took_place_ = false;
+  bool granted_ = false;  // by the last step, and by no earlier one
 };
 
 }  // namespace terrace::node

@@ -219,10 +219,8 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
     def test_a_worker_reaches_etcd_without_knowing_its_members(self):
         tools = pathlib.Path(self.folder.name, "bin")
         tools.mkdir()
-        for tool, words in (("update_engine_client", f'[ -e {tools}/staged ] && echo CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT'),
-                            ("systemctl", f'echo "$*" >> {tools}/asked')):
-            (tools / tool).write_text(f"#!/bin/sh\n{words}\n")
-            (tools / tool).chmod(0o755)
+        (tools / "systemctl").write_text(f'#!/bin/sh\necho "$*" >> {tools}/asked\n')
+        (tools / "systemctl").chmod(0o755)
         self.path = f"{tools}:{os.environ['PATH']}"
         worker, = self.launch_workers(1)  # before there is a cluster
         self.launch(3, flannel="10.2.0.0/16")
@@ -257,10 +255,12 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
 
         # Flatcar's update engine does not ask: it stages an update and says so.
         self.assertFalse((tools / "asked").exists())
-        (tools / "staged").touch()
+        staged = worker.root / "run/reboot-required"
+        staged.parent.mkdir(exist_ok=True)
+        staged.touch()
         until("the node reboots", (tools / "asked").exists)
         self.assertEqual((tools / "asked").read_text().splitlines()[0], "reboot")
-        (tools / "staged").unlink()
+        staged.unlink()
         self.assertEqual(json.loads(local.get("/coreos.com/network/config")), {"Network": "10.2.0.0/16", "Backend": {"Type": "vxlan"}})
 
         # What the leader's node publishes.

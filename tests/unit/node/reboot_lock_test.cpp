@@ -92,6 +92,9 @@ TEST(RebootStep, IsGivenBackAfterTheRebootWhenTheNodeIsWell) {
   EXPECT_EQ(next_reboot_step(seen), RebootStep::kReboot);
   seen.in_window = false;  // its turn has come, and lasts
   EXPECT_EQ(next_reboot_step(seen), RebootStep::kReboot);
+  seen.took_place = false;  // somebody else wrote the entry
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kGiveBack);
+  seen.took_place = true;
   seen.group_well = false;  // another has failed since
   EXPECT_EQ(next_reboot_step(seen), RebootStep::kWait);
   seen.boot = "second";
@@ -200,17 +203,31 @@ TEST_F(RebootLockTest, PlacesOfTheGoneAreFreedInEveryGroup) {
   const auto free_places = [this] {
     return loop_.run(free_places_of_the_gone(etcd_, kEndpoint, is_second_gone, log_)).ok();
   };
-  answer_with_holder("worker", {"i-2", "first", "2026-01-01T00:00:00Z"});
+  const auto answer_for_all_roles = [this](const std::string& admiral) {
+    network_.answer(200, "{}");
+    network_.answer(200, "{}");
+    answer_with_holder("admiral", {admiral, "first", "2026-01-01T00:00:00Z"});
+  };
+  answer_for_all_roles("i-2");
   network_.answer(200, R"({"succeeded":true})");
   EXPECT_TRUE(free_places());
-  EXPECT_THAT(network_.requests().at(0).body, HasSubstr(base64_encode("terrace/reboot/")));
-  const std::string& change = network_.requests().at(1).body;
-  EXPECT_THAT(change, HasSubstr(base64_encode(reboot_key("worker"))));
+  EXPECT_THAT(network_.requests().at(1).body, HasSubstr(base64_encode(reboot_key("worker"))));
+  const std::string& change = network_.requests().at(3).body;
+  EXPECT_THAT(change, HasSubstr(base64_encode(reboot_key("admiral"))));
   EXPECT_THAT(change, HasSubstr(base64_encode(to_text(std::vector<RebootHolder>{}))));
   EXPECT_THAT(change, HasSubstr(R"("mod_revision":"7")"));
-  answer_with_holder("worker", {"i-3", "first", "2026-01-01T00:00:00Z"});
+  answer_for_all_roles("i-3");
   EXPECT_TRUE(free_places());
-  EXPECT_EQ(network_.requests().size(), 3U) << "who is there keeps its place";
+  EXPECT_EQ(network_.requests().size(), 7U) << "who is there keeps its place";
+}
+
+TEST_F(RebootLockTest, OverwritesADamagedValue) {
+  ASSERT_TRUE(files_.write_atomic(root_ + "/run/reboot-required", "", 0644).ok());
+  network_.answer(200, fmt::format(R"({{"kvs":[{{"value":"{}","mod_revision":"7"}}]}})", base64_encode("damaged")));
+  network_.answer(200, R"({"succeeded":true})");
+  RebootLock lock = this->lock(1);
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kTake);
+  EXPECT_THAT(network_.requests().at(1).body, HasSubstr(R"("mod_revision":"7")"));
 }
 
 }  // namespace
