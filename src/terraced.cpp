@@ -5,6 +5,7 @@
 #include <exception>
 
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -27,6 +28,7 @@ Commands:
   run          Everything that the node's role asks for
   etcd         The same on etcd nodes, without their configuration; refuses others
   bootstrap    Take up the configuration that the node's user-data names, once
+  configure    The same early in a boot, before Docker starts: runs no hook, restarts no unit
   sync         Only keep the application repository
   reboot-lock  Only reboot in turn with the other nodes of the role
   register     Only keep this node in the registry
@@ -73,6 +75,7 @@ Request parse(const std::vector<std::string>& arguments) {
   static const std::map<std::string, Part> kParts = {{"run", Part::kAll},
                                                      {"etcd", Part::kEtcd},
                                                      {"bootstrap", Part::kBootstrap},
+                                                     {"configure", Part::kConfigure},
                                                      {"sync", Part::kSync},
                                                      {"reboot-lock", Part::kRebootLock},
                                                      {"register", Part::kRegister}};
@@ -98,6 +101,8 @@ int main(int argc, char** argv) {
     return 1;
   }
 
+  // Nodes start it through the loader, whose name it would have.
+  prctl(PR_SET_NAME, "terraced");
   // Keys lie in its memory.
   const rlimit no_core{0, 0};
   setrlimit(RLIMIT_CORE, &no_core);

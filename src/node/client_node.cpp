@@ -14,10 +14,11 @@ Task<bool> always() {
 }  // namespace
 
 ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings,
-                       aws::Client& client, InstanceMetadata& metadata)
+                       aws::Client& client, InstanceMetadata& metadata, NodeMonitor& monitor)
     : effects_(effects),
       part_(options.part),
       settings_(settings),
+      monitor_(monitor),
       log_(effects.clock, "etcd"),
       certificate_(effects.files, effects.clock, effects.random, NodePaths(options.root).tls,
                    Holder{settings.instance, {}}),
@@ -61,6 +62,7 @@ Task<void> ClientNode::keep_certificate() {
 
 Task<void> ClientNode::run() {
   effects_.loop.spawn(keep_certificate());
+  if (part_ == Part::kAll) monitor_.start(registration_, nullptr);
   co_await certified_;
   co_await members_.refresh();
   effects_.loop.spawn(members_.follow());
@@ -89,7 +91,8 @@ bool ClientNode::health(nlohmann::json& document) const {
   const std::chrono::seconds left = certificate_.left();
   document["certificate"] = nlohmann::json{{"seconds_left", left.count()}};
   const bool serves = containers_.health(document);
-  return serves && members_.reached() && left > kCertificateOverdue && registration_.registered();
+  const bool has_disks = monitor_.health(document);
+  return serves && has_disks && members_.reached() && left > kCertificateOverdue && registration_.registered();
 }
 
 void ClientNode::metrics(Metrics& metrics) const {
@@ -102,6 +105,7 @@ void ClientNode::metrics(Metrics& metrics) const {
   metrics.gauge("certificate_seconds_left", "Time until this node's certificate expires.",
                 static_cast<double>(certificate_.left().count()));
   containers_.metrics(metrics);
+  monitor_.metrics(metrics);
 }
 
 }  // namespace terrace::node

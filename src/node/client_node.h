@@ -7,6 +7,7 @@
 #include "node/etcd/member_list.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/etcd/repository_feed.h"
+#include "node/node_monitor.h"
 #include "node/program.h"
 #include "node/role_node.h"
 #include "node/runtime/certificate_requests.h"
@@ -18,7 +19,7 @@ namespace terrace::node {
 class ClientNode final : public RoleNode {
  public:
   ClientNode(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings,
-             aws::Client& client, InstanceMetadata& metadata);
+             aws::Client& client, InstanceMetadata& metadata, NodeMonitor& monitor);
 
   Task<void> run() override;
   Task<void> stop() override;
@@ -33,6 +34,7 @@ class ClientNode final : public RoleNode {
   const ProgramEffects& effects_;
   const Part part_;
   const Settings& settings_;
+  NodeMonitor& monitor_;
   Journal log_;
   NodeCertificate certificate_;
   EtcdClient etcd_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "node/boot/file_units.h"
 #include "node/etcd/member_upgrade.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/warn_once.h"
@@ -11,17 +12,15 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kRetry = std::chrono::seconds(1);
-constexpr Duration kDiskCheck = std::chrono::seconds(5);
 constexpr Duration kTrustCheck = std::chrono::seconds(15);  // and up to as long again
 constexpr int kRestartLock = 20;  // seconds; whoever restarts next looks first whether all serve
-constexpr Duration kToolLimit = std::chrono::minutes(1);
 
 Holder holder_of(const Settings& settings) {
   return Holder{settings.instance, {settings.address, "127.0.0.1"}};
 }
 
 std::unique_ptr<Supervisor> supervisor_for(const ProgramEffects& effects, const ProgramOptions& options) {
-  if (options.systemd) return std::make_unique<SystemdUnit>(effects.loop, "terrace-etcd.service");
+  if (options.systemd) return std::make_unique<SystemdUnit>(effects.loop, kEtcdUnit);
   const NodePaths paths(options.root);
   std::vector<std::string> arguments = {"etcd", "--config-file=" + paths.etcd_config};
   return std::make_unique<ChildProcess>(effects.loop, std::move(arguments));
@@ -30,12 +29,13 @@ std::unique_ptr<Supervisor> supervisor_for(const ProgramEffects& effects, const 
 }  // namespace
 
 EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings,
-                   aws::Client& client, InstanceMetadata& metadata)
+                   aws::Client& client, InstanceMetadata& metadata, NodeMonitor& monitor)
     : effects_(effects),
       options_(options),
       settings_(settings),
       client_(client),
       metadata_(metadata),
+      monitor_(monitor),
       log_(effects.clock, "etcd"),
       certificate_(effects.files, effects.clock, effects.random, NodePaths(options.root).tls, holder_of(settings)),
       etcd_(effects.network, certificate_.paths()),
@@ -180,21 +180,10 @@ Task<void> EtcdNode::keep_etcd_current() {
   }
 }
 
-// systemd mounts a disk that is there at boot, and one that comes back when it is asked to.
-Task<void> EtcdNode::keep_disk() {
-  while (!ended_) {
-    if (!agent_.view().disk_fault.empty()) {
-      std::vector<std::string> mount = {"systemctl", "start", "--no-block", "var-lib-etcd.mount"};
-      (void)co_await run_to_end(effects_.loop, std::move(mount), kToolLimit);
-    }
-    Duration pause = kDiskCheck;
-    co_await effects_.loop.sleep(pause);
-  }
-}
-
 Task<void> EtcdNode::run() {
   effects_.loop.spawn(keep_certificate());
-  if (options_.systemd) effects_.loop.spawn(keep_disk());
+  if (options_.systemd && effects_.files.exists(options_.root + kUnitsFolder + kEtcdMountUnit)) process_.require_disk();
+  monitor_.start(registration_, [this] { return start_failure(); });
   co_await certified_;
   effects_.loop.spawn(activity_.watch(metadata_));
   effects_.loop.spawn(keep_etcd_current());
@@ -219,6 +208,11 @@ std::vector<std::string> EtcdNode::own_endpoint() const {
   const View& view = agent_.view();
   if (!view.running || view.serves_privately || agent_.status().member_id == 0 || agent_.status().learner) return {};
   return {client_endpoint(settings_.address)};
+}
+
+// Empty while etcd responds.
+std::string EtcdNode::start_failure() const {
+  return agent_.status().member_id == 0 ? process_.start_failure() : "";
 }
 
 Task<bool> EtcdNode::may_be_without_one() {
@@ -248,7 +242,7 @@ bool EtcdNode::health(nlohmann::json& document) const {
   document["etcd"] = nlohmann::json{{"action", to_string(agent_.action().kind)},
                                     {"why", agent_.action().why},
                                     {"reason", to_string(agent_.action().reason)},
-                                    {"error", agent_.error()},
+                                    {"error", start_failure().empty() ? agent_.error() : start_failure()},
                                     {"running", view.running},
                                     {"learner", status.learner},
                                     {"leader", duties_.leads()},
@@ -259,7 +253,8 @@ bool EtcdNode::health(nlohmann::json& document) const {
   const std::chrono::seconds left = certificate_.left();
   document["certificate"] = nlohmann::json{{"seconds_left", left.count()}};
   const bool has_containers = containers_.health(document);
-  return serves && has_containers && left > kCertificateOverdue;
+  const bool has_disks = monitor_.health(document);
+  return serves && has_disks && has_containers && left > kCertificateOverdue;
 }
 
 void EtcdNode::metrics(Metrics& metrics) const {
@@ -293,6 +288,7 @@ void EtcdNode::metrics(Metrics& metrics) const {
                   std::chrono::duration<double>(effects_.clock.wall() - *created).count(), label(role));
   }
   containers_.metrics(metrics);
+  monitor_.metrics(metrics);
 }
 
 }  // namespace terrace::node

@@ -14,6 +14,7 @@
 #include "node/etcd/scaling_group.h"
 #include "node/etcd/snapshots.h"
 #include "node/leader_duties.h"
+#include "node/node_monitor.h"
 #include "node/program.h"
 #include "node/role_node.h"
 #include "node/runtime/activity.h"
@@ -27,7 +28,7 @@ namespace terrace::node {
 class EtcdNode final : public RoleNode {
  public:
   EtcdNode(const ProgramEffects& effects, const ProgramOptions& options, const Settings& settings, aws::Client& client,
-           InstanceMetadata& metadata);
+           InstanceMetadata& metadata, NodeMonitor& monitor);
 
   Task<void> run() override;
   Task<void> stop() override;
@@ -39,7 +40,6 @@ class EtcdNode final : public RoleNode {
 
  private:
   Task<void> keep_certificate();
-  Task<void> keep_disk();
   Task<Status<std::string>> renew_certificate();
   Task<void> keep_etcd_current();
   Task<Status<std::string>> reload_trust();
@@ -47,6 +47,7 @@ class EtcdNode final : public RoleNode {
   bool can_restart_etcd() const;
   Task<Result<bool, std::string>> restart_in_turn(std::string purpose);
   std::vector<std::string> own_endpoint() const;
+  std::string start_failure() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
 
@@ -55,6 +56,7 @@ class EtcdNode final : public RoleNode {
   const Settings& settings_;
   aws::Client& client_;
   InstanceMetadata& metadata_;
+  NodeMonitor& monitor_;
   Journal log_;
   NodeCertificate certificate_;
   EtcdClient etcd_;

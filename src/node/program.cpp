@@ -18,6 +18,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kProgramRetry = std::chrono::seconds(1);
+constexpr Duration kConfigureTimeout = std::chrono::seconds(30);
 constexpr Duration kRequestTimeout = std::chrono::seconds(10);
 constexpr Duration kAwsConnectTimeout =
     std::chrono::seconds(3);  // AWS is near; a node that cannot reach it has other work to do
@@ -124,6 +125,21 @@ struct Program::Impl {
     }
   }
 
+  // Docker and etcd wait for this. What it leaves undone, "terraced run" finishes.
+  Task<void> configure_once() {
+    effects_.loop.spawn(give_up_after(kConfigureTimeout));
+    const bool opened = co_await open_session_by_metadata();
+    if (!opened) co_return;
+    const Status<std::string> done = co_await bootstrap_->apply_early();
+    if (!done.ok()) give_up(done.error());
+    stop_.set();
+  }
+
+  Task<void> give_up_after(Duration timeout) {
+    co_await effects_.loop.sleep(timeout);
+    give_up("timeout: the node boots with the configuration that it has");
+  }
+
   // The error says why this part does not run here.
   Status<std::string> may_run() const {
     const bool is_etcd = settings_.role == "etcd";
@@ -142,6 +158,10 @@ struct Program::Impl {
   Task<void> begin() {
     if (options_.part == Part::kBootstrap) {
       co_await bootstrap_once();
+      co_return;
+    }
+    if (options_.part == Part::kConfigure) {
+      co_await configure_once();
       co_return;
     }
     Status<std::string> usable = co_await learn_settings();
@@ -183,10 +203,11 @@ struct Program::Impl {
       effects_.loop.spawn(apps_->keep());
     }
     if (options_.part == Part::kSync) co_return;
+    monitor_.emplace(effects_, options_, settings_, session_->client(), *bootstrap_);
     if (settings_.role == "etcd") {
-      role_ = std::make_unique<EtcdNode>(effects_, options_, settings_, session_->client(), metadata_);
+      role_ = std::make_unique<EtcdNode>(effects_, options_, settings_, session_->client(), metadata_, *monitor_);
     } else {
-      role_ = std::make_unique<ClientNode>(effects_, options_, settings_, session_->client(), metadata_);
+      role_ = std::make_unique<ClientNode>(effects_, options_, settings_, session_->client(), metadata_, *monitor_);
     }
     if (apps_) apps_->use(role_->repository_feed());
     if (options_.part == Part::kRebootLock || options_.part == Part::kRegister) {
@@ -218,8 +239,6 @@ struct Program::Impl {
       nlohmann::json document{
           {"instance", settings_.instance}, {"cluster", settings_.cluster}, {"role", settings_.role}};
       const bool well = role_->health(document);
-      document["configuration"] =
-          nlohmann::json{{"version", bootstrap_->applied().version}, {"problem", bootstrap_->problem()}};
       if (apps_)
         document["applications"] = nlohmann::json{{"version", apps_->version()}, {"problem", apps_->problem()}};
       document["healthy"] = well;
@@ -244,6 +263,7 @@ struct Program::Impl {
   std::unique_ptr<aws::Session> session_;
   std::optional<Bootstrap> bootstrap_;
   std::optional<ApplicationSync> apps_;
+  std::optional<NodeMonitor> monitor_;
   std::unique_ptr<RoleNode> role_;
   HttpServer server_;
   int code_ = 0;

@@ -24,6 +24,7 @@ enum class Part : uint8_t {
   kAll,         // what the role asks for
   kEtcd,        // of etcd nodes, and refuses others
   kBootstrap,   // takes up the configuration and ends
+  kConfigure,   // applies the configuration early in a boot, and ends
   kSync,        // the application repository
   kRebootLock,  // reboots in turn
   kRegister,    // the place in the registry

@@ -40,10 +40,10 @@ class OneNode(unittest.TestCase):
         self.account.s3.put_object(Bucket=self.account.bucket, Key=CONFIGURATION, Body=text.encode())
         return hashlib.sha256(text.encode()).hexdigest()[:32]
 
-    def bootstrap(self, endpoint=None, supervisor="process", path=os.environ["PATH"]):
+    def bootstrap(self, endpoint=None, supervisor="process", path=os.environ["PATH"], command="bootstrap"):
         environment = {"PATH": path, "AWS_ENDPOINT_URL": endpoint or self.moto.endpoint,
                        "AWS_EC2_METADATA_SERVICE_ENDPOINT": self.node.metadata.endpoint}
-        return subprocess.run([nodes.TERRACED, "bootstrap", f"-root={self.node.root}", f"-supervisor={supervisor}"], env=environment, text=True,
+        return subprocess.run([nodes.TERRACED, command, f"-root={self.node.root}", f"-supervisor={supervisor}"], env=environment, text=True,
                               capture_output=True, timeout=60)
 
 
@@ -131,6 +131,22 @@ class Bootstrap(OneNode):
         self.configure([{"path": "/etc/terrace/etcd.env", "contents": inline("A=1\n")}], [drop_in])
         self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
         self.assertEqual(asked(), ["disable --now a.service", "disable terrace-etcd.service", "disable var-lib-docker.mount", "daemon-reload"])
+
+    def test_early_in_a_boot_no_hook_runs_and_nothing_restarts(self):
+        path, asked = self.systemctl()
+        with open(f"{self.folder.name}/bin/systemctl", "a") as tool:
+            tool.write('case "$*" in show*early.service) echo ActiveState=active ;; show*) echo ActiveState=inactive ;; esac\n')
+        hook = {"path": "/etc/terrace/hooks.d/10-note", "contents": inline(f"touch {self.node.root}/hook\n")}
+        self.configure([hook, {"path": "/etc/docker/daemon.json", "contents": inline("{}")}],
+                       [{"name": name, "enabled": True, "contents": "[Unit]\n"} for name in ("early.service", "late.service")])
+        done = self.bootstrap(supervisor="systemd", path=path, command="configure")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual([line for line in asked() if not line.startswith(("show", "enable"))],
+                         ["daemon-reload", "start --no-block late.service"])
+        self.assertFalse(self.path("/hook").exists())
+        self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
+        self.assertEqual([line for line in asked() if "start" in line], ["restart early.service"])
+        self.assertTrue(self.path("/hook").exists())
 
     def systemctl(self):
         """A PATH with one that keeps what it is asked, and what that was since the last time."""
