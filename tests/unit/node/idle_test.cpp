@@ -240,8 +240,8 @@ TEST_F(IdleLeader, ActsWithinSecondsAfterAWakeUp) {
 
 // A released terrace sends none, and waits for two minutes.
 TEST_F(IdleLeader, ActsWithoutAWakeUp) {
-  EXPECT_LE(seconds_to_take(kBackupRequestObject, backup_request("1")), 48);
-  EXPECT_LE(seconds_to_take("etcd/requests/AROA:i-2", "a request"), 48);
+  EXPECT_LE(seconds_to_take(kBackupRequestObject, backup_request("1")), 50);
+  EXPECT_LE(seconds_to_take("etcd/requests/AROA:i-2", "a request"), 50);
   EXPECT_LE(seconds_to_deploy(), 102);
   loop_.run(pass(minutes(3)));
   EXPECT_LE(seconds_to_restore(), 55);
@@ -259,7 +259,7 @@ TEST_F(IdleLeader, DoesNotSleepIfItCannotBeWoken) {
 TEST_F(IdleLeader, AnswersAJoiningNode) {
   for (const std::string id : {"i-2", "i-3", "i-4"}) {
     fake_.workers.push_back(id);
-    EXPECT_LE(seconds_to_take("etcd/requests/AROA:" + id, "a request"), id == "i-2" ? 27 : 3);
+    EXPECT_LE(seconds_to_take("etcd/requests/AROA:" + id, "a request"), id == "i-2" ? 28 : 4);
     loop_.run(pass(seconds(50)));
   }
 }

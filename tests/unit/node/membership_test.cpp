@@ -414,11 +414,13 @@ TEST(Membership, ARestoreThatIsOverIsNotMadeAgain) {
   view.marker->kind = Marker::Kind::kRestore;  // an old version of the object
   view.marker->snapshot = "etcd/snapshots/1.db";
   view.marker->restore = "r1";
+  view.reports[1] = report_of(view);
   EXPECT_EQ(decided(view).kind, Kind::kWait);
   EXPECT_NE(decided(view).why.find("delete that object"), std::string::npos) << decided(view).why;
   View other = node_two();  // an instance that has just been launched
   other.marker = view.marker;
   other.reports[0] = Report{"i-1", "10.0.0.1", true, "t1", 1};
+  other.reports[1] = report_of(other);
   other.reports.pop_back();
   EXPECT_EQ(decided(other).kind, Kind::kWait);
   EXPECT_NE(decided(other).why.find("i-1 has newer data"), std::string::npos) << decided(other).why;
