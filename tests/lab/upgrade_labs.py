@@ -1,17 +1,22 @@
 """Upgrades of running clusters, with real etcd. ./terrace-dev lab-test runs these cases."""
 
+import contextlib
+import hashlib
 import json
 import os
 import pathlib
 import re
 import time
+from collections.abc import Iterator
 
 import lab
+import lab_booted
 import releases
+import swarm
 from polling import until
 
 IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
-OLD_ETCD = "3.5.36"
+RELEASE, OLD_ETCD = "d128274", "3.5.36"
 (NEW_ETCD,) = re.findall(r":v(\S+)", (releases.ROOT / "platform" / IMAGE_FILE).read_text())
 
 
@@ -55,6 +60,108 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
         one.run("exec", "terrace", "etcd", "restore", "-auto-approve", os.path.basename(snapshot))
         until("another cluster answers", lambda: one.members() and one.cluster_id() != before, 180)
         self.assertEqual(one.etcdctl("get", "--print-value-only", "kept"), "before\n")
+
+
+class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
+    """A cluster that RELEASE makes on nodes that boot, with a web server on each worker."""
+
+    def __init__(self) -> None:
+        self.old = str(releases.terrace(RELEASE) / "terrace")
+        for version in (OLD_ETCD, NEW_ETCD):
+            releases.etcd(version)  # the lab's registry has each version in the cache
+        super().__init__("-empty")
+
+    def create(self, members: int, workers: int) -> None:
+        image = pathlib.Path(self.folder.name, "web.tar")
+        self.push(swarm.save_image(image, "web:1", ["httpd"], {"etc/answer": b"version 1\n"}))
+        self.run("exec", self.old, "new", "lab", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32")
+        self.cwd /= "lab"
+        with open(self.cwd / "cluster.tfvars", "a") as values:
+            values.write(f"etcd_size = {members}\nworker_size = {{ desired = {workers}, max = {workers} }}\n")
+        self.run("exec", self.old, "up", "-auto-approve", "worker")
+        self.until("all nodes are launched", lambda status: len(status["nodes"]) == members + workers)
+        self.until_joined(members, 600)
+        self.run("exec", self.old, "apps", "deploy", self.application("web", 1))
+        self.until_answers(1)
+
+    def terrace(self, *words: str) -> str:
+        began = time.monotonic()
+        said = self.run("exec", "terrace", *words)
+        lab.note(f"terrace {' '.join(words)}", None, time.monotonic() - began)
+        return said
+
+    def get(self, node: str) -> str:
+        return self.sh(node, "curl -sm2 http://127.0.0.1:8080/etc/answer", expect=None)
+
+    def tasks(self) -> dict[str, str]:
+        """Returns the running containers of each worker."""
+        return {worker: self.docker(worker, "ps", "--quiet") for worker in self.nodes("worker")}
+
+    def runs_new_agent(self, node: str) -> bool:
+        new = hashlib.sha256(pathlib.Path(lab.TERRACE).with_name("terraced.tar.gz").read_bytes()).hexdigest()
+        return self.sh(node, "sha256sum /opt/terrace/terraced.tar.gz").startswith(new)
+
+
+class FromTheRelease(lab.LabCase):
+    def start(self, members: int, workers: int) -> None:
+        self.one = one = ReleasedCluster()
+        self.addCleanup(one.close)
+        one.create(members, workers)
+        self.members = members
+        one.ask_any()
+        with self.nothing_lost():
+            self.assertIn(f"etcd stays at {OLD_ETCD}", one.terrace("upgrade", "-auto-approve"))
+            instances = set(one.all_nodes())
+            one.terrace("up", "-auto-approve", "worker")
+            self.assertEqual(set(one.all_nodes()), instances)
+
+    @contextlib.contextmanager
+    def nothing_lost(self, keeps_tasks: bool = True) -> Iterator[None]:
+        """A client on the newest worker writes meanwhile, for as long as that worker exists."""
+        one = self.one
+        tasks = one.tasks()
+        one.start_client(node=max(tasks))
+        one.until_writes()
+        yield
+        one.until_joined(self.members, 300)
+        if keeps_tasks:
+            one.until_writes()
+            self.assertEqual(one.tasks(), tasks)
+        written, operations = one.end_client()
+        worker = max(one.nodes("worker"))
+        self.assertEqual(set(written) - one.stored(node=worker), set())
+        self.assertIsNone(lab.not_linearizable(operations))
+        one.etcdctl("del", "--prefix", "client/", node=worker)  # the next client begins with the same keys
+        print(f"{len(written)} acknowledged writes are there", flush=True)
+
+    def upgrade_etcd(self) -> None:
+        one = self.one
+        self.assertEqual(versions(one), [OLD_ETCD] * self.members)
+        instances = set(one.nodes())
+        with self.nothing_lost():
+            one.terrace("etcd", "upgrade", "-auto-approve")
+        self.assertEqual((versions(one), set(one.nodes())), ([NEW_ETCD] * self.members, instances))
+        self.assertTrue(all(map(one.runs_new_agent, instances)))
+        one.terrace("plan", "-detailed-exitcode", "worker")
+        one.terrace("status", "-check")
+        answered, failed = one.answers()
+        self.assertEqual(failed, [], f"{answered} requests were answered")
+        self.assertGreater(answered, 100)
+
+    def test_it_is_rolled_to_the_new_agent_and_then_to_the_new_etcd(self) -> None:
+        self.start(members=3, workers=2)
+        one = self.one
+        with self.nothing_lost():
+            one.terrace("roll", "-auto-approve", "etcd")
+        with self.nothing_lost(keeps_tasks=False):
+            one.terrace("roll", "-auto-approve", "worker")
+        one.until_answers(1)
+        self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
+        self.upgrade_etcd()
+
+    def test_its_only_member_gets_the_new_agent_with_the_new_etcd(self) -> None:
+        self.start(members=1, workers=1)
+        self.upgrade_etcd()
 
 
 if __name__ == "__main__":
