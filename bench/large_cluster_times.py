@@ -7,6 +7,7 @@ Each figure is one run. Its processor time is that of terrace alone; most of the
 
 import argparse
 import contextlib
+import importlib
 import os
 import resource
 import time
@@ -25,7 +26,7 @@ def main() -> None:
     parser.add_argument("--sizes", default="100,1000")
     arguments = parser.parse_args()
     os.environ["TERRACE"] = os.path.abspath(arguments.terrace)
-    import large_cluster  # the harness reads TERRACE when it is imported
+    large_cluster = importlib.import_module("large_cluster")  # the harness reads TERRACE when it is imported
 
     print("| workers | command | requests | processor seconds | elapsed seconds |\n|---|---|---|---|---|")
     for size in map(int, arguments.sizes.split(",")):
@@ -37,7 +38,9 @@ def main() -> None:
                 began, used = time.monotonic(), processor_seconds()
                 large.terrace(*command.split())
                 used, elapsed = processor_seconds() - used, time.monotonic() - began
-                print(f"| {size} | `{command}` | {len(large.proxy.requests)} | {used:.2f} | {elapsed:.1f} |", flush=True)
+                print(
+                    f"| {size} | `{command}` | {len(large.proxy.requests)} | {used:.2f} | {elapsed:.1f} |", flush=True
+                )
 
 
 if __name__ == "__main__":

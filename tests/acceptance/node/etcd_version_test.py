@@ -23,11 +23,9 @@ class Version(unittest.TestCase):
         self.assertEqual(list(files), [ROOT / "platform/nodes/etcd/files/etc/terrace/etcd.env"])
         ((self.version,),) = files.values()
 
-    def test_it_accepts_members_alone_as_peers_by_its_configuration_file(self):
-        """etcd has that setting since 3.5.14. Version 3.6 restores snapshots differently and has no v2 store."""
-        major, minor, patch = map(int, self.version.split("."))
-        self.assertEqual((major, minor), (3, 5))
-        self.assertGreaterEqual(patch, 21)
+    def test_its_minor_version_is_the_one_whose_upgrade_guide_terrace_follows(self):
+        """Another one needs its requirements in src/cluster/etcd_versions.cpp."""
+        self.assertRegex(self.version, r"^3\.6\.\d+$")
 
     def test_the_lab_runs_it(self):
         folder = subprocess.run(
