@@ -38,7 +38,8 @@ class Script(unittest.TestCase):
     def run_script(self, path, *arguments, **environment):
         text = re.sub(r"(?m)^%\{.*\n", "", (NODES / path).read_text())
         self.assertNotIn("${", text, "the template would replace it")
-        return subprocess.run(["bash", "-c", text, path, self.root, *arguments], text=True, capture_output=True, timeout=60,
+        return subprocess.run(["bash", "-c", text, path, self.root, *arguments], text=True, capture_output=True,
+                              timeout=60,
                               env={"PATH": f"{self.root}/bin:{os.environ['PATH']}:/usr/sbin", **environment})
 
 
@@ -129,7 +130,9 @@ class EtcdImage(Script):
   "image ls") ls images ;;
   pull*) cp "registry/$4" images/ 2>/dev/null || { echo "manifest unknown" >&2; exit 1; } ;;
   create*) cp "images/$4" created ;;
-  cp*) for name in etcd etcdutl; do printf '#!/bin/sh\necho %s\n' "$(<created)" > "$3/$name"; chmod +x "$3/$name"; done ;;
+  cp*) for name in etcd etcdutl; do
+    printf '#!/bin/sh\necho %s\n' "$(<created)" > "$3/$name"; chmod +x "$3/$name"
+  done ;;
   container*) exit 1 ;;
 esac""")
 
@@ -170,7 +173,8 @@ esac""")
 class Flannel(Script):
     def connect(self, subnet):
         self.write("run/flannel/started", "")
-        self.write("run/flannel/subnet.env", f"FLANNEL_NETWORK=10.2.0.0/16\nFLANNEL_SUBNET={subnet}\nFLANNEL_MTU=8951\n")
+        self.write("run/flannel/subnet.env",
+                   f"FLANNEL_NETWORK=10.2.0.0/16\nFLANNEL_SUBNET={subnet}\nFLANNEL_MTU=8951\n")
         done = self.run_script("flatcar/files/etc/terrace/connect-flannel")
         self.assertEqual(done.returncode, 0, done.stderr)
         return [line for line in self.asked() if "--insert" in line or "restart" in line]
@@ -182,7 +186,8 @@ class Flannel(Script):
         rule = "--source 10.2.0.0/16 --destination 10.2.0.0/16 --jump ACCEPT"
         restart = "systemctl try-restart docker.service"
         self.assertEqual(self.connect("10.2.7.1/24"), [f"iptables --wait --table filter --insert DOCKER-USER {rule}",
-                                                       f"iptables --wait --table raw --insert PREROUTING {rule}", restart])
+                                                       f"iptables --wait --table raw --insert PREROUTING {rule}",
+                                                       restart])
         self.assertEqual(self.connect("10.2.7.1/24"), [])
         self.assertEqual(self.connect("10.2.8.1/24"), [restart])
         self.assertEqual(self.read("var/lib/terrace/flannel-docker.env"), "DOCKER_OPTS=--bip=10.2.8.1/24 --mtu=8951\n")
