@@ -209,6 +209,7 @@ struct Program::Impl {
     } else {
       role_ = std::make_unique<ClientNode>(effects_, options_, settings_, session_->client(), metadata_, *monitor_);
     }
+    bootstrap_->use(role_->bucket_watch());
     if (apps_) apps_->use(role_->repository_feed());
     if (options_.part == Part::kRebootLock || options_.part == Part::kRegister) {
       co_await role_->run();

@@ -450,7 +450,9 @@ Task<std::string> Bootstrap::asked_for() {
   if (!source_) co_return std::string();
   BucketStore store(effects_.client, source_->bucket);
   std::string key = apply_marker_key(source_->key);
-  const Result<std::optional<StoredObject>, std::string> marker = co_await store.get(key);
+  const bool is_watched = watch_ != nullptr && watch_->bucket() == source_->bucket;
+  Task<Result<std::optional<StoredObject>, std::string>> read = is_watched ? watch_->get_cached(key) : store.get(key);
+  const Result<std::optional<StoredObject>, std::string> marker = co_await read;
   if (!marker.ok() || !*marker) co_return std::string();
   const Json document = checked_json((*marker)->body);
   co_return text_at(document, "version");

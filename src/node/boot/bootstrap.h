@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "node/boot/ignition.h"
 #include "node/boot/pending_reboot.h"
+#include "node/runtime/bucket_watch.h"
 #include "node/runtime/instance_metadata.h"
 #include "node/runtime/settings.h"
 
@@ -63,6 +64,8 @@ class Bootstrap {
   Task<void> settle();
   // Settles, and then looks for the marker again and again, every half minute or so.
   Task<void> follow();
+  // Reads the marker through `watch`, unless that is null.
+  void use(BucketWatch* watch) { watch_ = watch; }
 
   const Applied& applied() const { return applied_; }
   const std::string& problem() const { return problem_; }  // of the last apply; empty where it went well
@@ -112,6 +115,7 @@ class Bootstrap {
   std::string problem_;
   std::optional<Duration> source_failed_;  // monotonic; set while problem_ is that the newest one cannot be read
   std::optional<ObjectAddress> source_;
+  BucketWatch* watch_ = nullptr;
   std::string gone_;  // a version that was asked for and is not in the bucket any more
 };
 

@@ -234,6 +234,13 @@ Task<Status<std::string>> LocalEtcd::start(EtcdStart how) {
 Task<Status<std::string>> LocalEtcd::put_aside() {
   co_await stop();  // one that has ended may be about to be started again, and would begin anew
   std::error_code code;
+  // A restored copy that lost to another node's has served no client. It must not displace this node's earlier data.
+  const Result<std::optional<Record>, std::string> own = record();
+  if (own.ok() && *own && (*own)->phase == Phase::kSeeding && !(*own)->restore.empty()) {
+    fs::remove_all(data_, code);
+    if (code) co_return Failure{fmt::format("{} cannot be removed: {}", data_, code.message())};
+    co_return plain(files_.remove(record_));
+  }
   const std::string previous = join_path(paths_.etcd, "previous");
   // The record goes first: data without one are nobody's, and are moved aside again after a crash here.
   const bool has_files = fs::exists(data_, code);
