@@ -15,7 +15,8 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
 bool is_outdated(const RollView& view, const Node& node) {
   const bool of_another_template =
       !node.template_version.empty() && node.template_version != view.group.template_version;
-  const bool of_another_configuration = node.launched_s != 0 && node.launched_s < view.config_changed_s;
+  const bool of_another_configuration =
+      node.launched_s != 0 && node.launched_s < view.config_changed_s && !view.configured.contains(node.id);
   return of_another_template || of_another_configuration || contains(view.to_go, node.id);
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,8 @@ namespace terrace::cluster {
 
 struct RollView {
   Group group;
-  int64_t config_changed_s = 0;  // since 1970; a node that was launched before it has an older configuration
+  int64_t config_changed_s = 0;      // since 1970; a node that was launched before it has an older configuration
+  std::set<std::string> configured;  // unless it is one of these, which have applied the newest one since
   // Of etcd: the instances that are voters and answer, as the leader's node published them. Nothing for other roles.
   std::optional<std::vector<std::string>> voters;
   std::vector<std::string> members;  // of etcd: the voters that it counts, well or not

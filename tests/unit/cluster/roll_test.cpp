@@ -68,6 +68,9 @@ TEST(Roll, ANodeThatWasThereBeforeItsConfigurationChangedIsOutOfDate) {
   seen.config_changed_s = 1000;
   EXPECT_EQ(next_roll_step(seen).kind, Kind::kDone);  // launched when it changed, not before
   seen.config_changed_s = 1001;
+  for (const Node& node : seen.group.nodes) seen.configured.insert(node.id);
+  EXPECT_THAT(outdated_nodes(seen), IsEmpty()) << "they have applied it since";
+  seen.configured.clear();
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
 }
 

@@ -179,8 +179,9 @@ class Roll {
                       options_.back ? "-back"
                       : node.template_version != view_.group.template_version
                           ? fmt::format("launch template {} -> {}", node.template_version, view_.group.template_version)
-                      : node.launched_s < view_.config_changed_s ? "older configuration"
-                                                                 : "-all"});
+                      : node.launched_s < view_.config_changed_s && !view_.configured.contains(node.id)
+                          ? "older configuration"
+                          : "-all"});
     context_.print(fmt::format("{} of {} nodes of {} {}:\n\n{}\n", outdated.size(), view_.group.nodes.size(),
                                view_.group.name, options_.back ? "go back" : "are out of date",
                                table_text(rows, context_.terminal.color())));

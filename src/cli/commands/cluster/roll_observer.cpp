@@ -4,6 +4,7 @@
 
 #include "aws/objects.h"
 #include "cluster/health_facts.h"
+#include "cluster/node_changes.h"
 #include "node/apps/report.h"
 #include "node/etcd/cluster_report.h"
 #include "node/swarm/machines.h"
@@ -30,10 +31,26 @@ Diagnostics RollObserver::refresh(cluster::RollView& view) {
   if (!found) return request_failure("Reading the configuration of " + role_, found.error());
   configurations_ = std::move(*found);
   view.config_changed_s = configurations_.empty() ? 0 : configurations_[0].changed_s;
+  if (Diagnostics failed = read_configured(view); failed.has_errors()) return failed;
   if (role_ == "etcd") return read_etcd(view);
   Diagnostics diagnostics = read_registry(view);
   if (!diagnostics.has_errors()) diagnostics.append(read_applications(view));
   return diagnostics;
+}
+
+Diagnostics RollObserver::read_configured(cluster::RollView& view) {
+  view.configured.clear();
+  const auto is_older = [&](const cluster::Node& node) { return node.launched_s < view.config_changed_s; };
+  if (std::ranges::none_of(view.group.nodes, is_older)) return {};
+  const Object registry = read(node::kMachinesObject);
+  if (!registry) return request_failure("Reading the registry of machines", registry.error());
+  const Result<std::vector<node::Machine>, std::string> machines =
+      node::parse_machines(registry->has_value() ? (*registry)->body : "");
+  if (!machines.ok()) return {};  // no node has registered, or "terrace machines" reports the error
+  const Object configuration = read(role_ + "/ignition.json");
+  if (!configuration) return request_failure("Reading the configuration of " + role_, configuration.error());
+  if (configuration->has_value()) view.configured = cluster::nodes_running(*machines, (*configuration)->body);
+  return {};
 }
 
 Diagnostics RollObserver::read_etcd(cluster::RollView& view) {

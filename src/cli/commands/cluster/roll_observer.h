@@ -36,6 +36,7 @@ class RollObserver {
   using Object = Result<std::optional<aws::StoredObject>, aws::ApiError>;
 
   Object read(const std::string& key);
+  Diagnostics read_configured(cluster::RollView& view);
   Diagnostics read_etcd(cluster::RollView& view);
   Diagnostics read_registry(cluster::RollView& view);
   Diagnostics read_applications(cluster::RollView& view);
