@@ -13,6 +13,7 @@
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/wake_nodes.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "node/etcd/cluster_report.h"
@@ -178,6 +179,7 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
   EtcdAccess access(context);
   if (!access.open()) return 1;
   const Doing doing(context, "Waiting for an etcd node to take the snapshot");
+  wake_etcd_nodes(context, access.cluster);
   const Result<std::string, std::string> snapshot =
       context.loop.run(request_snapshot(context.loop, *access.store, context.random.uuid()));
   if (!snapshot.ok()) return access.context.fail_action("Taking a snapshot", snapshot.error());
@@ -273,6 +275,7 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
   const Status<std::string> asked =
       context.loop.run(ask_for_restore(*access.store, snapshot, context.random.uuid(), context.clock.wall()));
   if (!asked.ok()) return access.context.fail_action("Requesting the restore", asked.error());
+  wake_etcd_nodes(context, access.cluster);
   context.print("Requested. The etcd nodes are now restoring " + snapshot +
                 ". To see their progress, run \"terrace etcd status\".\n");
   return 0;
