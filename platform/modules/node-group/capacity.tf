@@ -46,12 +46,19 @@ locals {
 
 check "size_of_container_networks" {
   assert {
-    condition     = var.size.max <= coalesce(local.swarm_capacity, var.size.max)
-    error_message = "container_network has addresses for ${coalesce(local.swarm_capacity, 0)} nodes and published tasks together, and ${var.role}_size allows ${var.size.max} nodes. Lower it, or create a cluster with a larger block, such as 10.240.0.0/13."
+    condition = var.size.max <= coalesce(local.swarm_capacity, var.size.max)
+    error_message = join(" ", [
+      "container_network has addresses for ${coalesce(local.swarm_capacity, 0)} nodes and published tasks together,",
+      "and ${var.role}_size allows ${var.size.max} nodes.",
+      "Lower it, or create a cluster with a larger block, such as 10.240.0.0/13.",
+    ])
   }
 
   assert {
-    condition     = var.size.max <= coalesce(local.flannel_capacity, var.size.max)
-    error_message = "flannel_network has subnets for ${coalesce(local.flannel_capacity, 0)} nodes, and ${var.role}_size allows ${var.size.max}. Lower it, or create a cluster with a larger block."
+    condition = var.size.max <= coalesce(local.flannel_capacity, var.size.max)
+    error_message = join(" ", [
+      "flannel_network has subnets for ${coalesce(local.flannel_capacity, 0)} nodes,",
+      "and ${var.role}_size allows ${var.size.max}. Lower it, or create a cluster with a larger block.",
+    ])
   }
 }

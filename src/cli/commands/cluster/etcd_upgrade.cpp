@@ -5,19 +5,18 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "aws/objects.h"
 #include "cli/activity.h"
 #include "cli/commands/cluster/etcd_command.h"
+#include "cli/commands/cluster/etcd_upgrade_checks.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
-#include "cli/run/cluster_run.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
+#include "cli/run/wake_nodes.h"
 #include "cli/views/table.h"
 #include "cluster/etcd_versions.h"
-#include "cluster/health.h"
+#include "cluster/health_facts.h"
 #include "cluster/session_lock.h"
-#include "lang/members.h"
 #include "node/boot/bootstrap.h"
 #include "node/runtime/node_condition.h"
 
@@ -25,9 +24,7 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr const char* kEtcdConfigurationAddress = "module.nodes.aws_s3_object.node_config";
-constexpr const char* kUpgradeLockReason = "terrace etcd upgrade";
-constexpr Duration kUpgradePollInterval = std::chrono::seconds(2);
+constexpr const char* kUpgradeLockReason = "terrace etcd upgrade in ";
 
 struct EtcdUpgradeOptions {
   bool json = false;
@@ -36,14 +33,6 @@ struct EtcdUpgradeOptions {
   std::optional<node::EtcdVersion> to;
   Duration timeout = std::chrono::minutes(10);
 };
-
-// Returns the first member that is not a healthy voter, or null.
-const node::MemberReport* first_unhealthy(const node::ClusterReport& report) {
-  const auto found = std::ranges::find_if(report.members, [](const node::MemberReport& each) {
-    return !each.member.healthy || each.member.learner || !node::parse_etcd_version(each.status.version);
-  });
-  return found == report.members.end() ? nullptr : &*found;
-}
 
 class EtcdUpgrade {
  public:
@@ -61,7 +50,7 @@ class EtcdUpgrade {
       print_plan();
       return options_.dry_run && options_.json ? 0 : print_done();
     }
-    if (!is_directory_applied()) return 1;
+    if (!require_applied_files(context_, access_, file_image_)) return 1;
     print_plan();
     if (options_.dry_run) return 0;
     if (!options_.approved && !is_approved()) return 1;
@@ -99,16 +88,19 @@ class EtcdUpgrade {
     return true;
   }
 
-  // A lock that this user took with `terrace session lock` stays theirs. One that a killed upgrade left is taken over.
+  // A lock that this user took with `terrace session lock` stays theirs. That of an upgrade in this directory is taken
+  // over: its process has ended, because this one holds the directory's lock.
   bool lock_cluster() {
     const cluster::SessionLock wanted{context_.random.uuid(), user_at_host(), rfc3339(context_.clock.wall()),
-                                      kUpgradeLockReason};
+                                      kUpgradeLockReason + working_directory()};
     const auto held = context_.loop.run(cluster::take_session_lock(access_.aws(), access_.bucket("config"), wanted));
     if (!held) return access_.refuse("Locking the cluster", held.error());
-    if (held->who != wanted.who)
+    if (held->who != wanted.who || (held->why.starts_with(kUpgradeLockReason) && held->why != wanted.why))
       return context_.refuse("The cluster is locked",
-                             visible(cluster::describe(*held)) + " holds the session lock. Nothing was changed.");
-    if (held->why == kUpgradeLockReason) session_lock_ = held->id;
+                             fmt::format("{} holds the session lock. Nothing was changed. If that command has died, "
+                                         "run \"terrace session unlock{}\".",
+                                         visible(cluster::describe(*held)), held->who == wanted.who ? "" : " -force"));
+    if (held->why == wanted.why) session_lock_ = held->id;
     return true;
   }
 
@@ -149,34 +141,7 @@ class EtcdUpgrade {
   bool read_healthy_cluster() {
     // The member that an interrupted run has named may be restarting.
     const Duration patience = stored_.upgrade.id.empty() ? Duration(0) : std::chrono::minutes(1);
-    const Duration end = context_.clock.monotonic() + std::min(patience, options_.timeout);
-    const Doing doing(context_, "Checking that etcd is healthy");
-    std::string problem = health_problem();
-    while (!problem.empty() && context_.clock.monotonic() < end) {
-      context_.sleep(kUpgradePollInterval);
-      problem = health_problem();
-    }
-    return problem.empty() ||
-           context_.refuse("etcd is not healthy",
-                           problem +
-                               ". An upgrade needs all members. Nothing was changed. For the cause, run \"terrace etcd "
-                               "status\".");
-  }
-
-  // Updates report_. Returns why the upgrade must not begin, or an empty string.
-  std::string health_problem() {
-    const cluster::HealthFacts facts = context_.loop.run(
-        cluster::read_health_facts(access_.aws(), access_.values(), bucket_, cluster::HealthDepth::kEtcd));
-    const cluster::Verdict verdict =
-        cluster::judge_health(facts).about({cluster::HealthArea::kEtcd, cluster::HealthArea::kNodes});
-    if (verdict.state() != cluster::HealthState::kHealthy) return verdict.problems.front().summary;
-    if (!facts.etcd || facts.etcd->members.empty()) return "Its nodes have published nothing";
-    report_ = *facts.etcd;
-    if (const node::MemberReport* member = first_unhealthy(report_))
-      return fmt::format("The member at {} is not a healthy voter", member->member.address);
-    if (!report_.alarms.empty()) return "It has the alarm " + report_.alarms.front();
-    if (report_.members.size() == 2) return "It has two members, so that neither can restart";
-    return {};
+    return require_healthy_etcd(context_, access_, std::min(patience, options_.timeout), report_);
   }
 
   // Returns the members that do not run the target. The leader is last, so that it changes only once.
@@ -190,44 +155,6 @@ class EtcdUpgrade {
   bool is_complete() const {
     return pending().empty() && stored_.upgrade.id.empty() && file_image_ == request_.image &&
            stored_.image == request_.image;
-  }
-
-  // The upgrade applies the members' whole configuration. Other edits, and the permissions that a new agent needs,
-  // belong to a plan that the operator has read.
-  bool is_directory_applied() {
-    const auto stored = context_.loop.run(aws::read_object(access_.aws(), bucket_, cluster::kEtcdConfiguration));
-    if (!stored) return access_.refuse("Reading the configuration of etcd", stored.error());
-    Signals signals(context_);
-    RunFlags flags;
-    flags.lock = false;
-    ClusterAccess access(context_);
-    ClusterRun run(context_, access, flags);
-    if (!run.find({"etcd"}, false)) return false;
-    run.plan("OperationTypePlan");
-    Diagnostics errors;
-    bool is_applied = false, has_iam_changes = false;
-    for (const std::string& stack : run.selected()) {
-      if (run.plan_errors(stack).has_errors() && !errors.has_errors()) errors = run.plan_errors(stack);
-      const plan::Plan* plan = run.plan_of(stack);
-      if (plan == nullptr) continue;
-      if (stack == "iam") has_iam_changes = plan::has_changes(*plan);
-      for (const plan::ResourceChange& change : plan->changes) {
-        if (stack != "etcd" || plan->address_of(change) != kEtcdConfigurationAddress || !stored->has_value()) continue;
-        is_applied = cluster::differ_only_in_etcd_image((*stored)->body, lang::text_of(change.after, "content"));
-      }
-    }
-    if (run.plan_of("etcd") == nullptr && !errors.has_errors()) errors = run.refusal();
-    const bool is_shown = shown(errors);
-    run.close();
-    if (!is_shown || signals.interrupt.requested) return false;
-    if (is_applied && !has_iam_changes) return true;
-    return context_.refuse(
-        "The cluster has changes that are not applied",
-        fmt::format("The files differ from the {}. Nothing was changed. {} \"terrace up etcd\", then this command.",
-                    is_applied ? "nodes' permissions" : "configuration of etcd's nodes in more than etcd's image",
-                    cluster::changes_minor_version(file_image_, stored_.image)
-                        ? fmt::format("Go back to ETCD_IMAGE={} in {}, run", stored_.image, cluster::kEtcdImageFile)
-                        : "Run"));
   }
 
   void print_plan() const {
@@ -291,6 +218,7 @@ class EtcdUpgrade {
   bool take_snapshot() {
     Signals signals(context_);
     const Doing doing(context_, "Waiting for an etcd node to take the snapshot");
+    wake_etcd_nodes(context_, access_);
     const auto snapshot = run_until_signal(context_, request_snapshot(context_.loop, *store_, request_.id));
     if (!snapshot) return false;
     if (!snapshot->ok()) return succeeded("Taking a snapshot", Failure{snapshot->error()});
