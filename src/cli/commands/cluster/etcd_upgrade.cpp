@@ -342,8 +342,8 @@ class EtcdUpgrade {
         const bool is_image = problem.code == node::problem_code::kEtcdImage;
         if (condition.configuration != configuration_) continue;
         if (!is_image && problem.code != node::problem_code::kEtcdStart) continue;
-        // A new node has no earlier image to fall back on. etcd can go back while it has a member of the old version.
-        must_roll_back_ = pending().size() == names.size() && !request_.previous_image.empty();
+        // A new node would have no earlier image to fall back on.
+        must_roll_back_ = is_image && pending().size() == names.size() && !request_.previous_image.empty();
         return context_.refuse(
             fmt::format("{} cannot {} {}", name, is_image ? "use" : "start", request_.image),
             fmt::format("{}\n\nNo other member is restarted. Fix the cause, and run the same command again.",
