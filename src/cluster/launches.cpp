@@ -8,6 +8,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/repair/repair_record.h"
 
 namespace terrace::cluster {
 
@@ -161,6 +162,17 @@ Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string grou
       co_await backend.client().call("autoscaling", "UpdateAutoScalingGroup", std::move(params));
   if (!done) co_return Failure<aws::ApiError>{done.error()};
   co_return Status<aws::ApiError>{};
+}
+
+Task<Status<aws::ApiError>> announce_roll(aws::Backend& backend, std::string bucket) {
+  const Duration until = backend.loop().clock().wall() + backend.client().clock_offset() + 2 * kRollNoticeInterval;
+  std::string key = node::kRollNoticeObject;
+  std::string text = node::roll_notice(whole_seconds(until));
+  nlohmann::json more = nlohmann::json::object();
+  const Result<std::optional<std::string>, aws::ApiError> written =
+      co_await aws::write_object(backend, std::move(bucket), std::move(key), std::move(text), std::move(more));
+  if (!written) co_return Failure<aws::ApiError>{written.error()};
+  co_return Status<aws::ApiError>();
 }
 
 }  // namespace terrace::cluster

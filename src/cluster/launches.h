@@ -62,4 +62,8 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
 
 Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size);
 
+// Keeps auto-repair from replacing nodes for twice this interval. A roll repeats it while it runs.
+inline constexpr Duration kRollNoticeInterval = std::chrono::minutes(5);
+Task<Status<aws::ApiError>> announce_roll(aws::Backend& backend, std::string bucket);
+
 }  // namespace terrace::cluster

@@ -20,6 +20,8 @@ terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.
   AGENT etcd/agent.cpp etcd/documents.cpp)
 terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp
   AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp)
+terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
+  AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
 
 # They only compute, so they are scheduled like the computing acceptance tests.
 function(simulation_test name program)
@@ -30,3 +32,5 @@ simulation_test(simulation simulate 1500)
 simulation_test(simulation_mutations simulate -mutations)
 simulation_test(swarm_simulation simulate-swarm 500)
 simulation_test(swarm_mutations simulate-swarm -mutations)
+simulation_test(repair_simulation simulate-repair 100)
+simulation_test(repair_mutations simulate-repair -mutations)

@@ -1,0 +1,230 @@
+#include "node/repair/node_observer.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "base/stream.h"
+#include "base/text.h"
+#include "node/etcd/documents.h"
+#include "node/etcd/reboot_lock.h"
+#include "node/runtime/api_error.h"
+#include "node/runtime/certificate_requests.h"
+#include "node/runtime/node_condition.h"
+#include "node/swarm/machines.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kProbeTimeout = std::chrono::seconds(5);
+constexpr size_t kMaxProbes = 100;  // in one pass
+constexpr size_t kMaxAgentResponse = 64U << 10U;
+constexpr size_t kMaxEtcdMetrics = 4U << 20U;
+
+std::string disk_fault_of(const NodeCondition& condition) {
+  const auto found = std::ranges::find_if(condition.problems, [](const NodeProblem& each) {
+    return each.code == problem_code::kDiskMissing || each.code == problem_code::kDiskUnusable;
+  });
+  if (found == condition.problems.end()) return {};
+  return found->message.empty() ? found->code : found->message;
+}
+
+}  // namespace
+
+bool has_active_peer(const std::string& metrics, uint64_t member) {
+  const std::string remote = fmt::format("Remote=\"{:x}\"", member);
+  return std::ranges::any_of(split(metrics, '\n'), [&](const std::string& line) {
+    return line.starts_with("etcd_network_active_peers{") && line.find(remote) != std::string::npos &&
+           !line.ends_with(" 0");
+  });
+}
+
+Task<std::optional<SwarmSurvey>> NodeObserver::survey(std::shared_ptr<const GroupListing> listing) {
+  if (!has_swarm()) co_return std::nullopt;
+  std::string path = "/nodes";
+  const DockerEngine::Response nodes = co_await docker_.get(path);
+  if (!nodes.ok()) co_return std::nullopt;
+  path = "/services";
+  const DockerEngine::Response services = co_await docker_.get(path);
+  if (!services.ok()) co_return std::nullopt;
+  // Most tasks have no volumes, and the list of all of them is large.
+  std::map<std::string, std::vector<std::string>> filters;
+  for (const Json& service : *services) {
+    const auto has_data = [&](const char* spec) {
+      return !data_mounts(object_at(object_at(service, spec), "TaskTemplate")).empty();
+    };
+    if (has_data("Spec") || has_data("PreviousSpec")) filters["service"].push_back(text_at(service, "ID"));
+  }
+  if (filters.empty()) co_return survey_of(*nodes, Json::array(), *listing);
+  path = docker_path("/tasks", filters);
+  const DockerEngine::Response tasks = co_await docker_.get(path);
+  if (!tasks.ok()) co_return std::nullopt;
+  co_return survey_of(*nodes, *tasks, *listing);
+}
+
+Task<Status<std::string>> NodeObserver::observe(RepairView* view) {
+  view->has_swarm = has_swarm();
+  view->now_s = whole_seconds(parts_.loop.clock().wall() + parts_.client.clock_offset());
+  Nodes nodes;
+  for (RepairNode& node : view->nodes) nodes[node.id] = &node;
+  const std::string endpoint = client_endpoint(parts_.settings.address);
+  const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
+  if (!cluster.ok()) co_return Failure{cluster.error()};
+  const Status<std::string> registry = co_await read_registry(view, &nodes);
+  if (!registry.ok()) co_return registry;
+  co_await ask_members(&*cluster, view);
+  TaskGroup probes(parts_.loop);
+  size_t sent = 0;
+  for (RepairNode& node : view->nodes) {
+    const bool is_due = node.is_in_service() && node.has_failed() && !node.address.empty();
+    if (is_due && (node.role == "etcd" || ++sent <= kMaxProbes)) probes.add(probe(&node));
+  }
+  co_await probes.join();
+  co_return co_await read_bucket(cluster->cluster_id, view, &nodes);
+}
+
+Task<Status<std::string>> NodeObserver::read_registry(RepairView* view, const Nodes* nodes) {
+  const std::string endpoint = client_endpoint(parts_.settings.address);
+  std::string prefix = kMachinePrefix;
+  const Result<std::vector<KeyValue>, std::string> entries = co_await parts_.etcd.list(endpoint, prefix);
+  if (!entries.ok()) co_return Failure{entries.error()};
+  for (const KeyValue& entry : *entries) {
+    const auto found = nodes->find(entry.key.substr(prefix.size()));
+    const Result<Machine, std::string> machine = parse_machine(entry.value);
+    if (found == nodes->end() || found->second->role == "etcd" || !machine.ok()) continue;
+    found->second->works = true;
+    found->second->disk_fault = disk_fault_of(machine->condition);
+    // It runs its applications outside of the swarm, where their data cannot be seen.
+    if (has_swarm() && !machine->metadata.contains("containers")) view->volumes[found->first].insert("/opt/data");
+  }
+  prefix = reboot_key("");
+  const Result<std::vector<KeyValue>, std::string> locks = co_await parts_.etcd.list(endpoint, prefix);
+  if (!locks.ok()) co_return Failure{locks.error()};
+  for (const KeyValue& lock : *locks) {
+    const Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders(lock.value);
+    if (!holders.ok()) continue;
+    for (const RebootHolder& holder : *holders) {
+      if (const auto found = nodes->find(holder.instance); found != nodes->end()) found->second->is_rebooting = true;
+    }
+  }
+  co_return Status<std::string>();
+}
+
+Task<void> NodeObserver::ask_members(const Cluster* cluster, RepairView* view) {
+  view->voters = static_cast<int>(std::ranges::count(cluster->members, false, &Member::learner));
+  std::vector<std::pair<RepairNode*, uint64_t>> silent;  // with the id of its member
+  std::vector<std::string> witnesses;
+  for (RepairNode& node : view->nodes) {
+    if (node.role != "etcd" || node.address.empty()) continue;
+    const auto member = std::ranges::find_if(cluster->members, [&](const Member& each) {
+      return each.name == node.id || (each.name.empty() && each.address == node.address);
+    });
+    const bool is_member = member != cluster->members.end();
+    const std::string endpoint = client_endpoint(node.address);
+    const Result<EtcdStatus, std::string> status = co_await parts_.etcd.status(endpoint);
+    node.is_voter = is_member && !member->learner;
+    node.etcd_runs = status.ok();
+    node.works = status.ok() && is_member && status->member_id == member->id && status->leader != 0;
+    if (node.works) witnesses.push_back(endpoint);
+    if (!status.ok() && is_member) silent.emplace_back(&node, member->id);
+  }
+  if (silent.empty()) co_return;
+  for (const std::string& witness : witnesses) {
+    const std::string url = "https://" + witness + "/metrics";
+    const HttpResult metrics = co_await get(url, parts_.tls, kMaxEtcdMetrics);
+    if (!metrics.ok()) continue;
+    for (const auto& [node, id] : silent) node->etcd_runs = node->etcd_runs || has_active_peer(metrics->body, id);
+  }
+}
+
+Task<HttpResult> NodeObserver::get(std::string url, TlsFiles tls, size_t limit) {
+  HttpRequest request;
+  request.url = std::move(url);
+  request.timeout = request.connect_timeout = kProbeTimeout;
+  request.use_proxy = false;
+  request.tls = std::move(tls);
+  request.max_body_bytes = limit;
+  return parts_.network.send(std::move(request));
+}
+
+Task<void> NodeObserver::probe(RepairNode* node) {
+  node->agent = AgentProbe::kNoResponse;
+  if (!has_swarm()) co_return;  // agents listen only on their loopback interface
+  // Another worker may have forged the fault in the registry. Only the node's own response counts.
+  const bool is_worker = node->role != "etcd";
+  const bool is_registered = std::exchange(node->works, false);
+  node->disk_fault.clear();
+  SocketAddress address{node->address, parts_.agent_port};
+  const Result<std::unique_ptr<Stream>, std::string> connected =
+      co_await connect_stream(parts_.readiness, std::move(address), kProbeTimeout);
+  if (!connected.ok()) {
+    if (connected.error() == std::strerror(ECONNREFUSED)) node->agent = AgentProbe::kRefused;
+    co_return;
+  }
+  (*connected)->abort();
+  // The kernel also accepts connections for an agent that hangs.
+  const std::string url = fmt::format("http://{}:{}/swarm", node->address, parts_.agent_port);
+  const TlsFiles plain;
+  const HttpResult response = co_await get(url, plain, kMaxAgentResponse);
+  if (!response.ok()) co_return;
+  node->agent = AgentProbe::kResponded;
+  node->works = is_registered;
+  if (is_worker) node->disk_fault = disk_fault_of(read_condition(checked_json(response->body)));
+}
+
+// Sends no request unless a node has failed.
+Task<Status<std::string>> NodeObserver::read_bucket(uint64_t cluster_id, RepairView* view, const Nodes* nodes) {
+  std::erase_if(certified_, [&](const std::string& instance) { return !nodes->contains(instance); });
+  bool has_failures = false;
+  for (RepairNode& node : view->nodes) {
+    if (node.agent == AgentProbe::kNotSent) continue;
+    has_failures = true;
+    const bool is_member = node.role == "etcd";
+    if (!is_member && (node.is_watched || certified_.contains(node.id))) continue;
+    const std::string key = is_member ? member_problems_key(node.id) : certificate_object(node.id);
+    const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
+    if (!object.ok()) co_return Failure{object.error()};
+    if (!is_member) {
+      node.never_ran = !*object && !node.works;
+      if (!node.never_ran) certified_.insert(node.id);
+    } else if (*object) {
+      const NodeCondition condition = read_condition(checked_json((*object)->body));
+      node.disk_fault = disk_fault_of(condition);
+      // Without a port to ask at, this report is the agent's only sign of life.
+      if (!has_swarm() && (condition.has(problem_code::kEtcdImage) || condition.has(problem_code::kEtcdStart)))
+        node.agent = AgentProbe::kResponded;
+    }
+  }
+  if (!has_failures) co_return Status<std::string>();
+  std::string key = kMarkerKey;
+  Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
+  if (!object.ok()) co_return Failure{object.error()};
+  const Result<Marker, std::string> marker = parse_marker(*object ? (*object)->body : "");
+  view->is_restoring = !marker.ok() || marker->kind == Marker::Kind::kRestore ||
+                       (marker->cluster_id != 0 && marker->cluster_id != cluster_id);
+  key = kRollNoticeObject;
+  object = co_await parts_.store.get(key);
+  if (!object.ok()) co_return Failure{object.error()};
+  view->is_rolling = *object && parse_roll_notice((*object)->body) > view->now_s;
+  co_return Status<std::string>();
+}
+
+Task<Result<bool, std::string>> NodeObserver::mark_unhealthy(std::string instance) {
+  Json params{{"InstanceId", std::move(instance)}, {"HealthStatus", "Unhealthy"}, {"ShouldRespectGracePeriod", true}};
+  const std::string service = "autoscaling";
+  const std::string operation = "SetInstanceHealth";
+  const aws::ApiResult marked = co_await parts_.client.call(service, operation, std::move(params));
+  if (marked.ok()) co_return true;
+  if (marked.error().code == "AccessDenied") co_return false;
+  co_return Failure{error_message(marked.error())};
+}
+
+}  // namespace terrace::node

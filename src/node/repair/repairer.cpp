@@ -1,0 +1,150 @@
+#include "node/repair/repairer.h"
+
+#include <algorithm>
+
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kRepairInterval = std::chrono::seconds(15);
+constexpr Duration kRecordRetry = std::chrono::minutes(2);
+constexpr Duration kDeniedRetry = std::chrono::minutes(30);
+// A node that stood still for longer between its poll and its request may no longer be the leader.
+constexpr Duration kDecisionLifetime = std::chrono::seconds(60);
+
+bool is_unsettled(const RepairRecord& record) {
+  return !record.failed.empty() ||
+         std::ranges::any_of(record.replacements, [](const NodeReplacement& each) { return !each.peers.empty(); });
+}
+
+}  // namespace
+
+Task<void> Repairer::run() {
+  while (true) {
+    const Status<std::string> done = co_await catch_exceptions(pass());
+    warnings_.check("auto-repair", done);
+    Duration pause = kRepairInterval;
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
+Task<Status<std::string>> Repairer::pass() {
+  Result<std::optional<RepairStep>, std::string> polled = co_await poll(kIdleListingAge);
+  if (!polled.ok()) co_return Failure{polled.error()};
+  if (!*polled || (*polled)->record == stored_->record || now() < next_write_) co_return Status<std::string>();
+  const Duration start = now();
+  if (!(*polled)->replace.empty()) {
+    polled = co_await poll(Duration{0});
+    if (!polled.ok()) co_return Failure{polled.error()};
+    if (!*polled) co_return Status<std::string>();
+  }
+  const RepairStep step = std::move(**polled);
+  const Result<bool, std::string> written = co_await write_record(step.record);
+  warnings_.check(std::string("auto-repair is off while ") + kRepairsObject + " cannot be written", written);
+  const bool may_replace = written.ok() && *written && now() - start < kDecisionLifetime;
+  if (step.replace.empty() || !may_replace) co_return Status<std::string>();
+  co_return co_await replace(step.replace, step.record.replacements.back().reason);
+}
+
+RepairView Repairer::view_of(const GroupListing& listing, const std::optional<SwarmSurvey>& survey) const {
+  RepairView view;
+  view.me = instance_;
+  view.is_denied = now() < denied_until_;
+  view.swarm_responds = survey.has_value();
+  view.managers = survey ? survey->managers : 0;
+  for (const auto& [role, group] : listing.groups) {
+    view.groups[role] = {group.desired, group.suspended};
+    for (const Instance& each : group.instances) {
+      RepairNode& node = view.nodes.emplace_back();
+      static_cast<Instance&>(node) = each;
+      node.role = role;
+      node.is_ready_in_swarm = survey && survey->ready.contains(each.id);
+      node.is_reachable_manager = survey && survey->reachable_managers.contains(each.id);
+      node.is_watched = watch_.has_watched(each.id);
+    }
+  }
+  return view;
+}
+
+Task<Result<std::optional<RepairStep>, std::string>> Repairer::poll(Duration listing_age) {
+  const ClusterGroups::Listed listed = co_await parts_.groups.list(listing_age);
+  if (!listed.ok()) co_return Failure{listed.error()};
+  const Duration start = now();
+  std::optional<SwarmSurvey> survey = co_await parts_.effects.survey(*listed);
+  if (survey) survey->time = start;
+  watch_.observe(policy_, now(), **listed, survey ? &*survey : nullptr);
+  if (!parts_.effects.leads()) {
+    timers_ = RepairTimers();
+    stored_.reset();
+    co_return std::optional<RepairStep>();
+  }
+  RepairView view = view_of(**listed, survey);
+  const Status<std::string> observed = co_await parts_.effects.observe(&view);
+  if (!observed.ok()) co_return Failure{observed.error()};
+  watch_.remember(view.volumes, now());
+  // A steady cluster costs no requests. If the copy is outdated, the conditional write fails.
+  if (!stored_ || is_unsettled(stored_->record)) {
+    const Status<std::string> read = co_await read_record();
+    if (!read.ok()) co_return Failure{read.error()};
+  }
+  view.volumes = watch_.volumes();
+  timers_.observe(policy_, stored_->record, now(), &view);
+  co_return std::optional(decide(policy_, view, stored_->record));
+}
+
+Task<Status<std::string>> Repairer::read_record() {
+  stored_.reset();
+  const std::string key = kRepairsObject;
+  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
+  if (!object.ok()) co_return Failure{object.error()};
+  StoredRecord stored;
+  if (*object) {
+    Result<RepairRecord, std::string> parsed = parse_repair_record((*object)->body);
+    if (!parsed.ok()) co_return Failure{parsed.error()};
+    stored = {std::move(*parsed), (*object)->etag};
+  }
+  watch_.remember(stored.record.volumes, now());
+  stored_ = std::move(stored);
+  co_return Status<std::string>();
+}
+
+Task<Result<bool, std::string>> Repairer::write_record(RepairRecord record) {
+  const std::string key = kRepairsObject;
+  const std::string text = to_text(record);
+  const std::string etag = stored_->etag;
+  stored_.reset();
+  Task<Result<bool, std::string>> request =
+      etag.empty() ? parts_.store.put_if_absent(key, text) : parts_.store.put_if_match(key, text, etag);
+  const Result<bool, std::string> written = co_await request;
+  if (!written.ok()) next_write_ = now() + kRecordRetry;
+  co_return written;
+}
+
+Task<Status<std::string>> Repairer::replace(std::string instance, std::string reason) {
+  const Result<bool, std::string> marked = co_await parts_.effects.mark_unhealthy(instance);
+  if (!marked.ok()) co_return Failure{"marking " + instance + " unhealthy: " + marked.error()};
+  if (*marked) {
+    parts_.log.write(LogLevel::kWarn, "marked " + instance + " unhealthy, so that its group replaces it. " + reason);
+    co_return Status<std::string>();
+  }
+  denied_until_ = now() + kDeniedRetry;
+  warnings_.warn(
+      "auto-repair is off",
+      "this node's role lacks autoscaling:SetInstanceHealth. Run \"terrace upgrade\" and \"terrace up iam\"");
+  co_return co_await withdraw(std::move(instance));
+}
+
+// Removes a replacement that certainly has not begun. If this fails, it is abandoned after its timeout.
+Task<Status<std::string>> Repairer::withdraw(std::string instance) {
+  const Status<std::string> read = co_await read_record();
+  if (!read.ok()) co_return read;
+  RepairRecord record = stored_->record;
+  std::erase_if(record.replacements, [&](const NodeReplacement& each) { return each.instance == instance; });
+  const Result<bool, std::string> written = co_await write_record(std::move(record));
+  if (!written.ok()) co_return Failure{written.error()};
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,138 @@
+#include "node/repair/repair.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "node/repair/node_observer.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+namespace {
+
+using ::testing::ElementsAre;
+using namespace std::chrono_literals;
+
+// Three members and `workers` workers in three zones. The first `failed` workers have been silent for an hour.
+RepairView repair_view(int workers, int failed) {
+  RepairView view;
+  view.me = "etcd0";
+  view.now_s = 1'800'000'000;
+  view.groups = {{"etcd", {3, {}}}, {"worker", {workers, {}}}};
+  view.voters = view.managers = 3;
+  view.has_swarm = view.swarm_responds = true;
+  for (int i = 0; i < 3 + workers; ++i) {
+    RepairNode& node = view.nodes.emplace_back();
+    node.role = i < 3 ? "etcd" : "worker";
+    node.id = node.role + std::to_string(i < 3 ? i : i - 3);
+    node.zone = std::to_string(i % 3);
+    node.lifecycle = "InService";
+    node.is_voter = node.is_reachable_manager = i < 3;
+    node.is_watched = node.was_healthy = true;
+    node.works = i < 3 || i >= 3 + failed;
+    if (node.works) continue;
+    node.agent = AgentProbe::kNoResponse;
+    node.failed_for = node.lifeless_for = 1h;
+  }
+  return view;
+}
+
+std::string hold_in(const RepairView& view, RepairRecord record = {}) {
+  const RepairStep step = decide(RepairPolicy{}, view, std::move(record));
+  return step.replace.empty() ? to_string(step.record.failed.at(0).hold) : "replace " + step.replace;
+}
+
+TEST(Repair, TheOnlyWorkerIsReplacedButNotMostOfMany) {
+  EXPECT_EQ(hold_in(repair_view(1, 1)), "replace worker0");
+  EXPECT_EQ(hold_in(repair_view(2, 2)), "outage");
+  EXPECT_EQ(hold_in(repair_view(3, 2)), "replace worker0");
+  EXPECT_EQ(hold_in(repair_view(1000, 400)), "replace worker0");
+  EXPECT_EQ(hold_in(repair_view(1000, 501)), "outage");
+}
+
+TEST(Repair, WithoutASwarmOnlyAWorkerThatNeverRanIsReplaced) {
+  RepairView view = repair_view(2, 1);
+  view.has_swarm = view.swarm_responds = view.nodes[3].is_watched = false;
+  EXPECT_EQ(hold_in(view), "data_unknown");
+  view.nodes[3].never_ran = true;
+  EXPECT_EQ(hold_in(view), "replace worker0");
+}
+
+TEST(Repair, TheGroupIsObeyed) {
+  RepairView view = repair_view(2, 1);
+  view.nodes[4].lifecycle = "Pending";
+  EXPECT_EQ(hold_in(view), "group_changing");
+  view.nodes[3].is_protected = true;
+  EXPECT_EQ(hold_in(view), "protected");
+}
+
+TEST(Repair, AMemberStaysWhileAnotherIsAboutToGo) {
+  RepairView view = repair_view(1, 0);
+  view.has_swarm = false;
+  view.nodes[2].works = false;
+  view.nodes[2].agent = AgentProbe::kNoResponse;
+  view.nodes[2].failed_for = view.nodes[2].lifeless_for = 1h;
+  EXPECT_EQ(hold_in(view), "replace etcd2");
+  view.nodes[1].is_rebooting = true;
+  EXPECT_EQ(hold_in(view), "etcd_quorum");
+}
+
+TEST(Repair, ASuccessorThatFailsSoonStaysUntilTheOperatorResumes) {
+  const RepairView view = repair_view(2, 1);
+  RepairRecord record;
+  record.replacements = {{"old", "worker", "", view.now_s - 3600, NodeReplacement::State::kDone, "worker0"}};
+  EXPECT_EQ(hold_in(view, record), "stopped");
+  record = decide(RepairPolicy{}, view, record).record;
+  resume_repairs(record);
+  EXPECT_EQ(hold_in(view, record), "replace worker0");
+}
+
+TEST(RepairRecord, IsReadBackWholeOrNotAtAll) {
+  RepairView view = repair_view(3, 2);
+  view.volumes = {{"worker2", {"db"}}};
+  RepairRecord record = decide(RepairPolicy{}, view, {}).record;
+  record.pauses["worker2"] = {"ada", "debugging", 5};
+  const std::string text = to_text(record);
+  EXPECT_TRUE(*parse_repair_record(text) == record);
+  for (const char* part : {"version", "pauses", "replacements", "volumes"}) {
+    nlohmann::json damaged = nlohmann::json::parse(text);
+    damaged[part] = 2;
+    EXPECT_FALSE(parse_repair_record(damaged.dump()).ok()) << part;
+  }
+}
+
+TEST(VolumeWatch, FindsTheMountsThatKeepDataOnTheNode) {
+  const nlohmann::json spec = nlohmann::json::parse(R"({"ContainerSpec": {"Mounts": [
+      {"Type": "volume", "Source": "db", "ReadOnly": true},
+      {"Type": "volume", "Target": "/anonymous"},
+      {"Type": "volume", "Source": "efs", "VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}}},
+      {"Type": "volume", "Source": "plugin", "VolumeOptions": {"DriverConfig": {"Name": "lvm"}}},
+      {"Type": "bind", "Source": "/opt/data"},
+      {"Type": "bind", "Source": "/", "ReadOnly": true},
+      {"Type": "tmpfs", "Target": "/tmp"}]}})");
+  EXPECT_THAT(data_mounts(spec), ElementsAre("/anonymous", "/opt/data", "db", "plugin"));
+}
+
+TEST(VolumeWatch, AWrongLabelHidesNoVolume) {
+  GroupListing listing;
+  listing.groups["worker"].instances = {{"i-1", "10.0.0.1", "InService"}, {"i-2", "10.0.0.2", "InService"}};
+  const nlohmann::json nodes = nlohmann::json::parse(
+      R"([{"ID": "a", "Spec": {"Labels": {"instance": "i-2"}}, "Status": {"Addr": "10.0.0.1", "State": "down"}}])");
+  const nlohmann::json tasks = nlohmann::json::parse(
+      R"([{"NodeID": "a", "Spec": {"ContainerSpec": {"Mounts": [{"Type": "volume", "Source": "db"}]}}}])");
+  const SwarmSurvey survey = survey_of(nodes, tasks, listing);
+  EXPECT_TRUE(survey.volumes.contains("i-1"));
+  EXPECT_THAT(survey.joined, ElementsAre());
+}
+
+TEST(NodeObserver, ReadsEtcdsConnectionsFromItsMetrics) {
+  const std::string metrics =
+      "etcd_network_active_peers{Local=\"a1\",Remote=\"b2\"} 1\netcd_network_active_peers{Local=\"a1\",Remote=\"c3\"} "
+      "0\n";
+  EXPECT_TRUE(has_active_peer(metrics, 0xb2));
+  EXPECT_FALSE(has_active_peer(metrics, 0xc3));
+  EXPECT_FALSE(has_active_peer(metrics, 0xa1));
+}
+
+}  // namespace
+}  // namespace terrace::node
