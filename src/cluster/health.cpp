@@ -10,6 +10,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/health_nodes.h"
 #include "cluster/health_upkeep.h"
 
 namespace terrace::cluster {
@@ -23,6 +24,7 @@ using Part = Unreadable::Part;
 constexpr int64_t kBootTimeout_s = 5 * 60;
 // Nodes round their clocks' offsets to minutes, so a smaller limit would be noise.
 constexpr int64_t kClockLimit_s = 2 * 60;
+constexpr int64_t kSwarmMessagesShown = 5;
 
 // An index of the facts, for looking up single nodes.
 class Observed {
@@ -87,13 +89,6 @@ std::string console_command(const std::string& id) {
   return "terrace nodes -console " + id;
 }
 
-// Returns "The worker node i-1 is" or "3 worker nodes are", with `verb` and `plural` instead of "is" and "are".
-std::string subject(const std::string& role, const std::vector<std::string>& ids, const char* verb,
-                    const char* plural) {
-  return ids.size() == 1 ? fmt::format("The {} node {} {}", role, ids[0], verb)
-                         : fmt::format("{} {} nodes {}", ids.size(), role, plural);
-}
-
 class Judge {
  public:
   explicit Judge(const HealthFacts& facts) : facts_(facts), observed_(facts) {}
@@ -104,6 +99,8 @@ class Judge {
     if (facts_.has(Part::kGroups) && (facts_.refused_edits.empty() || !facts_.groups.empty())) {
       etcd_works_ = facts_.has(Part::kEtcd) && judge_etcd();
       for (const Group& group : facts_.groups) judge_group(group);
+      for (Problem& each : condition_problems(facts_, etcd_works_)) add(std::move(each));
+      for (Problem& each : repair_problems(facts_, etcd_works_)) add(std::move(each));
       if (etcd_works_ && facts_.has(Part::kMachines) && facts_.has(Part::kSwarm)) judge_swarm();
     }
     for (Problem& each : upkeep_problems(facts_, etcd_works_)) add(std::move(each));
@@ -129,7 +126,9 @@ class Judge {
         {Part::kSwarm, {HealthArea::kSwarm, "The report of the swarm"}},
         {Part::kSnapshots, {HealthArea::kEtcdUpkeep, "The snapshots"}},
         {Part::kCa, {HealthArea::kEtcdUpkeep, "The published CA"}},
-        {Part::kImages, {HealthArea::kUpkeep, "The nodes' images"}}};
+        {Part::kImages, {HealthArea::kUpkeep, "The nodes' images"}},
+        {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problems of etcd's nodes"}},
+        {Part::kRepairs, {HealthArea::kUpkeep, "The record of auto-repair"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,
          each.is_denied ? "terrace doctor" : "terrace status"});
@@ -272,20 +271,27 @@ class Judge {
               "are not members of etcd", "New nodes join one at a time.");
     add_about(group, stages[NodeStage::kJoiningSwarm], HealthArea::kSwarm, "node_not_in_swarm", "is not in the swarm",
               "are not in the swarm", "Docker has not joined the swarm yet, or the swarm cannot reach it.");
-    std::vector<std::string> restarted;
+    std::vector<std::string> restarted, skewed;
     for (const Node& node : group.nodes) {
       const node::Machine* machine = observed_.machine(node.id);
       if (machine != nullptr && machine->restarted) restarted.push_back(node.id);
-      if (machine != nullptr && std::abs(machine->clock_ahead_s) >= kClockLimit_s)
-        add({Level::kWarning, HealthArea::kUpkeep, "node_clock",
-             fmt::format("The clock of the {} node {} is {} {}", group.role, node.id,
-                         count_text(std::abs(machine->clock_ahead_s) / 60, "minute"),
-                         machine->clock_ahead_s > 0 ? "ahead" : "behind"),
-             "The node does not synchronize its time. Certificates and snapshots depend on it.",
-             "terrace ssh " + node.id + " timedatectl", std::vector{node.id}});
+      if (machine != nullptr && std::abs(machine->clock_ahead_s) >= kClockLimit_s) skewed.push_back(node.id);
     }
+    if (!skewed.empty()) add_clocks(group, skewed);
     add_about(group, restarted, HealthArea::kUpkeep, "node_restarted", "has just restarted", "have just restarted",
               "The node or its agent was down for less than a minute. This warning ends a minute after the restart.");
+  }
+
+  void add_clocks(const Group& group, const std::vector<std::string>& ids) {
+    const int64_t ahead_s = observed_.machine(ids[0])->clock_ahead_s;
+    const std::string offset = count_text(std::abs(ahead_s) / 60, "minute") + (ahead_s > 0 ? " ahead" : " behind");
+    const std::string cause = "The node does not synchronize its time. Certificates and snapshots depend on it.";
+    const bool is_one = ids.size() == 1;
+    add({Level::kWarning, HealthArea::kUpkeep, "node_clock",
+         is_one ? fmt::format("The clock of the {} node {} is {}", group.role, ids[0], offset)
+                : fmt::format("The clocks of {} {} nodes are wrong", ids.size(), group.role),
+         is_one ? cause : fmt::format("{} is {}. {} The nodes: {}.", ids[0], offset, cause, some_of(ids)),
+         "terrace ssh " + ids[0] + " timedatectl", ids});
   }
 
   bool is_named(const std::string& id) const {
@@ -297,8 +303,9 @@ class Judge {
   void add_about(const Group& group, const std::vector<std::string>& ids, HealthArea area, const char* code,
                  const char* verb, const char* plural, const std::string& cause) {
     if (ids.empty()) return;
-    add({Level::kWarning, area, code, subject(group.role, ids, verb, plural),
-         ids.size() == 1 ? cause : fmt::format("{} The nodes: {}.", cause, joined(ids)), console_command(ids[0]), ids});
+    add({Level::kWarning, area, code, nodes_subject(group.role, ids, verb, plural),
+         ids.size() == 1 ? cause : fmt::format("{} The nodes: {}.", cause, some_of(ids)), console_command(ids[0]),
+         ids});
   }
 
   void add_capacity(const Group& group, int64_t in_service, std::map<NodeStage, std::vector<std::string>>& stages) {
@@ -313,7 +320,9 @@ class Judge {
       }
     }
     for (const NodeStage stage : {NodeStage::kFailed, NodeStage::kLaunching, NodeStage::kTerminating}) {
-      for (const std::string& id : stages[stage]) causes.push_back(fmt::format("{} is {}.", id, to_string(stage)));
+      const std::vector<std::string>& ids = stages[stage];
+      if (!ids.empty())
+        causes.push_back(fmt::format("{} {} {}.", some_of(ids), ids.size() == 1 ? "is" : "are", to_string(stage)));
     }
     if (std::count(group.suspended.begin(), group.suspended.end(), "Launch") > 0)
       causes.emplace_back("The group's process Launch is suspended.");
@@ -370,11 +379,15 @@ class Judge {
       for (const Node& node : group.nodes)
         judged.insert({node::node_down_text(node.id, false), node::node_down_text(node.id, true)});
     }
+    int64_t messages = 0;
     for (const std::string& text : report.problems) {
-      if (!judged.contains(text))
+      if (!judged.contains(text) && ++messages <= kSwarmMessagesShown)
         add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports a change or a problem",
              text, "terrace apps"});
     }
+    if (messages > kSwarmMessagesShown)
+      add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports more changes or problems",
+           fmt::format("{} of {} are shown.", kSwarmMessagesShown, messages), "terrace apps"});
     const int64_t all = std::ssize(report.applications);
     sentences_.push_back(all == 0 ? std::string("The swarm runs.")
                                   : fmt::format("{} of {} ready.", running, count_text(all, "application")));

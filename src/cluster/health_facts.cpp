@@ -58,6 +58,18 @@ class FactReader {
     facts.swarm_stored_s = stored_s(object);
   }
 
+  Task<void> read_conditions() {
+    Result<std::map<std::string, node::NodeCondition>, aws::ApiError> conditions =
+        co_await read_member_conditions(backend_, bucket_);
+    if (succeeded(Part::kConditions, conditions)) facts.member_conditions = std::move(*conditions);
+  }
+
+  Task<void> read_repairs() {
+    const std::optional<aws::StoredObject> object = co_await read(Part::kRepairs, node::kRepairsObject);
+    facts.repairs = parsed(Part::kRepairs, object, node::parse_repair_record);
+    if (!object && facts.has(Part::kRepairs)) facts.repairs.emplace();
+  }
+
   Task<void> read_images() {
     std::set<std::string> ids;
     for (const Group& group : facts.groups) {
@@ -136,6 +148,22 @@ const Group* HealthFacts::group(std::string_view role) const {
   return found == groups.end() ? nullptr : &*found;
 }
 
+Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
+                                                                                               std::string bucket) {
+  const std::string prefix = node::kMemberProblemsPrefix;
+  const Result<std::vector<std::string>, aws::ApiError> keys = co_await aws::list_objects(backend, bucket, prefix);
+  if (!keys) co_return Failure<aws::ApiError>{keys.error()};
+  std::map<std::string, node::NodeCondition> conditions;
+  for (const std::string& key : *keys) {
+    const std::string instance = key.substr(prefix.size(), key.rfind('.') - prefix.size());
+    const Result<std::optional<aws::StoredObject>, aws::ApiError> object =
+        co_await aws::read_object(backend, bucket, key);
+    if (!object) co_return Failure<aws::ApiError>{object.error()};
+    if (object->has_value()) conditions[instance] = node::read_condition(checked_json((*object)->body));
+  }
+  co_return conditions;
+}
+
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket,
                                     HealthDepth depth) {
   FactReader reader(backend, values.name, std::move(bucket));
@@ -147,7 +175,9 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
     if (!only_etcd) co_await reader.read_images();
     co_await reader.read_snapshots();
     co_await reader.read_ca();
+    if (!only_etcd) co_await reader.read_repairs();
   }
+  if (!reader.facts.groups.empty()) co_await reader.read_conditions();
   // Read the reports last, so that slow requests do not make them look old.
   co_await reader.read_reports();
   reader.facts.now_s = aws_time_s(backend);

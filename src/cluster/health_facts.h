@@ -17,12 +17,13 @@
 #include "node/apps/report.h"
 #include "node/etcd/cluster_report.h"
 #include "node/etcd/membership.h"
+#include "node/repair/repair_record.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::cluster {
 
-// Leaders report every 30 seconds. After this timeout three reports are missing, and a monitor still learns of it
-// within two minutes.
+// Leaders report within seconds of a change, and at least every 75 seconds. With this timeout a monitor learns of a
+// missing report within two minutes.
 inline constexpr int64_t kReportTimeout_s = 100;
 // Returns whether a report with this RFC 3339 time is within the timeout, by AWS's clock.
 bool is_recent_report(const std::string& time, aws::Backend& backend);
@@ -32,7 +33,18 @@ enum class HealthArea : uint8_t { kEtcd, kNodes, kSwarm, kEtcdUpkeep, kApplicati
 
 // A part that could not be read or parsed. The verdict leaves out everything that depends on it.
 struct Unreadable {
-  enum class Part : uint8_t { kGroups, kActivities, kEtcd, kMachines, kSwarm, kSnapshots, kCa, kImages };
+  enum class Part : uint8_t {
+    kGroups,
+    kActivities,
+    kEtcd,
+    kMachines,
+    kSwarm,
+    kSnapshots,
+    kCa,
+    kImages,
+    kConditions,
+    kRepairs
+  };
   Part part = Part::kGroups;
   std::string why;
   bool is_denied = false;  // a retry will not help
@@ -61,7 +73,9 @@ struct HealthFacts {
   std::optional<node::ClusterReport> etcd;
   int64_t etcd_stored_s = 0;  // when S3 stored the report
   std::vector<node::Machine> machines;
-  std::vector<std::string> snapshots;  // keys in the bucket
+  std::map<std::string, node::NodeCondition> member_conditions;  // from the bucket, by instance
+  std::optional<node::RepairRecord> repairs;                     // nullopt unless it was read
+  std::vector<std::string> snapshots;                            // keys in the bucket
   bool is_ca_published = false;
 
   bool wants_containers = false;
@@ -95,6 +109,10 @@ enum class HealthDepth : uint8_t {
   kEtcd,       // etcd's group, reports, snapshots and CA; neither images nor the swarm
   kAll,
 };
+
+// Returns the problems that etcd's nodes have stored in the bucket, by instance. Some of these may no longer exist.
+Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
+                                                                                               std::string bucket);
 
 // Never fails: parts that cannot be read are listed in `unreadable`. `bucket` is the cloudinit bucket.
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket, HealthDepth depth);

@@ -35,6 +35,7 @@ constexpr Command kCommands[] = {
     {"ssh", "Open a shell on a node", ssh_command, true},
     {"menu", "Work with the cluster in a full-screen menu", menu_command, true},
     {"apps", "Deploy applications and show their status", apps_command, false},
+    {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command, false},
     {"backend", "Show where the states are stored, or move them", backend_command, false},
     {"certs", "Create, show, renew or delete the cluster's certificates", certs_command, false},
     {"cloudtrail", "Create, show or delete the CloudTrail trail", cloudtrail_command, false},

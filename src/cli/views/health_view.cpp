@@ -61,13 +61,17 @@ std::string verdict_headline(const cluster::Verdict& verdict) {
 }
 
 std::string verdict_text(const cluster::Verdict& verdict, bool color) {
-  const auto styled = [&](const char* tags, const std::string& literal) { return colorize(tags + literal, color); };
   const HealthState state = verdict.state();
-  std::string text = styled(state == HealthState::kHealthy    ? "[bold][green]"
-                            : state == HealthState::kCritical ? "[bold][red]"
-                                                              : "[bold][yellow]",
-                            verdict_headline(verdict) + ".");
-  text += (verdict.observed.empty() ? "" : " " + verdict.observed) + "\n";
+  const char* tags = state == HealthState::kHealthy    ? "[bold][green]"
+                     : state == HealthState::kCritical ? "[bold][red]"
+                                                       : "[bold][yellow]";
+  const std::string text = colorize(tags + verdict_headline(verdict) + ".", color);
+  return text + (verdict.observed.empty() ? "" : " " + verdict.observed) + "\n" + problems_text(verdict, color);
+}
+
+std::string problems_text(const cluster::Verdict& verdict, bool color) {
+  const auto styled = [&](const char* tags, const std::string& literal) { return colorize(tags + literal, color); };
+  std::string text;
   std::set<std::string> causes;
   for (const Problem& each : verdict.problems) {
     // Many parts can be unreadable for one reason. The first has its advice, and none has AWS's whole response.

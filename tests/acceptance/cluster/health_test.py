@@ -41,7 +41,7 @@ class Health(unittest.TestCase):
     def setUp(self) -> None:
         self.proxy.before = None
         self.etcd, self.workers = (self.nodes(role) for role in ("etcd", "worker"))
-        for key in ("status", "machines", "apps/status"):
+        for key in ("status", "machines", "apps/status", "repairs", f"problems/{self.etcd[0]}"):
             self.s3.delete_object(Bucket=BUCKET, Key=f"etcd/{key}.json")
 
     def nodes(self, role: str) -> list[str]:
@@ -108,6 +108,36 @@ class Health(unittest.TestCase):
             [(self.workers, f"terrace nodes -console {self.workers[0]}")],
         )
         self.terrace("etcd", "status", "-check")
+
+    def test_the_problem_of_a_member_that_cannot_register(self) -> None:
+        self.report(silent=(self.etcd[0],))
+        message = "no <b>disk</b> at /dev/xvdc"
+        for node in (self.etcd[0], "i-terminated"):
+            self.put(f"problems/{node}", {"problems": [{"code": "disk_missing", "message": message}]})
+        for command in (("status",), ("etcd", "status"), ("machines",)):
+            self.assertEqual(self.terrace(*command).count(message), 1, command)
+        self.assertEqual(
+            json.loads(self.terrace("machines", "-json"))["problems"],
+            [{"id": self.etcd[0], "code": "disk_missing", "message": message}],
+        )
+
+    def test_auto_repair_is_paused_and_resumed(self) -> None:
+        self.report()
+        self.terrace("autorepair", "pause", "-why=a leak", self.workers[0])
+        (notice,) = self.problems("status", expect=0)
+        self.assertRegex(notice["cause"], r"paused it .* \(a leak\)")
+        self.terrace(*notice["command"].split()[1:])
+        self.assertEqual(json.loads(self.terrace("autorepair", "status", "-json"))["pauses"], [])
+        for verb in ("pause", "resume", "replace"):
+            self.assertIn("There is no node", self.terrace("autorepair", verb, "worker", expect=1))
+        self.put("repairs", {"version": 1})
+        self.assertIn("is damaged", self.terrace("autorepair", "resume", expect=1))
+
+    def test_a_member_that_the_quorum_needs_is_not_replaced_by_hand(self) -> None:
+        for state, why in (({}, "healthy member"), ({"healthy": 1}, "may need"), ({"healthy": 2, "age": 600}, "may need")):
+            self.report(**state)
+            self.assertIn(why, self.terrace("autorepair", "replace", "-auto-approve", self.etcd[2], expect=1))
+        self.assertEqual(self.nodes("etcd"), self.etcd)
 
     def test_new_nodes_without_a_report(self) -> None:
         self.assertEqual(self.problems("status", expect=2)[0]["severity"], "critical")

@@ -1,6 +1,7 @@
 #include "cluster/health.h"
 
 #include <functional>
+#include <set>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -101,6 +102,23 @@ std::vector<Fault> health_faults() {
       {"node_not_in_swarm", 2, [](F& f) { f.swarm->problems.emplace_back("The manager i-e1 is down."); }},
       {"node_restarted", 2, [](F& f) { f.machines[3].restarted = true; }},
       {"node_clock", 2, [](F& f) { f.machines[3].clock_ahead_s = -600; }},
+      {"node_disk_full", 2,
+       [](F& f) {
+         f.machines[3].condition.problems = {{"disk_full", "/var/lib/docker is full"}};
+       }},
+      {"node_etcd_image", 2,
+       [](F& f) {
+         f.member_conditions["i-e1"].problems = {{"etcd_image", "No such tag."}};
+       }},
+      {"node_problem", 2,
+       [](F& f) {
+         f.machines[4].condition.problems = {{"of_a_later_agent", "Unknown."}};
+       }},
+      {"node_reboot_pending", 0,
+       [](F& f) {
+         f.machines[2].condition.problems = {{"reboot_pending", "daemon.json"}};
+       }},
+      {"autorepair_paused", 0, [](F& f) { f.repairs = node::RepairRecord(), f.repairs->pauses["i-w1"] = {}; }},
       {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
       {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},
       {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
@@ -168,7 +186,7 @@ TEST(Health, NoCombinationOfFaultsIsHealthy) {
 }
 
 TEST(Health, AnUnreadablePartIsUnknown) {
-  for (int part = 0; part <= static_cast<int>(Part::kImages); ++part) {
+  for (int part = 0; part <= static_cast<int>(Part::kRepairs); ++part) {
     HealthFacts facts = healthy_facts();
     facts.unreadable.push_back({static_cast<Part>(part), "Denied."});
     EXPECT_EQ(judge_health(facts).exit_code(), 1) << part;
@@ -223,6 +241,63 @@ TEST(Health, FailedLaunchesCountUntilOneSucceeds) {
                                 {kNow_s - 8, "Launching a new EC2 instance: i-w2", "Successful", ""},
                                 {kNow_s - 9, "Launching a new EC2 instance", "Failed", "Authentication Failure."}};
   EXPECT_EQ(judge_health(facts).problems[0].cause, "A launch failed 5 seconds ago: No capacity.");
+}
+
+TEST(Health, EachReasonNotToReplaceANodeIsExplained) {
+  HealthFacts facts = healthy_facts();
+  facts.machines.pop_back();
+  facts.repairs = node::RepairRecord();
+  facts.repairs->leader = "i-e1";
+  facts.repairs->volumes["i-w2"] = {"shop_db"};
+  std::set<std::string> causes;
+  for (int hold = 1; hold <= static_cast<int>(node::RepairHold::kOther); ++hold) {
+    facts.repairs->failed = {{"i-w2", "worker", static_cast<node::RepairHold>(hold)}};
+    const Verdict verdict = judge_health(facts);
+    ASSERT_THAT(codes_of(verdict), ElementsAre("node_unregistered", "node_not_replaced"));
+    EXPECT_TRUE(causes.insert(verdict.problems[1].cause).second) << hold;
+  }
+  facts.repairs->failed[0].hold = node::RepairHold::kVolumes;
+  EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("i-w2 has shop_db"));
+  EXPECT_EQ(judge_health(facts).problems[1].command, "terrace autorepair replace i-w2");
+  facts.repairs->leader = "i-e2";
+  EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("earlier agent")) << "i-e2 no longer leads";
+}
+
+TEST(Health, AReplacementIsShownForADayOrUntilItWorks) {
+  using State = node::NodeReplacement::State;
+  HealthFacts facts = healthy_facts();
+  facts.repairs = node::RepairRecord();
+  facts.repairs->replacements = {{"i-old", "worker", "It was silent", kNow_s - 600, State::kDone, "i-w1"}};
+  EXPECT_EQ(judge_health(facts).problems.at(0).cause, "i-old was marked unhealthy 10 minutes ago. It was silent.");
+  EXPECT_EQ(judge_health(facts).exit_code(), 0);
+  facts.repairs->replacements[0].time_s -= 86400;
+  EXPECT_THAT(codes_of(judge_health(facts)), ElementsAre());
+  facts.repairs->replacements[0].state = State::kFailed;
+  EXPECT_THAT(codes_of(judge_health(facts)), ElementsAre("autorepair_stopped"));
+}
+
+TEST(Health, TheVerdictOnAThousandBrokenNodesIsShort) {
+  HealthFacts facts = healthy_facts();
+  facts.repairs = node::RepairRecord();
+  facts.repairs->leader = "i-e1";
+  Group& workers = facts.groups[1];
+  workers.desired = 1000;
+  for (int i = 2; i < 1000; ++i) {
+    Node node = workers.nodes[0];
+    node.id = fmt::format("i-{:017x}", i);
+    node.healthy = i % 4 != 0;
+    facts.swarm->problems.push_back(node::node_down_text("i-gone" + std::to_string(i), false));
+    facts.repairs->failed.push_back({node.id, "worker", node::RepairHold::kOutage});
+    if (i % 2 == 1) {
+      facts.machines.push_back({node.id, "10.0.0.1", {{"containers", "joining"}}, {}, true, 600});
+      facts.machines.back().condition.problems = {{"disk_full", node.id}, {node.id, "Forged."}};
+    }
+    workers.nodes.push_back(std::move(node));
+  }
+  const Verdict verdict = judge_health(facts);
+  EXPECT_LE(verdict.problems.size(), 15U);
+  for (const Problem& each : verdict.problems) EXPECT_LE(each.cause.size(), 400U) << each.code;
+  EXPECT_EQ(std::ranges::find(verdict.problems, "node_disk_full", &Problem::code)->nodes.size(), 499U);
 }
 
 TEST(Console, ControlCharactersAreRemoved) {

@@ -9,6 +9,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
 #include "cli/views/table.h"
+#include "cluster/health_facts.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::cli {
@@ -35,13 +36,41 @@ node::Machine machine_of(const cluster::Node& node, const std::string& cluster, 
            {"zone", node.zone}}};
 }
 
+using Conditions = std::map<std::string, node::NodeCondition>;
+
+// Returns the conditions of the nodes that have problems. A member whose etcd is down has no registry entry, but
+// stores its problems in the bucket. Returns nullopt after printing an error.
+std::optional<Conditions> conditions_of(Context& context, ClusterAccess& access,
+                                        const std::vector<node::Machine>& machines) {
+  Conditions conditions;
+  for (const node::Machine& machine : machines) {
+    if (!machine.condition.problems.empty()) conditions[machine.id] = machine.condition;
+  }
+  const Result<Conditions, aws::ApiError> stored =
+      context.loop.run(cluster::read_member_conditions(access.aws(), access.bucket("cloudinit")));
+  if (!stored) {
+    access.fail("Reading the problems of etcd's nodes", stored.error());
+    return std::nullopt;
+  }
+  if (stored->empty()) return conditions;
+  const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "etcd");
+  if (!groups) return std::nullopt;
+  for (const cluster::Group& group : *groups) {
+    for (const cluster::Node& each : group.nodes) {
+      if (const auto found = stored->find(each.id); found != stored->end()) conditions[each.id] = found->second;
+    }
+  }
+  return conditions;
+}
+
 }  // namespace
 
 int machines_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("machines [options]",
-              "Lists the machines registered in etcd with their metadata, as last reported by the leader. Before the "
-              "first one is registered, lists the instances of the node groups instead.");
+              "Lists the machines registered in etcd with their metadata, as last reported by the leader, and the "
+              "problems that nodes report. Before the first one is registered, lists the instances of the node groups "
+              "instead.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
@@ -70,11 +99,17 @@ int machines_command(Context& context, const Arguments& arguments) {
     if (!json && groups->empty()) return no_nodes(context, access, "");
   }
 
+  const std::optional<Conditions> conditions = conditions_of(context, access, machines);
+  if (!conditions) return 1;
   if (json) {
     Json list = Json::array();
     for (const node::Machine& machine : machines)
       list.push_back({{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}});
     Json whole = {{"source", object->has_value() ? "etcd" : "groups"}, {"machines", std::move(list)}};
+    for (const auto& [id, condition] : *conditions) {
+      for (const node::NodeProblem& each : condition.problems)
+        whole["problems"].push_back({{"id", id}, {"code", each.code}, {"message", each.message}});
+    }
     context.print(whole.dump(2) + "\n");
     return 0;
   }
@@ -89,6 +124,11 @@ int machines_command(Context& context, const Arguments& arguments) {
   std::vector<std::vector<std::string>> rows = {{"MACHINE", "IP", "METADATA"}};
   for (const node::Machine& machine : machines) rows.push_back({machine.id, machine.address, metadata_text(machine)});
   context.print(table_text(rows, context.terminal.color()));
+  rows = {{"MACHINE", "PROBLEM", "MESSAGE"}};
+  for (const auto& [id, condition] : *conditions) {
+    for (const node::NodeProblem& each : condition.problems) rows.push_back({id, each.code, each.message});
+  }
+  if (rows.size() > 1) context.print("\n" + table_text(rows, context.terminal.color()));
   return 0;
 }
 

@@ -1,0 +1,298 @@
+// terrace autorepair: shows and pauses the automatic replacement of failed nodes, and replaces those that it keeps.
+#include <algorithm>
+#include <functional>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "aws/objects.h"
+#include "base/age.h"
+#include "base/text.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster_access.h"
+#include "cli/run/nodes.h"
+#include "cli/run/own_process.h"
+#include "cli/views/health_view.h"
+#include "cli/views/table.h"
+#include "cluster/health_nodes.h"
+
+namespace terrace::cli {
+
+namespace {
+
+using ReplacementState = node::NodeReplacement::State;
+
+constexpr int kRecordAttempts = 5;
+constexpr size_t kMaxPauseReasonBytes = 200;
+
+// The record of auto-repair, and the nodes that it is about. Each method prints its error.
+class RepairAccess {
+ public:
+  explicit RepairAccess(Context& context) : context_(context), access_(context) {}
+
+  bool open(bool changes) {
+    if (!access_.connect() || (changes && !access_.may_change())) return false;
+    facts = context_.loop.run(cluster::read_health_facts(access_.aws(), access_.values(), access_.bucket("cloudinit"),
+                                                         cluster::HealthDepth::kFormation));
+    for (const cluster::Unreadable& each : facts.unreadable) {
+      if (each.part == cluster::Unreadable::Part::kGroups)
+        return context_.refuse("Cannot read the cluster's node groups", each.why);
+    }
+    if (!facts.groups.empty()) return read();
+    no_nodes(context_, access_, "");
+    return false;
+  }
+
+  const cluster::Node* find(const std::string& id) const {
+    for (const cluster::Group& group : facts.groups) {
+      const auto found = std::ranges::find(group.nodes, id, &cluster::Node::id);
+      if (found != group.nodes.end()) return &*found;
+    }
+    return nullptr;
+  }
+
+  int no_such_node(const std::string& id) const {
+    return context_.fail(fmt::format("There is no node \"{}\"", visible(id)),
+                         "Give an instance ID of this cluster. To list them, run \"terrace nodes\".");
+  }
+
+  // Applies `edit` to the newest record. etcd's leader may write it at the same time.
+  bool change(const std::function<void(node::RepairRecord&)>& edit) {
+    for (int attempt = 0; attempt < kRecordAttempts; ++attempt) {
+      node::RepairRecord record = *facts.repairs;
+      edit(record);
+      if (record == *facts.repairs) return true;
+      nlohmann::json condition = etag_.empty() ? aws::if_absent() : nlohmann::json{{"IfMatch", etag_}};
+      const Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(aws::write_object(
+          access_.aws(), access_.bucket("cloudinit"), node::kRepairsObject, to_text(record), std::move(condition)));
+      if (!written && written.error().code != "ConditionalRequestConflict")
+        return access_.refuse("Writing the record of auto-repair", written.error());
+      if (written && written->has_value()) {
+        facts.repairs = std::move(record);
+        return true;
+      }
+      if (!read()) return false;
+    }
+    return context_.refuse("The record of auto-repair keeps changing", "Run the same command again.");
+  }
+
+  bool terminate(const std::string& id) {
+    nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", false}};
+    const aws::ApiResult ended = context_.loop.run(
+        access_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params)));
+    return ended.ok() || access_.refuse("Terminating " + id, ended.error());
+  }
+
+  // Returns whether etcd's recent report shows a quorum.
+  bool etcd_works() const {
+    const cluster::Verdict verdict = cluster::judge_health(facts).about({cluster::HealthArea::kEtcd});
+    return std::ranges::none_of(verdict.problems, [](const cluster::Problem& each) {
+      return each.level == cluster::Problem::Level::kCritical || each.level == cluster::Problem::Level::kUnknown;
+    });
+  }
+
+  cluster::HealthFacts facts;  // `repairs` is set after open()
+
+ private:
+  bool read() {
+    const std::string bucket = access_.bucket("cloudinit");
+    const Result<std::optional<aws::StoredObject>, aws::ApiError> object =
+        context_.loop.run(aws::read_object(access_.aws(), bucket, node::kRepairsObject));
+    if (!object) return access_.refuse("Reading the record of auto-repair", object.error());
+    Result<node::RepairRecord, std::string> record = node::RepairRecord();
+    if (object->has_value()) record = node::parse_repair_record((*object)->body);
+    if (!record)
+      return context_.refuse("The record of auto-repair is damaged",
+                             fmt::format("s3://{}/{}. No node is replaced meanwhile. Restore the object's previous "
+                                         "version in S3.",
+                                         bucket, visible(record.error())));
+    facts.repairs = std::move(*record);
+    etag_ = object->has_value() ? (*object)->etag : "";
+    return true;
+  }
+
+  Context& context_;
+  ClusterAccess access_;
+  std::string etag_;
+};
+
+void print_repairs_json(const Context& context, const RepairAccess& access, const cluster::Verdict& verdict) {
+  using Json = nlohmann::ordered_json;
+  const node::RepairRecord& record = *access.facts.repairs;
+  const auto time = [](int64_t seconds) { return rfc3339(std::chrono::seconds(seconds)); };
+  Json pauses = Json::array(), replacements = Json::array();
+  for (const auto& [target, each] : record.pauses) {
+    if (target == node::kAllNodes || access.find(target) != nullptr)
+      pauses.push_back({{"node", target}, {"who", each.who}, {"why", each.why}, {"time", time(each.time_s)}});
+  }
+  for (const node::NodeReplacement& each : record.replacements)
+    replacements.push_back({{"node", each.instance},
+                            {"role", each.role},
+                            {"time", time(each.time_s)},
+                            {"state", to_string(each.state)},
+                            {"successor", each.successor},
+                            {"reason", each.reason}});
+  const Json json = {{"pauses", std::move(pauses)},
+                     {"replacements", std::move(replacements)},
+                     {"volumes", record.volumes},
+                     {"problems", verdict_json(verdict)["problems"]}};
+  context.print(json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
+}
+
+int repair_status_command(Context& context, const Arguments& arguments) {
+  bool json = false;
+  Flags flags("autorepair status [options]",
+              "Shows whether auto-repair is paused, which failed nodes it is not replacing and why, and its last "
+              "replacements.");
+  flags.boolean("json", &json, "Print the result as JSON.");
+  if (auto code = context.parse(flags, arguments)) return *code;
+  RepairAccess access(context);
+  if (!access.open(false)) return 1;
+  const bool etcd_works = access.etcd_works();
+  cluster::Verdict verdict{cluster::repair_problems(access.facts, etcd_works), ""};
+  std::erase_if(verdict.problems, [](const cluster::Problem& each) { return each.code == "node_replaced"; });
+  if (json) {
+    print_repairs_json(context, access, verdict);
+    return 0;
+  }
+  const node::RepairRecord& record = *access.facts.repairs;
+  const bool color = context.terminal.color();
+  context.print(record.pauses.contains(node::kAllNodes) ? "Auto-repair is paused.\n"
+                : etcd_works                            ? "Auto-repair is enabled.\n"
+                             : "Auto-repair is enabled, but needs a leader of etcd. Run \"terrace status\".\n");
+  context.print(problems_text(verdict, color));
+  std::vector<std::vector<std::string>> rows = {{"REPLACED", "ROLE", "AGE", "STATE", "SUCCESSOR", "REASON"}};
+  for (const node::NodeReplacement& each : record.replacements)
+    rows.push_back({each.instance, each.role, age_text(each.time_s, access.facts.now_s), to_string(each.state),
+                    each.successor.empty() ? "-" : each.successor, each.reason});
+  context.print(rows.size() == 1 ? "\nIt has replaced no node.\n" : "\n" + table_text(rows, color));
+  return 0;
+}
+
+int repair_pause_command(Context& context, const Arguments& arguments) {
+  std::string why;
+  Flags flags("autorepair pause [options] [ID]",
+              "Stops the automatic replacement of one node, or of all nodes, until you resume it. Auto Scaling still "
+              "replaces an instance that fails EC2's status checks.");
+  flags.text("why", &why, "TEXT", "The reason, which \"terrace status\" shows.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() > 1) return context.fail("Too many command line arguments", "Give one instance ID, or none for all.");
+  if (why.size() > kMaxPauseReasonBytes)
+    return context.fail("Invalid value for -why", fmt::format("The limit is {} bytes.", kMaxPauseReasonBytes));
+  RepairAccess access(context);
+  if (!access.open(true)) return 1;
+  const std::string target = rest.empty() ? node::kAllNodes : rest[0];
+  const bool is_for_all = target == node::kAllNodes;
+  if (!is_for_all && access.find(target) == nullptr) return access.no_such_node(target);
+  const bool changed = access.change([&](node::RepairRecord& record) {
+    std::erase_if(record.pauses, [&](const auto& each) {
+      return each.first != node::kAllNodes && access.find(each.first) == nullptr;
+    });
+    record.pauses[target] = {user_at_host(), why, access.facts.now_s};
+  });
+  if (!changed) return 1;
+  for (const node::NodeReplacement& each : access.facts.repairs->replacements) {
+    if (each.state != ReplacementState::kPending || access.find(each.instance) == nullptr) continue;
+    if (each.instance == target)
+      return context.fail("The replacement of " + target + " has already begun",
+                          "The pause is stored, but the node's group is about to terminate it.");
+    if (is_for_all) context.print(fmt::format("The replacement of {} has already begun.\n", each.instance));
+  }
+  context.print(fmt::format("Auto-repair is paused for {}. To resume it, run \"terrace autorepair resume{}\".\n",
+                            is_for_all ? "all nodes" : target, is_for_all ? "" : " " + target));
+  return 0;
+}
+
+int repair_resume_command(Context& context, const Arguments& arguments) {
+  Flags flags("autorepair resume [ID]",
+              "Ends the pause of one node. Without an ID, ends all pauses, and lets auto-repair try again after a "
+              "replacement has failed.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() > 1) return context.fail("Too many command line arguments", "Give one instance ID, or none for all.");
+  RepairAccess access(context);
+  if (!access.open(true)) return 1;
+  const std::string target = rest.empty() ? node::kAllNodes : rest[0];
+  const bool is_for_all = target == node::kAllNodes;
+  const auto& pauses = access.facts.repairs->pauses;
+  if (!is_for_all && !pauses.contains(target) && access.find(target) == nullptr) return access.no_such_node(target);
+  if (!is_for_all && pauses.contains(node::kAllNodes))
+    return context.fail("Auto-repair is paused for all nodes",
+                        "It cannot be resumed for one of them. Run \"terrace autorepair resume\".");
+  const bool changed = access.change([&](node::RepairRecord& record) {
+    if (is_for_all) {
+      node::resume_repairs(record);
+    } else {
+      record.pauses.erase(target);
+    }
+  });
+  if (!changed) return 1;
+  context.print(fmt::format("Auto-repair is enabled for {}.\n", is_for_all ? "all nodes" : target));
+  return 0;
+}
+
+int repair_replace_command(Context& context, const Arguments& arguments) {
+  bool approved = false;
+  Flags flags("autorepair replace [options] ID",
+              "Terminates a failed node that auto-repair keeps, so that its group launches a new one. This deletes the "
+              "node's disks. A member of etcd is refused while it votes, and while etcd has no quorum.");
+  flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
+  Arguments rest;
+  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (rest.size() != 1)
+    return context.fail(rest.empty() ? "Node missing" : "Too many command line arguments", "Give one instance ID.");
+  const std::string& id = rest[0];
+  RepairAccess access(context);
+  const auto may_replace = [&] {
+    if (!access.open(true)) return false;
+    const cluster::Node* node = access.find(id);
+    if (node == nullptr) return access.no_such_node(id) == 0;
+    if (node->lifecycle.starts_with("Terminat"))
+      return context.refuse(id + " is already terminating", "Its group launches the new node by itself.");
+    if (node->role != "etcd") return true;
+    if (!access.etcd_works())
+      return context.refuse("etcd may need the data of " + id,
+                            "No recent report shows a quorum. Nothing was changed. Run \"terrace etcd status\".");
+    const bool votes = std::ranges::any_of(access.facts.etcd->members, [&](const node::MemberReport& each) {
+      return each.member.name == id && each.member.healthy && !each.member.learner;
+    });
+    return !votes || context.refuse(id + " is a healthy member of etcd",
+                                    "Nothing was changed. To replace members, run \"terrace roll -all etcd\".");
+  };
+  if (!may_replace()) return 1;
+  const auto volumes = access.facts.repairs->volumes.find(id);
+  const std::string loss = volumes == access.facts.repairs->volumes.end()
+                               ? "Its disks are deleted."
+                               : fmt::format("Its disks are deleted, with the data in {}.",
+                                             visible(joined({volumes->second.begin(), volumes->second.end()})));
+  if (!approved) {
+    if (!approve(context, fmt::format("Do you want to terminate the {} node {}?", access.find(id)->role, id),
+                 "  " + loss + " Only 'yes' will be accepted to approve.")) {
+      context.print("Replacement cancelled. Nothing was changed.\n");
+      return 1;
+    }
+    if (!may_replace()) return 1;  // the question may have been open for long
+  }
+  if (!access.terminate(id)) return 1;
+  context.print(fmt::format("{} is terminating, and its group launches a new node. {}\n", id, loss));
+  return 0;
+}
+
+constexpr Command kAutorepairSubcommands[] = {
+    {"status", "Show what was replaced, and why a failed node is not", repair_status_command, true},
+    {"pause", "Stop replacing one node, or all nodes", repair_pause_command, true},
+    {"resume", "End a pause, or try again after a failed replacement", repair_resume_command, true},
+    {"replace", "Replace a failed node that auto-repair keeps", repair_replace_command, true},
+};
+
+}  // namespace
+
+int autorepair_command(Context& context, const Arguments& arguments) {
+  return run_subcommand(context, "autorepair",
+                        "This command has subcommands for auto-repair. The node of etcd's leader has nodes replaced "
+                        "that are silent for long or cannot use their disks, one at a time.",
+                        kAutorepairSubcommands, arguments);
+}
+
+}  // namespace terrace::cli
