@@ -14,6 +14,7 @@
 #include "cli/run/local_files.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
+#include "cluster/node_changes.h"
 #include "cluster/roll.h"
 #include "node/boot/bootstrap.h"
 
@@ -187,6 +188,7 @@ class StatusReader {
       config.modified = (*object)->modified;
       cluster::RollView view;
       view.group = group;
+      view.configured = cluster::nodes_running(status.facts.machines, (*object)->body);
       if (const std::optional<Duration> changed = aws::parse_timestamp(config.modified))
         view.config_changed_s = whole_seconds(*changed);
       for (const cluster::Node& node : cluster::outdated_nodes(view)) config.outdated.push_back(node.id);
