@@ -22,10 +22,10 @@ constexpr const char* kCommandReads =
     "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =
-    "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup ec2:DeleteKeyPair "
-    "ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption s3:PutBucketPolicy "
-    "s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock secretsmanager:GetSecretValue "
-    "ssm:DeleteParameter ssm:GetParameter ssm:GetParameters ssm:PutParameter";
+    "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup ec2:CreateTags "
+    "ec2:DeleteKeyPair ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption "
+    "s3:PutBucketPolicy s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock "
+    "secretsmanager:GetSecretValue ssm:DeleteParameter ssm:GetParameter ssm:GetParameters ssm:PutParameter";
 
 // What every run sends before anything else.
 constexpr const char* kIdentity = "sts:GetCallerIdentity";

@@ -93,19 +93,17 @@ Task<Status<std::string>> NodeObserver::observe(RepairView* view) {
 
 Task<Status<std::string>> NodeObserver::read_registry(RepairView* view, const Nodes* nodes) {
   const std::string endpoint = client_endpoint(parts_.settings.address);
-  std::string prefix = kMachinePrefix;
-  const Result<std::vector<KeyValue>, std::string> entries = co_await parts_.etcd.list(endpoint, prefix);
-  if (!entries.ok()) co_return Failure{entries.error()};
-  for (const KeyValue& entry : *entries) {
-    const auto found = nodes->find(entry.key.substr(prefix.size()));
-    const Result<Machine, std::string> machine = parse_machine(entry.value);
-    if (found == nodes->end() || found->second->role == "etcd" || !machine.ok()) continue;
+  const Result<std::vector<Machine>, std::string> machines = co_await registered_machines(parts_.etcd, endpoint);
+  if (!machines.ok()) co_return Failure{machines.error()};
+  for (const Machine& machine : *machines) {
+    const auto found = nodes->find(machine.id);
+    if (found == nodes->end() || found->second->role == "etcd") continue;
     found->second->works = true;
-    found->second->disk_fault = disk_fault_of(machine->condition);
+    found->second->disk_fault = disk_fault_of(machine.condition);
     // It runs its applications outside of the swarm, where their data cannot be seen.
-    if (has_swarm() && !machine->metadata.contains("containers")) view->volumes[found->first].insert("/opt/data");
+    if (has_swarm() && !machine.metadata.contains("containers")) view->volumes[machine.id].insert("/opt/data");
   }
-  prefix = reboot_key("");
+  const std::string prefix = reboot_key("");
   const Result<std::vector<KeyValue>, std::string> locks = co_await parts_.etcd.list(endpoint, prefix);
   if (!locks.ok()) co_return Failure{locks.error()};
   for (const KeyValue& lock : *locks) {

@@ -365,6 +365,7 @@ class LockTest(Operator):
         "apply": ["vpc"], "destroy": ["vpc"], "up": ["vpc"], "down": ["vpc"], "refresh": ["vpc"], "roll": ["worker"],
         "backend s3": [], "backend local": [], "certs create": [], "certs renew": [], "certs delete": [], "cloudtrail create": [], "cloudtrail delete": [],
         "config push": ["worker"], "etcd restore": [], "etcd upgrade": [], "keys create": [], "keys delete": [], "session lock": None, "session unlock": None,
+        "autorepair pause": [], "autorepair resume": [], "autorepair replace": ["i-0123456789abcdef0"],
         "apps deploy": ["apps/registry"], "apps rollback": ["registry"], "apps scale": ["registry", "registry=2"], "apps remove": ["registry"],
         "apps secret": ["set", "registry", "TOKEN"], "apps login": ["docker.io", "ada"], "apps logout": ["docker.io"],
     }
@@ -373,7 +374,7 @@ class LockTest(Operator):
         "lab", "machines", "output", "permissions", "providers", "rds-passwords", "show", "state", "taint", "untaint", "vpc-id", "version", "workspace",
         "backend show", "certs show", "cloudtrail show", "config show", "config diff", "etcd status", "etcd members", "etcd snapshots", "etcd backup", "keys exists",
         "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs",
-        "selftest", "keys fetch", "certs fetch",
+        "autorepair status", "selftest", "keys fetch", "certs fetch",
     }
 
     def commands(self):

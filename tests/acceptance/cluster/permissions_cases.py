@@ -239,6 +239,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("etcd members"),
     Case("etcd backup"),
     reads("etcd snapshots", prints="etcd/snapshots/"),
+    Case("etcd upgrade -dry-run"),
     Case("apps secret set shop token < a-token"),
     reads("apps secret list shop", prints="token"),
     Case("apps login registry.example.com ada < a-password"),
