@@ -42,6 +42,8 @@ constexpr ConditionText kConditionTexts[] = {
      "cannot use etcd's image", "terrace ssh {} journalctl -u terrace-etcd-image"},
     {node::problem_code::kEtcdStart, "node_etcd_start", Level::kWarning, "cannot start etcd", "cannot start etcd",
      "terrace ssh {} journalctl -u terrace-etcd"},
+    {"docker_start", "node_docker_start", Level::kWarning, "cannot start Docker", "cannot start Docker",
+     "terrace ssh {} journalctl -u docker"},
     {node::problem_code::kConfiguration, "node_configuration", Level::kWarning, "cannot apply its configuration",
      "cannot apply their configuration", "terrace ssh {} journalctl -u terraced"},
     {node::problem_code::kRebootPending, "node_reboot_pending", Level::kNotice, "has changes that wait for a reboot",
