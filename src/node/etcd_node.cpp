@@ -67,7 +67,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       reboot_lock_(
           RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_, [this] { return own_endpoint(); },
                             [this] { return !own_endpoint().empty() && agent_.status().leader != 0; },
-                            [this] { return may_reboot_one(); }, [this] { return containers_.may_reboot(); }},
+                            [this] { return may_reboot_one(); }, [this] { return prepare_reboot(); }},
           options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
           window_of(settings)),
       certified_(effects.loop) {}
@@ -229,9 +229,15 @@ Task<bool> EtcdNode::may_be_without_one() {
 
 Task<bool> EtcdNode::may_reboot_one() {
   if (!containers_.can_spare_one()) co_return false;
-  const bool may = co_await may_be_without_one();
-  if (may) activity_.note();  // a leader then goes down with fresh reports
-  co_return may;
+  co_return co_await may_be_without_one();
+}
+
+// An idle leader's reports may be over a minute old. It first refreshes them, so that they outlast the reboot.
+Task<bool> EtcdNode::prepare_reboot() {
+  const bool has_fresh_reports = activity_.is_recent();
+  activity_.note();
+  const bool is_drained = co_await containers_.may_reboot();
+  co_return is_drained&& has_fresh_reports;
 }
 
 bool EtcdNode::health(nlohmann::json& document) const {

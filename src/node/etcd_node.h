@@ -50,6 +50,7 @@ class EtcdNode final : public RoleNode {
   std::string start_failure() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
+  Task<bool> prepare_reboot();
 
   const ProgramEffects& effects_;
   const ProgramOptions& options_;
