@@ -217,7 +217,6 @@ Task<void> LeaderDuties::publish_registry() {
   if (!listing_ || (registry_published_ && now - *registry_published_ < pause)) co_return;
   const std::string text = to_text(listed_machines(std::move(*machines), *listing_));
   if (text == published_members_) co_return;
-  parts_.activity.note();
   published_.reset();
   registry_published_ = now;
   const std::string key = kMachinesObject;

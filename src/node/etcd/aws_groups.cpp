@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
@@ -10,7 +11,6 @@ namespace terrace::node {
 
 namespace {
 
-constexpr size_t kMaxFilterValues = 200;  // EC2's limit for one request
 constexpr Duration kQuickLookupsFor = std::chrono::minutes(10);
 
 GroupView parse_group_view(const nlohmann::json& group) {
@@ -27,7 +27,7 @@ GroupView parse_group_view(const nlohmann::json& group) {
   for (const nlohmann::json& each : list_at(group, "Instances")) {
     const std::string health = text_at(each, "HealthStatus");
     view.instances.push_back({text_at(each, "InstanceId"), "", text_at(each, "LifecycleState"),
-                              text_at(each, "AvailabilityZone"), health == "Unhealthy" || health == "UNHEALTHY",
+                              text_at(each, "AvailabilityZone"), equal_ignoring_case(health, "Unhealthy"),
                               flag_at(each, "ProtectedFromScaleIn")});
   }
   std::sort(view.instances.begin(), view.instances.end(),
@@ -106,19 +106,16 @@ Task<Status<std::string>> AwsGroups::learn_addresses(const GroupView& group) {
 
 Task<Result<std::vector<nlohmann::json>, std::string>> AwsGroups::describe(std::vector<std::string> instances) {
   std::vector<nlohmann::json> found;
-  for (size_t first = 0; first < instances.size(); first += kMaxFilterValues) {
-    // With a filter, an id that EC2 does not know is no error.
-    nlohmann::json filter{{"Name", "instance-id"}};
-    for (size_t i = first; i < std::min(first + kMaxFilterValues, instances.size()); ++i)
-      filter["Values"].push_back(instances[i]);
-    nlohmann::json params{{"Filters", nlohmann::json::array({std::move(filter)})}};
-    const std::string service = "ec2";
-    const std::string operation = "DescribeInstances";
-    const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
-    if (!response.ok()) co_return Failure{error_message(response.error())};
-    for (const nlohmann::json& reservation : list_at(*response, "Reservations")) {
-      for (const nlohmann::json& instance : list_at(reservation, "Instances")) found.push_back(instance);
-    }
+  if (instances.empty()) co_return found;
+  // With a filter, an id that EC2 does not know is no error.
+  nlohmann::json filter{{"Name", "instance-id"}, {"Values", instances}};
+  nlohmann::json params{{"Filters", nlohmann::json::array({std::move(filter)})}};
+  const std::string service = "ec2";
+  const std::string operation = "DescribeInstances";
+  const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
+  if (!response.ok()) co_return Failure{error_message(response.error())};
+  for (const nlohmann::json& reservation : list_at(*response, "Reservations")) {
+    for (const nlohmann::json& instance : list_at(reservation, "Instances")) found.push_back(instance);
   }
   co_return found;
 }
