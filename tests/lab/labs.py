@@ -16,6 +16,7 @@ from lab import note
 from selftest_labs import Selftest  # noqa: F401
 from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F401
 from swarms import Carrying, LosingAll, LosingMost  # noqa: F401 (the cases of containers, which run with these)
+from upgrade_labs import FromTheRelease, OneMember  # noqa: F401
 from polling import until
 
 class Forming(lab.LabCase):
@@ -351,6 +352,26 @@ class Restoring(lab.LabCase):
 
     def test_wipe_all(self):
         self.lose("wipe all of etcd, then terrace etcd restore (whole since the restore)", "etcd")
+
+
+class HandingOver(lab.LabCase):
+    def test_the_only_member_outlasts_its_hook_for_a_slow_successor(self) -> None:
+        one = lab.Lab("-size=1", "-workers=1")
+        self.addCleanup(one.close)
+        one.until_well(1)
+        cluster, (first,) = one.cluster_id(), one.nodes()
+        one.etcdctl("put", "kept", "yes")
+        # The successor cannot join while this lock is held, which is longer than the hook's five minutes.
+        lease = one.etcdctl("lease", "grant", "320").split()[1]
+        one.etcdctl("put", f"--lease={lease}", "terrace/etcd/membership", "a test")
+        began = time.monotonic()
+        one.run("replace", first)
+        one.until("the first member is gone", lambda status: first not in {n["name"] for n in status["nodes"]}, 420)
+        self.assertGreater(time.monotonic() - began, 300)
+        one.until_well(1)
+        note("replace the only member, whose successor joins after 320 s", None, time.monotonic() - began)
+        self.assertEqual(one.cluster_id(), cluster)
+        self.assertEqual(one.etcdctl("get", "--print-value-only", "kept"), "yes\n")
 
 
 if __name__ == "__main__":
