@@ -70,6 +70,11 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
                             [this] { return may_reboot_one(); }, [this] { return prepare_reboot(); }},
           options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
           window_of(settings)),
+      node_observer_(NodeObserver::Parts{effects.loop, effects.network, effects.network, client, etcd_, store_,
+                                         settings, certificate_.paths(), join_path(options.root, "run/docker.sock"),
+                                         kExporterPort, [this] { return duties_.leads(); }}),
+      repairer_(Repairer::Parts{effects.loop, node_observer_, groups_, store_, repair_log_}, RepairPolicy{},
+                settings.instance),
       certified_(effects.loop) {}
 
 Task<Status<std::string>> EtcdNode::renew_certificate() {
@@ -189,6 +194,7 @@ Task<void> EtcdNode::run() {
   effects_.loop.spawn(keep_etcd_current());
   effects_.loop.spawn(follow_upgrades());
   effects_.loop.spawn(duties_.keep());
+  effects_.loop.spawn(repairer_.run());
   effects_.loop.spawn(image_ages_.poll());
   effects_.loop.spawn(registration_.keep());
   effects_.loop.spawn(reboot_lock_.keep());

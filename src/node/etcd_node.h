@@ -16,6 +16,7 @@
 #include "node/leader_duties.h"
 #include "node/node_monitor.h"
 #include "node/program.h"
+#include "node/repair/node_observer.h"
 #include "node/role_node.h"
 #include "node/runtime/activity.h"
 #include "node/runtime/certificates.h"
@@ -78,6 +79,9 @@ class EtcdNode final : public RoleNode {
   Registration registration_;
   Containers containers_;
   RebootLock reboot_lock_;
+  Journal repair_log_{effects_.clock, "repair"};
+  NodeObserver node_observer_;
+  Repairer repairer_;
   Event certified_;
   bool ended_ = false;
 };
