@@ -53,7 +53,10 @@ function(terrace_share_templates)
     cmake_path(GET header PARENT_PATH library)
     target_compile_options(${library} PUBLIC "SHELL:-include ${header}")
   endforeach()
-  file(GLOB sources src/*/*instances.cpp src/base/ordered_reader.cpp)
+  file(GLOB sources src/*/*instances.cpp)
   set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
+  # Every run reads states and AWS's models. With -O1 the lexer would call unoptimised copies of std::vector's members.
+  set_source_files_properties(src/base/ordered_reader.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+    COMPILE_OPTIONS $<$<CONFIG:Debug>:-O3>)
 endfunction()
