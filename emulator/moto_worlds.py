@@ -42,7 +42,8 @@ class World(ThreadedWSGIServer):
         super().__init__(host, port, self.answer, Handler)
         self.moto, self.controls, self.owner, self.one = moto, controls, owner, threading.Lock()
         self.delay, self.calls = 0, collections.deque(maxlen=CALLS_KEPT)
-        self.own = {"/worlds": self.copy, "/objects": lambda _: objects(moto.moto.app_instances), "/delay": self.slow_down, "/calls": self.told,
+        self.callers = collections.defaultdict(collections.Counter)  # requests so far, by address and operation
+        self.own = {"/callers": lambda _: self.callers, "/worlds": self.copy, "/objects": lambda _: objects(moto.moto.app_instances), "/delay": self.slow_down, "/calls": self.told,
                     "/hold": moto.enable, "/strict": moto.statistics, "/second": moto.set_second, "/provider": self.serve_provider,
                     **controls.by_path()}
 
@@ -60,6 +61,7 @@ class World(ThreadedWSGIServer):
             else:
                 answer = list(self.moto(environ, start_response, request))
                 self.controls.nodes.after(request)
+                self.callers[environ["REMOTE_ADDR"]][repr(request)] += 1
             self.controls.after_request()
         if own:
             return answer
