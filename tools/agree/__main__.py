@@ -2,6 +2,7 @@
 
 usage: agree [-record | -recorded | -states | -sample | -older] [TYPE... | platform]
        agree lives [COUNT]   compares with Terraform on random configurations; see agree lives -h
+       agree compose [COUNT] compares with docker compose on random projects; see agree compose -h
 
 Arguments: each argument of each resource type gets other values, also invalid ones. Both programs must do the same:
 reject the value, do nothing, update the object or replace it.
@@ -26,6 +27,7 @@ import pathlib
 import sys
 import tempfile
 
+import compose.command
 import lives.command
 import objects
 import older
@@ -98,6 +100,8 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
 def main() -> int:
     if sys.argv[1:2] == ["lives"]:
         return lives.command.main(sys.argv[2:], find_terrace().command)
+    if sys.argv[1:2] == ["compose"]:
+        return compose.command.main(sys.argv[2:], find_terrace().command)
     parser = argparse.ArgumentParser(
         prog="agree", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS
     )

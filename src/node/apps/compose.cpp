@@ -9,7 +9,8 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/apps/service.h"
-#include "node/apps/yaml.h"
+#include "node/apps/variables.h"
+#include "node/compose/yaml.h"
 
 namespace terrace::node {
 
@@ -28,18 +29,16 @@ bool is_one_of(const std::string& word, const std::array<const char*, N>& words)
 
 // ---- Variables ----
 
-void put_in_variables(const std::string& app, const std::string& place, Json& value, const Variables& variables) {
+void put_in_variables(const std::string& app, Json& value, const ServiceReading& reading) {
   if (value.is_string()) {
-    const Result<std::string, std::string> text = with_variables(value.get<std::string>(), variables);
+    const Result<std::string, std::string> text =
+        with_variables(value.get<std::string>(), reading.variables, reading.budget);
     if (!text.ok())
-      throw AppProblem{
-          fmt::format("{} needs {}", app, text.error()),
-          fmt::format("{} uses it. Variables get their values from the file .env next to the Compose file.", place)};
+      throw AppProblem{fmt::format("{} needs {}", app, text.error()),
+                       "Variables get their values from the file .env next to the Compose file."};
     value = *text;
-  } else if (value.is_object()) {
-    for (auto& [key, each] : value.items()) put_in_variables(app, place + "." + key, each, variables);
-  } else if (value.is_array()) {
-    for (Json& each : value) put_in_variables(app, place, each, variables);
+  } else if (value.is_structured()) {
+    for (Json& each : value) put_in_variables(app, each, reading);
   }
 }
 
@@ -90,8 +89,7 @@ Json boolean_of(const std::string& text) {
 
 void put_in_types(const std::string& within, Json& object) {
   for (auto& [key, value] : object.items()) {
-    const bool is_service = within == "services";
-    if (!is_service && is_one_of(key, kFree)) continue;
+    if (!is_one_of(within, kParts) && is_one_of(key, kFree)) continue;
     if (value.is_object()) put_in_types(key, value);
     if (value.is_array()) {
       for (Json& each : value) {
@@ -117,18 +115,9 @@ std::string external_name(const std::string& key, const Json& entry) {
   return !name.empty() ? name : !older.empty() ? older : key;
 }
 
-void adapt_networks(Json& document, std::vector<std::string>& warnings) {
-  for (auto& [name, network] : document["networks"].items()) {
-    if (network.is_null()) continue;
-    const Json& options = object_at(network, "driver_opts");
-    if (options.contains("encrypted") && text_at(options, "encrypted") != "false")
-      throw AppProblem{
-          "Encrypted networks do not work here",
-          fmt::format("The security groups don't allow ESP. Remove \"encrypted\" from the network {}.", name)};
-    if (text_at(network, "driver") == "bridge") {
-      network.erase("driver");
-      warnings.push_back(fmt::format("The network {} is an overlay over all nodes, not a bridge.", name));
-    }
+void adapt_networks(Json& document) {
+  for (Json& network : document["networks"]) {
+    if (text_at(network, "driver") == "bridge") network.erase("driver");
   }
   const bool uses_host = std::any_of(document["services"].begin(), document["services"].end(), [](const Json& service) {
     return service.value("networks", Json()) == Json::array({"host"});
@@ -137,17 +126,18 @@ void adapt_networks(Json& document, std::vector<std::string>& warnings) {
     document["networks"]["host"] = Json{{"external", true}, {"name", "host"}};
 }
 
-void take_configs(Composition& composition, const FileReader& read) {
+void take_configs(Composition& composition, const ServiceReading& reading) {
   for (auto& [key, config] : composition.document["configs"].items()) {
     if (is_external(config)) continue;
     if (!config.is_object()) throw AppProblem{fmt::format("The config {} has no file", key), "Set \"file\"."};
     const std::string path = text_at(config, "file");
     std::optional<std::string> text;
     if (config.contains("content")) text = text_at(config, "content");
-    if (!path.empty()) text = read(path);
+    if (!path.empty()) text = reading.read(path);
     if (!text)
       throw AppProblem{fmt::format("The config {} names {}, which is not in its folder", key, path),
                        "All files of an application must be in its folder."};
+    reading.budget.spend(text->size());
     composition.configs[key] = *text;
     config.erase("file");
     config.erase("content");
@@ -159,19 +149,27 @@ void take_secrets(Composition& composition) {
     const std::string parameter = is_external(secret) ? external_name(key, secret) : key;
     const Status<AppProblem> checked = check_secret_key(parameter);
     if (!checked.ok()) throw AppProblem{checked.error()};
-    composition.secrets[key] = {parameter, text_at(secret, "file"), text_at(secret, "template_driver")};
+    composition.secrets[key] = {parameter, text_at(secret, "template_driver")};
   }
 }
 
-Composition compose(const std::string& app, const FileReader& read, Variables variables) {
+std::string compose_file(const FileReader& read) {
+  for (const char* name : kNames) {
+    if (read(name)) return name;
+  }
+  return {};
+}
+
+Composition composition_of(const std::string& app, const FileReader& read, Variables variables) {
+  compose::Budget budget;
   const std::string path = compose_file(read);
   if (path.empty()) throw AppProblem{fmt::format("No application in {}", app), "It needs a compose.yaml."};
   if (const std::optional<std::string> text = read(".env")) {
-    Result<Variables, std::string> own = read_env_file(*text, variables);
+    Result<Variables, std::string> own = read_env_file(*text, variables, budget);
     if (!own.ok()) throw AppProblem{".env can't be read", own.error() + "."};
     variables.merge(*own);
   }
-  const Result<Json, std::string> parsed = read_yaml(*read(path));
+  const Result<Json, std::string> parsed = compose::read_plain_yaml(*read(path), budget);
   if (!parsed.ok()) throw AppProblem{fmt::format("{} can't be read", path), parsed.error() + "."};
   if (object_at(*parsed, "services").empty())
     throw AppProblem{fmt::format("{} has no services", path), "Add each container under \"services\", with its image."};
@@ -186,45 +184,41 @@ Composition compose(const std::string& app, const FileReader& read, Variables va
     const bool is_known = is_one_of(key, kParts) || key == "name" || key == "version" || key.starts_with("x-");
     if (!is_known) document[key] = value;  // Docker rejects it
   }
-  const std::string title = text_at(*parsed, "name");
-  if (!title.empty() && title != app)
-    composition.warnings.push_back(
-        fmt::format("The application is called {}: name: {} in the file is not used.", app, title));
-  for (auto service = document["services"].begin(); service != document["services"].end();) {
-    // Compose starts such a service only when its profile is selected.
-    const bool is_left_out = !list_at(*service, "profiles").empty();
-    if (is_left_out) composition.warnings.push_back(service.key() + " is skipped, because it has profiles.");
-    service = is_left_out ? document["services"].erase(service) : std::next(service);
-  }
-  put_in_variables(app, path, document, variables);
+  for (auto service = document["services"].begin(); service != document["services"].end();)
+    service = list_at(*service, "profiles").empty() ? std::next(service) : document["services"].erase(service);
+  if (document["services"].empty())  // Docker would remove those that run
+    throw AppProblem{fmt::format("{} has no service to run", app), "Every service has profiles."};
+  const ServiceReading reading{read, variables, budget};
+  put_in_variables(app, document, reading);
   put_in_types("", document);
-  const ServiceReading reading{read, variables, composition.warnings};
   for (auto& [name, service] : document["services"].items()) adapt_service(name, service, reading);
-  adapt_networks(document, composition.warnings);
-  take_configs(composition, read);
+  adapt_networks(document);
+  take_configs(composition, reading);
   take_secrets(composition);
   return composition;
 }
 
 }  // namespace
 
-std::string compose_file(const FileReader& read) {
-  for (const char* name : kNames) {
-    if (read(name)) return name;
-  }
-  return {};
-}
-
 Result<Composition, AppProblem> read_composition(const std::string& app, const FileReader& read,
                                                  const Variables& variables) {
   try {
-    return compose(app, read, variables);
+    return composition_of(app, read, variables);
   } catch (const AppProblem& problem) {
     return Failure{problem};
   } catch (const Json::exception& error) {
     return Failure{
         AppProblem{fmt::format("The Compose file of {} can't be read", app), std::string(error.what()) + "."}};
   }
+}
+
+Result<Composition, AppProblem> read_composition(const std::string& app, const AppFiles& files,
+                                                 const Variables& variables) {
+  const FileReader read = [&files](const std::string& path) {
+    const auto found = files.find(clean_path(path));
+    return found == files.end() ? std::optional<std::string>() : found->second;
+  };
+  return read_composition(app, read, variables);
 }
 
 Status<AppProblem> check_app_name(const std::string& name) {

@@ -1,6 +1,6 @@
-// Reads an application's Compose file for Docker's swarm mode. It substitutes variables, converts common settings that
-// swarm mode rejects, and reports those that cannot work. `terrace apps` validates with it before uploading, and the
-// swarm leader deploys with it.
+// Reads a stored version of an application for the swarm leader. A version keeps its meaning, so these rules never
+// change: they are those of every released agent. Most versions hold a finished stack (node/apps/package.h), which
+// passes them unchanged. Those of older commands hold the user's files, which those commands have checked.
 #pragma once
 
 #include <map>
@@ -10,13 +10,11 @@
 #include <nlohmann/json.hpp>
 
 #include "node/apps/files.h"
-#include "node/apps/variables.h"
 
 namespace terrace::node {
 
 struct AppSecret {
   std::string parameter;  // its key in `terrace apps secret`
-  std::string file;       // holds its value when an operator deploys; may be empty
   std::string template_driver;
 };
 
@@ -24,15 +22,13 @@ struct Composition {
   nlohmann::json document;                     // for Docker; render() adds the names of configs and secrets
   std::map<std::string, std::string> configs;  // contents by key, without external configs
   std::map<std::string, AppSecret> secrets;    // by key
-  std::vector<std::string> warnings;           // whole sentences
 };
 
-// `variables` are the platform's, such as TERRACE_CLUSTER. The folder's .env file adds to them.
+// `variables` are the platform's, such as TERRACE_CLUSTER. The version's .env file adds to them.
 Result<Composition, AppProblem> read_composition(const std::string& app, const FileReader& read,
                                                  const Variables& variables);
-
-// Returns the name of the folder's Compose file, or an empty string.
-std::string compose_file(const FileReader& read);
+Result<Composition, AppProblem> read_composition(const std::string& app, const AppFiles& files,
+                                                 const Variables& variables);
 
 // Validate the name of an application and the key of a secret.
 Status<AppProblem> check_app_name(const std::string& name);

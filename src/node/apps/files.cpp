@@ -20,9 +20,15 @@ std::optional<std::string> FolderReader::read(const std::string& path) {
   if (const auto known = taken_.find(name); known != taken_.end()) return known->second;
   std::error_code error;
   const fs::path folder = fs::canonical(folder_, error);
-  const fs::path file = fs::canonical(fs::path(folder_) / path, error);
+  if (error || fs::path(path).is_absolute()) return std::nullopt;
+  const fs::path file = fs::canonical(folder / name, error);
+  if (error) return std::nullopt;
   const fs::path relative = file.lexically_relative(folder);
-  if (error || fs::path(path).is_absolute() || relative.empty() || *relative.begin() == "..") return std::nullopt;
+  if (relative.empty() || *relative.begin() == "..") {
+    if (*fs::path(name).begin() == "..") return std::nullopt;
+    throw AppProblem{fmt::format("{} is a link to a file that is not in its folder", name),
+                     "All files of an application must be in its folder. Copy the file there."};
+  }
   if (!fs::is_regular_file(file, error)) return std::nullopt;
   const uintmax_t size = fs::file_size(file, error);
   if (error || size + size_ > kMaxFolderBytes)

@@ -2,28 +2,20 @@
 // folder, the swarm leader from the applications repository and from the bucket.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <string>
 
 #include "base/file_system.h"
 #include "base/result.h"
+#include "node/compose/source.h"
 
 namespace terrace::node {
 
 // File contents by path, relative to the application's folder.
 using AppFiles = std::map<std::string, std::string>;
 
-// An error in an application. `summary` has no full stop; `detail` explains the fix.
-struct AppProblem {
-  std::string summary;
-  std::string detail;
-};
-
-// Returns a file of the folder, or nullopt if there is none at that path. Throws AppProblem if it cannot be read.
-using FileReader = std::function<std::optional<std::string>(const std::string& path)>;
-
-// Reads files from disk and records them. A symbolic link that points outside the folder counts as missing.
+// Reads files from disk and records them. A path outside the folder counts as missing, and a symbolic link that leads
+// there is an error.
 class FolderReader {
  public:
   FolderReader(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {}

@@ -1,16 +1,29 @@
 #include "node/apps/repository.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <fmt/format.h>
 
-#include "node/apps/compose.h"
+#include "node/apps/package.h"
 
 namespace terrace::node {
 
 namespace {
 
 constexpr const char* kStacks = "stacks";
+
+Result<AppPackage, AppProblem> read_stack(const std::string& checkout, const std::string& name, FolderReader& reader,
+                                          const Variables& variables) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path folder = fs::canonical(fs::path(checkout) / kStacks / name, error);
+  const fs::path relative = folder.lexically_relative(fs::canonical(checkout, error));
+  if (relative.empty() || *relative.begin() == "..")
+    return Failure{AppProblem{"It is a link to a folder outside the repository", "Commit the files themselves."}};
+  return package_application(
+      name, [&reader](const std::string& path) { return reader.read(path); }, variables);
+}
 
 }  // namespace
 
@@ -23,21 +36,14 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder, con
   for (const DirectoryEntry& each : *entries) {
     if (!each.is_directory || each.name.starts_with('.')) continue;
     FolderReader reader(files, join_path(stacks, each.name));
-    const FileReader read = [&reader](const std::string& path) { return reader.read(path); };
-    AppProblem problem;
-    const Status<AppProblem> name = check_app_name(each.name);
-    if (!name.ok()) {
-      problem = name.error();
-    } else {
-      const Result<Composition, AppProblem> composition = read_composition(each.name, read, variables);
-      if (!composition.ok()) problem = composition.error();
-    }
-    if (problem.summary.empty()) {
-      view.applications[each.name] = reader.taken();
+    const Result<AppPackage, AppProblem> package = read_stack(folder, each.name, reader, variables);
+    if (package.ok()) {
+      view.applications[each.name] = package->files;
+      view.revisions[each.name] = version_of(reader.taken());
     } else {
       view.broken.push_back(each.name);
       view.problems.push_back(fmt::format("{}/{} of the repository is not deployed: {}. {}", kStacks, each.name,
-                                          problem.summary, problem.detail));
+                                          package.error().summary, package.error().detail));
     }
   }
   return view;
@@ -49,13 +55,15 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
   if (!view.exists) return changes;
   for (const auto& [name, files] : view.applications) {
     const std::string version = version_of(files);
+    const std::string revision = view.revisions.contains(name) ? view.revisions.at(name) : version;
     const auto known = desired.find(name);
     const bool is_new = known == desired.end();
-    if (!is_new && (!may_change || known->second.repository == version)) continue;
+    if (!is_new && (!may_change || known->second.repository == revision)) continue;
     DesiredApp next = is_new ? DesiredApp{} : known->second;  // the scales stay
-    next.version = next.repository = version;
+    next.version = version;
+    next.repository = revision;
     next.is_removed = false;
-    next.request = "repository " + version;
+    next.request = "repository " + revision;
     next.who = "repository";
     changes.push_back({name, std::move(next), files});
   }

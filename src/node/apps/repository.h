@@ -12,8 +12,10 @@
 namespace terrace::node {
 
 struct RepositoryView {
-  bool exists = false;  // the checkout; nothing changes without one
-  std::map<std::string, AppFiles> applications;
+  bool exists = false;                           // the checkout; nothing changes without one
+  std::map<std::string, AppFiles> applications;  // the files of each version
+  // A hash of the files in each folder. Old and new agents agree on it, so an upgrade deploys nothing again.
+  std::map<std::string, std::string> revisions;
   std::vector<std::string> problems;  // of invalid folders, whose deployed applications keep running
   std::vector<std::string> broken;    // names of those folders
 };

@@ -1,8 +1,7 @@
-// Adapts one service of a Compose file to Docker's swarm mode. node/apps/compose.cpp calls it for each service.
+// Adapts one service of a stored version to Docker's swarm mode, for node/apps/compose.cpp.
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -11,16 +10,13 @@
 
 namespace terrace::node {
 
-// Converts a list of NAME=VALUE to a mapping. Any other value is returned unchanged, for Docker to validate.
-nlohmann::json as_mapping(nlohmann::json value);
-
 struct ServiceReading {
   const FileReader& read;
   const Variables& variables;
-  std::vector<std::string>& warnings;
+  compose::Budget& budget;
 };
 
-// Throws AppProblem for a setting that cannot work on a node.
+// Throws AppProblem if the service cannot be read.
 void adapt_service(const std::string& name, nlohmann::json& service, const ServiceReading& reading);
 
 }  // namespace terrace::node

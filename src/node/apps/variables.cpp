@@ -31,10 +31,12 @@ size_t closing(const std::string& text, size_t at) {
   return std::string::npos;
 }
 
-Result<std::string, std::string> expand(const std::string& text, const Variables& variables, int depth);
+Result<std::string, std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget,
+                                        int depth);
 
 // Evaluates the expression inside ${...}.
-Result<std::string, std::string> value_of(const std::string& inner, const Variables& variables, int depth) {
+Result<std::string, std::string> value_of(const std::string& inner, const Variables& variables, compose::Budget& budget,
+                                          int depth) {
   const size_t end = name_end(inner, 0);
   const std::string name = inner.substr(0, end);
   std::string rest = inner.substr(end);
@@ -46,14 +48,15 @@ Result<std::string, std::string> value_of(const std::string& inner, const Variab
   const auto found = variables.find(name);
   const bool has_value = found != variables.end() && !(counts_empty && found->second.empty());
   if (how == '+' && !has_value) return std::string();
-  if (how == '+') return expand(rest.substr(1), variables, depth + 1);
+  if (how == '+') return expand(rest.substr(1), variables, budget, depth + 1);
   if (has_value) return found->second;
-  if (how == '-') return expand(rest.substr(1), variables, depth + 1);
+  if (how == '-') return expand(rest.substr(1), variables, budget, depth + 1);
   if (how == '?' && rest.size() > 1) return Failure{fmt::format("${{{}}}: {}", name, rest.substr(1))};
   return Failure{fmt::format("${{{}}}", name)};
 }
 
-Result<std::string, std::string> expand(const std::string& text, const Variables& variables, int depth) {
+Result<std::string, std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget,
+                                        int depth) {
   if (depth > kMaxDefaultDepth) return Failure{std::string("fewer defaults within defaults")};
   std::string result;
   size_t at = 0;
@@ -79,8 +82,9 @@ Result<std::string, std::string> expand(const std::string& text, const Variables
       inner = text.substr(at, end - at);
       at = end;
     }
-    const Result<std::string, std::string> value = value_of(inner, variables, depth);
+    const Result<std::string, std::string> value = value_of(inner, variables, budget, depth);
     if (!value.ok()) return value;
+    budget.spend(value->size());
     result += *value;
   }
   return result;
@@ -104,11 +108,14 @@ std::optional<std::string> between_quotes(const std::string& line) {
 
 }  // namespace
 
-Result<std::string, std::string> with_variables(const std::string& text, const Variables& variables) {
-  return expand(text, variables, 0);
+Result<std::string, std::string> with_variables(const std::string& text, const Variables& variables,
+                                                compose::Budget& budget) {
+  return expand(text, variables, budget, 0);
 }
 
-Result<Variables, std::string> read_env_file(const std::string& text, const Variables& known) {
+Result<Variables, std::string> read_env_file(const std::string& text, const Variables& known, compose::Budget& budget) {
+  budget.spend(text.size());
+  for (const auto& [name, value] : known) budget.spend(name.size() + value.size());
   Variables all = known;
   Variables found;
   size_t at = text.starts_with("\xEF\xBB\xBF") ? 3 : 0;
@@ -123,7 +130,7 @@ Result<Variables, std::string> read_env_file(const std::string& text, const Vari
     if (name.empty() || name.find_first_of(" \t'\"") != std::string::npos)
       return Failure{fmt::format("line {} is not NAME=VALUE", number)};
     if (equals == std::string::npos) {  // inherits a known variable
-      if (all.contains(name)) found[name] = all[name];
+      if (all.contains(name)) budget.spend((found[name] = all[name]).size());
       continue;
     }
     std::string value(trim(line.substr(equals + 1)));
@@ -137,7 +144,7 @@ Result<Variables, std::string> read_env_file(const std::string& text, const Vari
       if (comment != std::string::npos) value = std::string(trim(value.substr(0, comment)));
     }
     if (!is_literal) {
-      const Result<std::string, std::string> expanded = with_variables(value, all);
+      const Result<std::string, std::string> expanded = with_variables(value, all, budget);
       if (!expanded.ok()) return Failure{fmt::format("line {} needs {}", number, expanded.error())};
       value = *expanded;
     }

@@ -373,7 +373,7 @@ class LockTest(Operator):
         "new", "upgrade", "dashboard", "doctor", "init", "get", "validate", "plan", "status", "nodes", "ssh", "menu", "console", "elb-name", "fmt", "force-unlock", "graph", "image", "import",
         "lab", "machines", "output", "permissions", "providers", "rds-passwords", "show", "state", "taint", "untaint", "vpc-id", "version", "workspace",
         "backend show", "certs show", "cloudtrail show", "config show", "config diff", "etcd status", "etcd members", "etcd snapshots", "etcd backup", "keys exists",
-        "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs",
+        "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs", "apps check",
         "autorepair status", "selftest", "keys fetch", "certs fetch",
     }
 

@@ -253,6 +253,8 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps rollback -detach shop"),
     Case("apps scale -detach shop web=1"),
     reads("apps list", prints="shop"),
+    reads("apps check apps/shop", prints="image"),
+    Case("apps deploy -dry-run apps/shop", prints="version"),
     reads("apps status shop"),
     Case("apps logs shop", prints="says hello"),
     reads("status -html=status.html"),

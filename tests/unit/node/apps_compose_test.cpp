@@ -1,32 +1,31 @@
-// Tests typical Compose files, and those that are rejected.
+// Tests the reading of stored versions, whose meaning never changes, and the files of an application.
 #include "node/apps/compose.h"
 
 #include <cstdlib>
 #include <filesystem>
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/yaml.h"
+#include "node/apps/repository.h"
+#include "node/apps/variables.h"
+#include "node/compose/yaml.h"
 
 namespace terrace::node {
 namespace {
 
 using Json = nlohmann::json;
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 
-FileReader reader_of(const AppFiles& files) {
-  return [files](const std::string& path) {
-    const auto found = files.find(clean_path(path));
-    return found == files.end() ? std::optional<std::string>() : found->second;
-  };
+Result<Json, std::string> read_yaml(const std::string& text) {
+  compose::Budget budget;
+  return compose::read_plain_yaml(text, budget);
 }
 
 Result<Composition, AppProblem> read(const AppFiles& files) {
-  return read_composition("web", reader_of(files), {{"TERRACE_REGION", "eu-west-1"}});
+  return read_composition("web", files, {{"TERRACE_REGION", "eu-west-1"}});
 }
 Result<Composition, AppProblem> read(const std::string& compose) {
   return read(AppFiles{{"compose.yaml", compose}});
@@ -34,10 +33,6 @@ Result<Composition, AppProblem> read(const std::string& compose) {
 Json rendered_service(const std::string& body) {
   const Result<Composition, AppProblem> read_one = read("services:\n  web:\n    image: nginx:1.27\n" + body);
   return read_one.ok() ? read_one->document["services"]["web"] : Json(read_one.error().summary);
-}
-std::string rejection(const std::string& compose) {
-  const Result<Composition, AppProblem> result = read(compose);
-  return result.ok() ? "nothing is refused" : result.error().summary + ": " + result.error().detail;
 }
 
 TEST(AppsYaml, KeepsScalarsAsTheyWereWritten) {
@@ -90,10 +85,11 @@ TEST(AppsYaml, RejectsUnboundedExpansion) {
   EXPECT_THAT(read_yaml(std::string(60, '[') + std::string(60, ']')).error(), HasSubstr("50 levels deep"));
 }
 
-TEST(AppsVariables, TakeTheFormsOfCompose) {
+TEST(AppsVariables, KeepTheirReleasedForms) {
+  compose::Budget budget;
   const Variables variables = {{"TAG", "1.27"}, {"EMPTY", ""}};
   const auto text = [&](const std::string& from) {
-    const Result<std::string, std::string> result = with_variables(from, variables);
+    const Result<std::string, std::string> result = with_variables(from, variables, budget);
     return result.ok() ? *result : "needs " + result.error();
   };
   EXPECT_EQ(text("nginx:$TAG-${TAG}"), "nginx:1.27-1.27");
@@ -107,15 +103,16 @@ TEST(AppsVariables, TakeTheFormsOfCompose) {
 }
 
 TEST(AppsVariables, ComeFromEnvFiles) {
+  compose::Budget budget;
   const std::string text =
       "\xEF\xBB\xBF# a comment\r\nA=1\r\n export B = \"two # words\\n\" # not this\nC='$A'\nD=$A-${A}\nE=a#b # "
       "c\nF=\n\nG\n";
   EXPECT_EQ(
-      *read_env_file(text, {{"G", "7"}}),
+      *read_env_file(text, {{"G", "7"}}, budget),
       (Variables{{"A", "1"}, {"B", "two # words\n"}, {"C", "$A"}, {"D", "1-1"}, {"E", "a#b"}, {"F", ""}, {"G", "7"}}));
-  EXPECT_EQ(read_env_file("A=1\nno value\n", {}).error(), "line 2 is not NAME=VALUE");
-  EXPECT_EQ(read_env_file("A='1\n", {}).error(), "the quotes in line 1 are not closed");
-  EXPECT_EQ(read_env_file("A=$NONE\n", {}).error(), "line 1 needs ${NONE}");
+  EXPECT_EQ(read_env_file("A=1\nno value\n", {}, budget).error(), "line 2 is not NAME=VALUE");
+  EXPECT_EQ(read_env_file("A='1\n", {}, budget).error(), "the quotes in line 1 are not closed");
+  EXPECT_EQ(read_env_file("A=$NONE\n", {}, budget).error(), "line 1 needs ${NONE}");
 }
 
 TEST(AppsCompose, ConvertsNumbersAndBooleansByKey) {
@@ -152,38 +149,28 @@ TEST(AppsCompose, ConvertsComposeOnlySettings) {
   EXPECT_EQ(host->document["networks"]["host"], Json({{"external", true}, {"name", "host"}}));
 }
 
-TEST(AppsCompose, WarnsAboutIgnoredSettings) {
-  const Result<Composition, AppProblem> result = read(
-      "services:\n"
-      "  web:\n    image: a\n    build: .\n    privileged: true\n    depends_on: {db: {condition: service_healthy}}\n"
-      "    environment: {DB_PASSWORD: secret, API_TOKEN_FILE: /run/secrets/token}\n"
-      "  debug:\n    image: b\n    profiles: [debug]\n");
-  ASSERT_TRUE(result.ok());
-  EXPECT_THAT(
-      result->warnings,
-      ElementsAre("debug is skipped, because it has profiles.", "web runs a as it was pushed: nodes build nothing.",
-                  HasSubstr("web has DB_PASSWORD in its environment"), HasSubstr("without waiting for db"),
-                  "web runs without privileged, which Docker's swarm mode does not support."));
-  EXPECT_FALSE(result->document["services"].contains("debug"));
+// A deploy would now refuse this folder, or read it differently.
+TEST(AppsCompose, KeepsTheMeaningOfAVersionWithTheUsersFiles) {
+  const Result<Composition, AppProblem> result = read(AppFiles{
+      {"docker-compose.yaml",
+       "services:\n"
+       "  web:\n    image: a\n    build: .\n    privileged: true\n    depends_on: [gone]\n    environment: {P: $P}\n"
+       "    ports: [\"127.0.0.1:2380:80\", {target: 80, published: 84, host_ip: 127.0.0.1, name: web}]\n"
+       "  debug:\n    image: b\n    profiles: [debug]\n"
+       "networks: {default: {driver: bridge}}\nsecrets: {token: {environment: P}}\n"},
+      {".env", "COMPOSE_FILE=other.yaml\nCOMPOSE_PROFILES=debug\nP=\"a\\d\"\n"}});
+  ASSERT_TRUE(result.ok()) << result.error().summary;
+  EXPECT_EQ(result->document["services"], Json::parse(R"({"web": {"image": "a", "environment": {"P": "ad"},
+      "ports": ["2380:80", {"target": 80, "published": 84}], "deploy": {"labels": {}}}})"));
+  EXPECT_EQ(result->document["networks"]["default"], Json::object());
+  EXPECT_EQ(result->secrets.at("token").parameter, "token");
 }
 
-// Docker ignores a port's host address, which users may rely on.
-TEST(AppsCompose, WarnsAboutPortAddressesAndAliases) {
-  const Result<Composition, AppProblem> result = read(
-      "name: other\n"
-      "services:\n  db:\n    image: a\n    container_name: pg\n    links: [cache, \"cache:redis\"]\n"
-      "    ports: [\"127.0.0.1:5432:5432/tcp\", \"0.0.0.0:81:80\", \"[::1]:82:80\", \"83:80\",\n"
-      "            {target: 80, published: 84, host_ip: 127.0.0.1, name: web}]\n");
-  ASSERT_TRUE(result.ok());
-  EXPECT_THAT(result->warnings,
-              ElementsAre("The application is called web: name: other in the file is not used.",
-                          "db listens on port 5432 of every address of the nodes, not only at 127.0.0.1.",
-                          "db listens on port 82 of every address of the nodes, not only at [::1].",
-                          "db listens on port 84 of every address of the nodes, not only at 127.0.0.1.",
-                          "Other services reach db by the name db, not by pg.",
-                          "Other services reach cache by the name cache, not by redis."));
-  EXPECT_EQ(result->document["services"]["db"]["ports"],
-            Json({"5432:5432/tcp", "81:80", "82:80", "83:80", {{"target", 80}, {"published", 84}}}));
+TEST(AppsCompose, LimitsWhatAVersionExpandsTo) {
+  std::string variables = "V0=" + std::string(1000, 'x') + "\n";
+  for (int i = 1; i < 40; ++i) variables += fmt::format("V{0}=$V{1}$V{1}\n", i, i - 1);
+  EXPECT_EQ(read(AppFiles{{"compose.yaml", "services: {web: {image: a}}"}, {".env", variables}}).error().summary,
+            "The application is too large");
 }
 
 TEST(AppsCompose, ReadsReferencedFiles) {
@@ -202,39 +189,7 @@ TEST(AppsCompose, ReadsReferencedFiles) {
   EXPECT_EQ(result->document["services"]["web"]["environment"], Json({{"A", "mine"}, {"B", "2"}, {"TAG", "7"}}));
   EXPECT_EQ(result->configs, (std::map<std::string, std::string>{{"one", "one"}, {"two", "in eu-west-1"}}));
   EXPECT_EQ(result->secrets.at("file").parameter, "file");
-  EXPECT_EQ(result->secrets.at("file").file, "./secret.txt");
   EXPECT_EQ(result->secrets.at("kept").parameter, "other");
-  EXPECT_THAT(result->warnings, IsEmpty());
-}
-
-TEST(AppsCompose, RejectsUnsupportedSettingsWithAFix) {
-  EXPECT_EQ(rejection("services:\n  web: {build: .}\n"),
-            "web is to be built: Nodes only run images. Build and push it, and name it under image.");
-  EXPECT_EQ(rejection("services:\n  web: {command: a}\n"),
-            "web has no image: Set \"image\", for example image: nginx:1.27.");
-  for (const char* mount :
-       {"./data:/data", "~/data:/data", "../data:/data:ro", "{type: bind, source: ./data, target: /data}"})
-    EXPECT_THAT(rejection("services:\n  web:\n    image: a\n    volumes:\n      - " + std::string(mount) + "\n"),
-                HasSubstr("data of this machine: Nodes don't have that folder. Use a config or a volume."));
-  EXPECT_EQ(rejection("services:\n  web:\n    image: a:${TAG}\n"),
-            "web needs ${TAG}: compose.yaml.services.web.image uses it. Variables get their values from the file .env "
-            "next to "
-            "the Compose file.");
-  EXPECT_THAT(rejection("services:\n  web: {image: a}\nnetworks:\n  n: {driver_opts: {encrypted: \"\"}}\n"),
-              HasSubstr("Encrypted networks do not work here: The security groups don't allow ESP."));
-  EXPECT_THAT(rejection("services:\n  web: {image: a, env_file: x.env}\n"),
-              HasSubstr("web names x.env, which is not in its folder"));
-  EXPECT_THAT(rejection("services:\n  web: {image: a}\nconfigs:\n  c: {file: /etc/passwd}\n"),
-              HasSubstr("The config c names /etc/passwd, which is not in its folder"));
-  EXPECT_THAT(rejection("services:\n  web: {image: a, extends: {service: base}}\n"),
-              HasSubstr("extends another service"));
-  EXPECT_THAT(rejection("services:\n  web: {image: a, volumes_from: [db]}\n"), HasSubstr("takes volumes from another"));
-  EXPECT_THAT(rejection("web: {image: a}\n"), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(rejection(""), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(rejection("services: [a]\n"), HasSubstr("compose.yaml has no services"));
-  EXPECT_THAT(rejection("services:\n  web: nginx\n"), HasSubstr("web is not a valid service"));
-  EXPECT_THAT(rejection("services:\n  web: {image: a, deploy: 3}\n"), HasSubstr("web can't be read"));
-  EXPECT_EQ(read(AppFiles{}).error().summary, "No application in web");
 }
 
 TEST(AppsCompose, ValidatesNames) {
@@ -263,9 +218,10 @@ TEST_F(FolderReaderTest, ReadsNothingOutsideOfTheFolder) {
   std::filesystem::create_symlink("../key", folder_ + "/app/link");
   FolderReader reader(files_, folder_ + "/app");
   EXPECT_EQ(reader.read("./conf/../conf/a"), "a");
-  for (const std::string& path : {std::string("../key"), std::string("link"), folder_ + "/app/conf/a",
-                                  std::string("conf"), std::string("none"), std::string("")})
+  for (const std::string& path :
+       {std::string("../key"), folder_ + "/app/conf/a", std::string("conf"), std::string("none"), std::string("")})
     EXPECT_EQ(reader.read(path), std::nullopt) << path;
+  EXPECT_THROW(reader.read("link"), AppProblem);
   EXPECT_EQ(reader.taken(), (AppFiles{{"conf/a", "a"}}));
 }
 
@@ -278,6 +234,23 @@ TEST_F(FolderReaderTest, RejectsLargeFilesBeforeReadingThem) {
   } catch (const AppProblem& problem) {
     EXPECT_EQ(problem.summary, "image is too large");
   }
+}
+
+TEST_F(FolderReaderTest, ReadsTheRepositoryAsTheCommandDoes) {
+  const std::string stacks = folder_ + "/app/stacks", compose = "services: {web: {image: a}}";
+  for (const std::string& folder : {stacks + "/shop", stacks + "/ssh", folder_})
+    ASSERT_TRUE(files_.make_directories(folder, 0755).ok() &&
+                files_.write_atomic(folder + "/compose.yaml", compose, 0644).ok());
+  ASSERT_TRUE(files_.write_atomic(stacks + "/ssh/compose.override.yaml", "services: {web: {ports: ['22:22']}}", 0644));
+  std::filesystem::create_directory_symlink(folder_, stacks + "/outside");
+  const RepositoryView view = read_repository(files_, folder_ + "/app", {});
+  EXPECT_THAT(view.problems, testing::ElementsAre(HasSubstr("outside the repository"), HasSubstr("port 22/tcp")));
+  // An old agent has recorded the hash of the folder's files.
+  std::map<std::string, DesiredApp> desired;
+  desired["shop"].repository = version_of({{"compose.yaml", compose}});
+  std::vector<std::string> problems;
+  EXPECT_TRUE(changes_of(view, desired, true, &problems).empty());
+  EXPECT_EQ(changes_of(view, {}, true, &problems).at(0).desired.repository, desired["shop"].repository);
 }
 
 TEST(AppsFiles, HaveAVersionThatFollowsTheirContent) {

@@ -28,7 +28,7 @@ Composition composition(const std::string& config = "one") {
                    {"configs", {{"page", Json::object()}}},
                    {"secrets", {{"key", {{"file", "./key"}}}}}};
   made.configs["page"] = config;
-  made.secrets["key"] = {"key", "./key", ""};
+  made.secrets["key"] = {"key", ""};
   return made;
 }
 

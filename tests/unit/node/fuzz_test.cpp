@@ -3,9 +3,12 @@
 
 #include "node/apps/documents.h"
 #include "node/apps/logs.h"
+#include "node/apps/package.h"
 #include "node/apps/render.h"
 #include "node/apps/report.h"
+#include "node/apps/variables.h"
 #include "node/boot/ignition.h"
+#include "node/compose/env_file.h"
 #include "node/etcd/cluster_report.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/etcd_calls.h"
@@ -68,7 +71,11 @@ TEST(Fuzz, ShortTexts) {
     (void)parse_initial_cluster(text);
     (void)parse_backup_request(text);
     (void)data_of(text);
-    (void)read_env_file(text, {{"B", "b"}});
+    compose::Budget budget;
+    Variables variables;
+    (void)read_env_file(text, {{"B", "b"}}, budget);
+    (void)compose::read_env_file(
+        text, compose::EnvFormat::kCompose, [](const std::string&) { return nullptr; }, variables, budget);
     return (void)log_lines(text, "web", {}), "";
   };
   EXPECT_EQ(test::fuzz({"Sun 04:00/1h30m", R"([{"instance":"i-1","boot":"b"}])",
@@ -108,17 +115,24 @@ volumes: {data: {}}
 )"};
   for (const std::string app : {"ci", "monitoring", "registry"})
     good.push_back(test::samples("platform/apps/" + app + "/compose.yaml").at(0));
-  const auto compose = [](const std::string& text) {
-    const FileReader reader = [&](const std::string& path) { return path.ends_with("compose.yaml") ? text : "A=1\n"; };
-    return read_composition("shop", reader,
-                            {{"TERRACE_CLUSTER", "c"}, {"TERRACE_ACCOUNT", "1"}, {"TERRACE_REGION", "r"}});
+  const Variables variables = {{"TERRACE_CLUSTER", "c"}, {"TERRACE_ACCOUNT", "1"}, {"TERRACE_REGION", "r"}};
+  const auto reader_of = [](const std::string& text) -> FileReader {
+    return [&text](const std::string& path) -> std::optional<std::string> {
+      if (path.find("compose") == std::string::npos) return "A=1\n";
+      return path == "compose.yaml" || path == "compose.override.yaml" ? std::optional(text) : std::nullopt;
+    };
   };
-  for (const std::string& text : good) ASSERT_TRUE(compose(text).ok()) << compose(text).error().summary;
+  for (const std::string& text : good) {
+    const Result<AppPackage, AppProblem> package = package_application("shop", reader_of(text), variables);
+    ASSERT_TRUE(package.ok()) << package.error().summary;
+  }
   const auto read = [&](const std::string& text) {
-    if (const auto composition = compose(text))
-      (void)render("shop", "v", *composition, {{"web", 3}},
-                   {{"word", "1"}, {"password", "1"}, {"http", "1"}, {"htpasswd", "1"}, {"registry", "1"}});
-    return "";
+    (void)read_composition("shop", reader_of(text), variables);
+    const Result<AppPackage, AppProblem> package = package_application("shop", reader_of(text), variables);
+    if (!package.ok()) return package.error().detail.starts_with("[json.") ? package.error().detail : "";
+    (void)render("shop", "v", package->composition, {{"web", 3}},
+                 {{"word", "1"}, {"password", "1"}, {"http", "1"}, {"htpasswd", "1"}, {"registry", "1"}});
+    return std::string();
   };
   EXPECT_EQ(test::fuzz(good, read), "");
 }

@@ -7,6 +7,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "cli/commands/apps/apps_access.h"
+#include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 
@@ -102,6 +103,7 @@ int status(Context& context, const Arguments& arguments) {
 constexpr Command kAppsSubcommands[] = {
     {"list", "List the applications (the default)", list_apps, true},
     {"status", "Show one: services, failed tasks, versions", status, true},
+    {"check", "Show what a folder would deploy, without a cluster", apps_check_command, true},
     {"deploy", "Deploy the application in a folder", apps_deploy_command, true},
     {"rollback", "Roll back to an earlier version", apps_rollback_command, true},
     {"scale", "Set the number of tasks of services", apps_scale_command, true},

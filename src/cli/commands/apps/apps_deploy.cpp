@@ -1,16 +1,19 @@
 // terrace apps deploy, rollback, scale and remove. Each writes the desired state and waits for the swarm leader.
 #include <algorithm>
 #include <charconv>
-#include <filesystem>
 #include <map>
 #include <set>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
+#include "base/json_fields.h"
+#include "base/text.h"
 #include "cli/commands/apps/apps_access.h"
+#include "cli/commands/apps/apps_folder.h"
 #include "cli/run/own_process.h"
+#include "cli/views/line_diff.h"
 #include "cluster/parameters.h"
-#include "node/apps/compose.h"
 #include "node/apps/deployment.h"
 #include "node/apps/parameters.h"
 
@@ -18,182 +21,227 @@ namespace terrace::cli {
 
 namespace {
 
-// Resolves a folder from the command line. terrace may have changed to the cluster directory since it started.
-std::string folder_at(const std::string& given) {
-  std::string folder;
-  Flags flags("", "");
-  flags.text("folder", &folder, "PATH", "");
-  (void)flags.parse({"-folder=" + given});
-  return clean_path(folder);
-}
-
-std::string name_of(const std::string& folder) {
-  std::error_code error;
-  const std::filesystem::path path = std::filesystem::canonical(folder, error);
-  return path.filename().string();
-}
-
-// Runs one `terrace apps deploy`.
+// Runs one `terrace apps deploy`. prepare() only reads, and every check is in it.
 class Deploy {
  public:
-  // `path` is a folder, or the Compose file in it.
-  Deploy(Context& context, const std::string& path, std::string name)
-      : context_(context),
-        access_(context),
-        is_file_(is_file(context, path)),
-        folder_(is_file_ ? directory_of(path) : path),
-        file_(is_file_ ? std::filesystem::path(path).filename().string() : ""),
-        name_(std::move(name)),
-        reader_(context.files, folder_) {}
+  explicit Deploy(Context& context) : context_(context), access_(context) {}
+
+  bool prepare(const AppFolder& folder, bool changes) {
+    if (const Status<node::AppProblem> checked = folder.check(); !checked.ok()) return access_.refuse(checked.error());
+    if (!access_.open(changes)) return false;
+    variables_ =
+        node::platform_variables(cluster_name(), access_.cluster().account(), access_.cluster().values().region);
+    Result<LocalApp, node::AppProblem> app = folder.read(variables_);
+    if (!app.ok()) return access_.refuse(app.error());
+    app_ = std::move(*app);
+    print_warnings(context_, app_);
+    return check_desired_state() && check_ports() && check_stored_secrets() && find_changed_secrets();
+  }
 
   int run(const AppsWaitOptions& options) {
-    if (!check_folder() || !access_.open(true)) return 1;
-    const Result<node::Composition, node::AppProblem> composition = read();
-    if (!composition.ok()) return access_.fail(composition.error());
-    for (const std::string& each : composition->warnings) warn(each);
-    if (!check_not_from_repository() || !store_secrets(*composition) || !check_secrets(*composition)) return 1;
-    const std::string version = node::version_of(reader_.taken());
-    const std::string text = to_text(node::AppVersion{reader_.taken(), user_at_host(), rfc3339(context_.clock.wall())});
-    const Status<std::string> put = context_.loop.run(access_.store().put(node::version_key(name_, version), text));
+    const std::string text = to_text(
+        node::AppVersion{app_.package.files, user_at_host(), rfc3339(context_.clock.wall()), app_.package.sources});
+    const Status<std::string> put =
+        context_.loop.run(access_.store().put(node::version_key(app_.name, app_.version), text));
     if (!put.ok()) return access_.fail("Sending the application", put.error());
-    const std::optional<std::string> request = access_.update_desired(name_, [&](node::DesiredApp& desired) {
+    if (!store_secrets()) return 1;
+    const std::optional<std::string> request = access_.update_desired(app_.name, [&](node::DesiredApp& desired) {
       if (!may_deploy(desired)) return false;
-      desired.version = version;
+      desired.version = app_.version;
       desired.is_removed = false;
       return true;
     });
     if (!request) return 1;
-    return await_app(access_, name_, *request, options, fmt::format("Deploying {}, version {}\n", name_, version));
+    const std::vector<std::string>& sources = app_.package.sources;
+    const std::string from = sources.size() > 1 ? ", from " + visible(joined(sources)) : "";
+    return await_app(access_, app_.name, *request, options,
+                     fmt::format("Deploying {}, version {}{}\n", app_.name, app_.version, from));
+  }
+
+  // Prints what differs from the running version.
+  int print_differences(bool json) {
+    const std::optional<RunningVersion> running = read_running_version();
+    if (!running) return 1;
+    const nlohmann::json next = describe_version(app_.package.composition);
+    const bool has_changes = running->description != next || !changed_secrets_.empty();
+    if (json) {
+      nlohmann::json secrets = nlohmann::json::array();
+      for (const auto& [key, exists] : changed_secrets_) secrets.push_back(key);
+      const nlohmann::json result{{"name", app_.name},
+                                  {"version", app_.version},
+                                  {"running", running->name.empty() ? nlohmann::json() : nlohmann::json(running->name)},
+                                  {"changes", has_changes},
+                                  {"before", running->description},
+                                  {"after", next},
+                                  {"changed_secrets", secrets},
+                                  {"warnings", app_.package.warnings}};
+      context_.print(json_text(result) + "\n");
+      return 0;
+    }
+    const auto label = [](const std::string& version, const std::vector<std::string>& sources) {
+      return fmt::format("version {}{}{}", version, sources.empty() ? "" : ", from ", visible(joined(sources)));
+    };
+    const bool is_new = running->name.empty();
+    context_.print(unified_diff(
+        is_new ? "no version" : label(running->name, running->sources), label(app_.version, app_.package.sources),
+        is_new ? "" : description_text(running->description), description_text(next), context_.terminal.color()));
+    for (const auto& [key, exists] : changed_secrets_)
+      context_.print(fmt::format("The secret {} would {}.\n", key, exists ? "get a new value" : "be stored"));
+    context_.print(has_changes ? "Dry run: nothing was changed.\n"
+                               : fmt::format("No changes: version {} of {} is the same.\n", running->name, app_.name));
+    return 0;
   }
 
  private:
-  static bool is_file(Context& context, const std::string& path) {
-    const Result<FileInfo, FileError> info = context.files.info(path);
-    return info.ok() && !info->is_directory;
-  }
+  struct RunningVersion {
+    std::string name;  // empty if the application is not deployed
+    nlohmann::json description;
+    std::vector<std::string> sources;
+  };
 
-  bool check_folder() {
-    const Result<FileInfo, FileError> info = context_.files.info(folder_);
-    if (!info.ok()) return context_.refuse(fmt::format("No application in {}", folder_), "There is no such folder.");
-    if (name_.empty()) name_ = name_of(folder_);
-    const node::FileReader read = [this](const std::string& path) { return reader_.read(path); };
-    try {
-      const std::string found = node::compose_file(read);
-      if (found.empty())
-        return context_.refuse(fmt::format("No application in {}", folder_), "It needs a compose.yaml.");
-      if (is_file_ && file_ != found)
-        return context_.refuse(
-            fmt::format("{} can't be deployed from here", file_),
-            fmt::format("{} is the Compose file of {}. Put the other one into a folder of its own, as "
-                        "compose.yaml.",
-                        found, folder_));
-    } catch (const node::AppProblem& problem) {
-      return access_.refuse(problem);
-    }
-    const Status<node::AppProblem> checked = node::check_app_name(name_);
-    if (checked.ok()) return true;
-    return context_.refuse(checked.error().summary, checked.error().detail + " Give another one with -name.");
-  }
-
-  Result<node::Composition, node::AppProblem> read() {
-    const node::FileReader read = [this](const std::string& path) { return reader_.read(path); };
-    const std::string region = access_.cluster().values().region;
-    const node::Variables variables =
-        node::platform_variables(access_.cluster().values().name, access_.cluster().account(), region);
-    Result<node::Composition, node::AppProblem> composition = node::read_composition(name_, read, variables);
-    if (!composition.ok()) return composition;
-    // Rendering finds the remaining errors.
-    node::SecretVersions secret_versions;
-    for (const auto& [key, secret] : composition->secrets) secret_versions[secret.parameter] = "";
-    const Result<node::Rendering, node::AppProblem> rendering = render(name_, "", *composition, {}, secret_versions);
-    if (!rendering.ok()) return Failure{rendering.error()};
-    return composition;
-  }
-
-  void warn(const std::string& sentence) {
-    context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(sentence) + "\n");
-  }
+  const std::string& cluster_name() { return access_.cluster().values().name; }
 
   bool may_deploy(const node::DesiredApp& desired) {
     if (desired.repository.empty() || desired.is_removed) return true;
-    return context_.refuse(fmt::format("{} comes from the repository", name_), "Change it there.");
+    return context_.refuse(fmt::format("{} comes from the repository", app_.name), "Change it there.");
   }
 
-  // Checks, before anything is uploaded, that the repository does not manage this application.
-  bool check_not_from_repository() {
+  // Checks that the repository does not manage this application, and that its scales fit the new version.
+  bool check_desired_state() {
     const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::desired_app_key(name_)));
+        context_.loop.run(access_.store().get(node::desired_app_key(app_.name)));
     if (!object.ok()) return access_.refuse("Reading the desired state", object.error());
-    if (!*object) return true;
-    const Result<node::DesiredApp, std::string> desired = node::parse_desired_app((*object)->body);
-    return !desired.ok() || may_deploy(*desired);
+    if (*object) {
+      Result<node::DesiredApp, std::string> desired = node::parse_desired_app((*object)->body);
+      if (desired.ok()) desired_ = std::move(*desired);
+    }
+    if (!may_deploy(desired_)) return false;
+    node::SecretVersions secret_versions;
+    for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
+    const Result<node::Rendering, node::AppProblem> rendering =
+        render(app_.name, app_.version, app_.package.composition, desired_.scales, secret_versions);
+    return rendering.ok() || context_.refuse(rendering.error().summary,
+                                             fmt::format("{} First run \"terrace apps scale {} SERVICE=file\".",
+                                                         rendering.error().detail, app_.name));
   }
 
-  // Stores the secrets that the Compose file reads from files. They go to SSM, never to the bucket.
-  bool store_secrets(const node::Composition& composition) {
-    node::FolderReader reader(context_.files, folder_);  // not reader_, whose files are uploaded
-    aws::Backend& aws = access_.cluster().aws();
-    const std::string& cluster = access_.cluster().values().name;
-    for (const auto& [key, secret] : composition.secrets) {
-      if (secret.file.empty()) continue;
-      std::optional<std::string> text;
-      try {
-        text = reader.read(secret.file);
-      } catch (const node::AppProblem& problem) {
-        return access_.refuse(problem);
+  // Checks that no other application has a port that this one publishes on all nodes.
+  bool check_ports() {
+    std::optional<node::AppsReport> report = access_.report();
+    if (!report) return false;
+    report_ = std::move(*report);
+    static const RE2 kReported(R"((\d+) -> \d+/(\w+))"), kOnAllNodes(R"((\d+):\d+/?(\w*))");
+    std::map<std::string, std::string> owners;  // by PORT/PROTOCOL
+    std::string number, protocol;
+    for (const node::AppReport& other : report_.applications) {
+      if (other.name == app_.name || other.state != "running") continue;
+      for (const node::ServiceView& service : other.services) {
+        for (const std::string& port : service.ports) {
+          if (RE2::FullMatch(port, kReported, &number, &protocol)) owners[number + "/" + protocol] = other.name;
+        }
       }
-      if (!text)
-        return context_.refuse(fmt::format("The secret {} names {}, which is not in {}", key, secret.file, folder_),
-                               "All files of an application must be in its folder.");
-      const std::string parameter = node::secret_parameter(cluster, name_, secret.parameter);
-      const Result<std::optional<std::string>, aws::ApiError> known =
-          context_.loop.run(cluster::read_parameter(aws, parameter));
+    }
+    for (const auto& [name, service] : object_at(app_.package.composition.document, "services").items()) {
+      for (const nlohmann::json& port : list_at(service, "ports")) {
+        if (!port.is_string() || !RE2::FullMatch(port.get<std::string>(), kOnAllNodes, &number, &protocol)) continue;
+        const auto owner = owners.find(number + "/" + (protocol.empty() ? "tcp" : protocol));
+        if (owner != owners.end())
+          return context_.refuse(fmt::format("{} can't publish port {}", name, owner->first),
+                                 fmt::format("The application {} has it. Publish another port.", owner->second));
+      }
+    }
+    return true;
+  }
+
+  // Checks that each secret is set whose value does not come with this deploy.
+  bool check_stored_secrets() {
+    std::set<std::string> keys;
+    for (const auto& [key, secret] : app_.package.composition.secrets) {
+      if (!app_.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
+    }
+    const Result<node::SecretVersions, std::string> stored = context_.loop.run(
+        node::read_secret_versions(access_.cluster().aws().client(), cluster_name(), app_.name, keys));
+    if (!stored.ok()) return access_.refuse("Reading the secrets", stored.error());
+    for (const std::string& key : keys) {
+      if (!stored->contains(key))
+        return context_.refuse(fmt::format("{} has no secret {}", app_.name, key),
+                               fmt::format("Set it with \"terrace apps secret set {} {}\".", app_.name, key));
+    }
+    return true;
+  }
+
+  bool find_changed_secrets() {
+    for (const auto& [key, value] : app_.secrets) {
+      const Result<std::optional<std::string>, aws::ApiError> known = context_.loop.run(
+          cluster::read_parameter(access_.cluster().aws(), node::secret_parameter(cluster_name(), app_.name, key)));
       if (!known.ok()) return access_.cluster().refuse("Reading the secret " + key, known.error());
-      if (*known == *text) continue;
+      if (*known != value) changed_secrets_[key] = known->has_value();
+    }
+    return true;
+  }
+
+  // Secrets go to SSM, never to the bucket.
+  bool store_secrets() {
+    for (const auto& [key, exists] : changed_secrets_) {
       const Result<bool, aws::ApiError> written = context_.loop.run(cluster::write_parameter(
-          aws, parameter, *text, fmt::format("Secret of the application {}", name_), cluster, known->has_value()));
+          access_.cluster().aws(), node::secret_parameter(cluster_name(), app_.name, key), app_.secrets.at(key),
+          fmt::format("Secret of the application {}", app_.name), cluster_name(), exists));
       if (!written.ok()) return access_.cluster().refuse("Storing the secret " + key, written.error());
     }
     return true;
   }
 
-  bool check_secrets(const node::Composition& composition) {
-    std::set<std::string> keys;
-    for (const auto& [key, secret] : composition.secrets) keys.insert(secret.parameter);
-    const Result<node::SecretVersions, std::string> stored = context_.loop.run(
-        node::read_secret_versions(access_.cluster().aws().client(), access_.cluster().values().name, name_, keys));
-    if (!stored.ok()) return access_.refuse("Reading the secrets", stored.error());
-    for (const std::string& key : keys) {
-      if (!stored->contains(key))
-        return context_.refuse(fmt::format("{} has no secret {}", name_, key),
-                               fmt::format("Set it with \"terrace apps secret set {} {}\".", name_, key));
+  // Reads the version that the swarm leader reports, or else the one that was last requested.
+  std::optional<RunningVersion> read_running_version() {
+    std::string name = desired_.version;
+    for (const node::AppReport& each : report_.applications) {
+      if (each.name == app_.name && !each.version.empty()) name = each.version;
     }
-    return true;
+    if (name.empty() || desired_.is_removed) return RunningVersion{};
+    const auto fail = [&](const std::string& why) {
+      access_.fail(fmt::format("Reading version {}", name), why);
+      return std::nullopt;
+    };
+    const Result<std::optional<node::StoredObject>, std::string> object =
+        context_.loop.run(access_.store().get(node::version_key(app_.name, name)));
+    if (!object.ok()) return fail(object.error());
+    if (!*object) return fail("it is not in the bucket any more");
+    const Result<node::AppVersion, std::string> version = node::parse_app_version((*object)->body);
+    if (!version.ok()) return fail(version.error());
+    const Result<node::Composition, node::AppProblem> composition =
+        node::read_composition(app_.name, version->files, variables_);
+    if (!composition.ok()) return fail(composition.error().summary);
+    return RunningVersion{name, describe_version(*composition), version->sources};
   }
 
   Context& context_;
   AppsAccess access_;
-  bool is_file_;
-  std::string folder_;
-  std::string file_;  // the Compose file, if the command line named it
-  std::string name_;
-  node::FolderReader reader_;  // the files that it has read make up the version
+  node::Variables variables_;
+  LocalApp app_;
+  node::AppsReport report_;
+  node::DesiredApp desired_;                     // before this deploy
+  std::map<std::string, bool> changed_secrets_;  // whether each exists in SSM, by key
 };
 
 }  // namespace
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
   std::string name;
+  bool is_dry_run = false;
   AppsWaitOptions options;
   Flags flags("apps deploy [options] [FOLDER]",
               "Deploys the application in a folder with a compose.yaml, by default the working directory, and waits "
-              "until it runs. If a new version does not run, the last good one is deployed again.");
+              "until it runs. If a new version does not run, the last good one is deployed again. A Compose file in "
+              "place of the folder is read without its override file.");
   flags.text("name", &name, "NAME", "The application's name. Defaults to the folder's.");
+  flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version, and change nothing.");
   options.add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > 1) return context.fail("Too many folders", "Deploy one after the other.");
-  return Deploy(context, folder_at(rest.empty() ? "." : rest[0]), name).run(options);
+  Deploy deploy(context);
+  if (!deploy.prepare(AppFolder(context, rest.empty() ? "." : rest[0], name), !is_dry_run)) return 1;
+  return is_dry_run ? deploy.print_differences(options.json) : deploy.run(options);
 }
 
 int apps_rollback_command(Context& context, const Arguments& arguments) {

@@ -1,0 +1,122 @@
+#include "cli/commands/apps/apps_folder.h"
+
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+
+namespace terrace::cli {
+
+namespace {
+
+// Resolves a path from the command line. terrace may have changed to the cluster directory since it started.
+std::string path_from_origin(const std::string& given) {
+  std::string folder;
+  Flags flags("", "");
+  flags.text("folder", &folder, "PATH", "");
+  (void)flags.parse({"-folder=" + given});
+  return clean_path(folder);
+}
+
+std::string yaml_scalar(const nlohmann::json& value) {
+  static const RE2 kPlain(R"([A-Za-z_/]([\w./@=+:-]*[\w/])?)"), kKeyword("(?i)y|n|yes|no|on|off|true|false|null");
+  const std::string* text = value.get_ptr<const std::string*>();
+  return text != nullptr && RE2::FullMatch(*text, kPlain) && !RE2::FullMatch(*text, kKeyword) ? *text
+                                                                                              : json_text(value);
+}
+
+// Appends `value` to a line that ends with its key or with a list's dash.
+void append_yaml(const nlohmann::json& value, const std::string& indent, std::string& out) {
+  static const RE2 kWholeLines(R"([^\pC ][\PC\n\t]*[\PC\t]\n)");
+  if (value.is_string() && RE2::FullMatch(value.get_ref<const std::string&>(), kWholeLines)) {
+    std::vector<std::string> lines = split(value.get_ref<const std::string&>(), '\n');
+    lines.pop_back();
+    out += " |\n";
+    for (const std::string& line : lines) out += (line.empty() ? "" : indent) + line + "\n";
+    return;
+  }
+  if (!value.is_structured() || value.empty()) {
+    out += " " + yaml_scalar(value) + "\n";
+    return;
+  }
+  const bool follows_dash = out.ends_with('-');
+  if (!out.empty()) out += follows_dash ? " " : "\n";
+  for (auto each = value.begin(); each != value.end(); ++each) {
+    if (!follows_dash || each != value.begin()) out += indent;
+    out += value.is_array() ? "-" : yaml_scalar(each.key()) + ":";
+    append_yaml(*each, indent + "  ", out);
+  }
+}
+
+}  // namespace
+
+AppFolder::AppFolder(Context& context, const std::string& path, std::string name)
+    : context_(context), folder_(path_from_origin(path)), name_(std::move(name)) {
+  if (const Result<FileInfo, FileError> info = context.files.info(folder_); info.ok() && !info->is_directory) {
+    file_ = std::filesystem::path(folder_).filename().string();
+    folder_ = directory_of(folder_);
+  }
+  std::error_code error;
+  if (name_.empty()) name_ = std::filesystem::canonical(folder_, error).filename().string();
+}
+
+Status<node::AppProblem> AppFolder::check() const {
+  if (!context_.files.exists(folder_))
+    return Failure{node::AppProblem{fmt::format("No application in {}", folder_), "There is no such folder."}};
+  const Status<node::AppProblem> name = node::check_app_name(name_);
+  if (name.ok()) return {};
+  return Failure{node::AppProblem{name.error().summary, name.error().detail + " Give another one with -name."}};
+}
+
+Result<LocalApp, node::AppProblem> AppFolder::read(const node::Variables& variables) const {
+  if (const Status<node::AppProblem> checked = check(); !checked.ok()) return Failure{checked.error()};
+  node::FolderReader reader(context_.files, folder_);
+  const node::FileReader read = [&reader](const std::string& path) { return reader.read(path); };
+  Result<node::AppPackage, node::AppProblem> package = node::package_application(name_, read, variables, file_);
+  if (!package.ok()) return Failure{package.error()};
+  Result<std::map<std::string, std::string>, node::AppProblem> secrets = node::read_secret_values(*package, read);
+  if (!secrets.ok()) return Failure{secrets.error()};
+  for (const char* name : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
+    if (!context_.environment.get(name).empty())
+      package->warnings.push_back(fmt::format("{} of your shell is not used: only the file .env counts.", name));
+  }
+  const std::string version = node::version_of(package->files);
+  return LocalApp{name_, version, std::move(*package), std::move(*secrets)};
+}
+
+void print_warnings(Context& context, const LocalApp& app) {
+  for (const std::string& each : app.package.warnings)
+    context.terminal.print_error(context.style("[yellow]Warning:[reset] ") + visible(each) + "\n");
+}
+
+nlohmann::json describe_version(const node::Composition& composition) {
+  nlohmann::json description = nlohmann::json::object();
+  for (const auto& [part, entries] : composition.document.items()) {
+    if (!entries.empty()) description[part] = entries;
+  }
+  for (nlohmann::json& service : description["services"]) {
+    if (service["deploy"]["labels"].empty()) service["deploy"].erase("labels");
+    if (service["deploy"].empty()) service.erase("deploy");
+  }
+  for (const auto& [key, text] : composition.configs) {
+    const bool is_text = to_utf8(text) == text;
+    description["configs"][key][is_text ? "content" : "sha256"] = is_text ? text : hex_encode(sha256(text));
+  }
+  for (const auto& [key, secret] : composition.secrets) {
+    nlohmann::json& entry = description["secrets"][key] = {{"external", true}, {"name", secret.parameter}};
+    if (!secret.template_driver.empty()) entry["template_driver"] = secret.template_driver;
+  }
+  return description;
+}
+
+std::string description_text(const nlohmann::json& description) {
+  std::string text;
+  append_yaml(description, "", text);
+  return visible(text);
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,47 @@
+// An application's folder on the operator's machine, as `terrace apps check` and `terrace apps deploy` read it.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "cli/context.h"
+#include "node/apps/package.h"
+
+namespace terrace::cli {
+
+struct LocalApp {
+  std::string name;
+  std::string version;
+  node::AppPackage package;
+  std::map<std::string, std::string> secrets;  // the values from its files and variables, by key
+};
+
+class AppFolder {
+ public:
+  // `path` is a folder from the command line, or a Compose file in it. An empty `name` stands for the folder's.
+  AppFolder(Context& context, const std::string& path, std::string name);
+
+  // Checks what needs no variables: that the folder exists, and the name.
+  Status<node::AppProblem> check() const;
+  // Makes every check that needs no cluster.
+  Result<LocalApp, node::AppProblem> read(const node::Variables& variables) const;
+
+ private:
+  Context& context_;
+  std::string folder_;
+  std::string file_;  // the Compose file, if the command line named it
+  std::string name_;
+};
+
+void print_warnings(Context& context, const LocalApp& app);
+
+// Returns what Docker gets of a version, with the contents of its configs. Secrets appear by their keys only.
+nlohmann::json describe_version(const node::Composition& composition);
+// Returns such a description as YAML, with one value in each line.
+std::string description_text(const nlohmann::json& description);
+
+int apps_check_command(Context& context, const Arguments& arguments);
+
+}  // namespace terrace::cli

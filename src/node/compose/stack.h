@@ -1,0 +1,30 @@
+// Translates a Compose project into a stack that `docker stack deploy` accepts. What swarm mode lacks is translated,
+// dropped with a warning, or refused.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "node/compose/project.h"
+
+namespace terrace::node::compose {
+
+// Changes the project's document, and adds warnings. Throws AppProblem.
+void translate_to_stack(Project& project, Budget& budget);
+
+// Its steps, each in a file of its own.
+void translate_services(Project& project, Budget& budget);
+void translate_ports(Project& project, Budget& budget);
+void translate_mounts(Project& project, Budget& budget);
+void translate_networks(Project& project);
+
+// Returns the definition of `entry` in `part`, such as "volumes". Throws AppProblem if `service` names an undefined
+// one.
+const nlohmann::json& definition_of(const Project& project, const std::string& part, const std::string& entry,
+                                    const std::string& service);
+
+// Throws AppProblem unless Docker accepts APPLICATION_NAME as the name of a service or network.
+void check_name_in_docker(const Project& project, const std::string& kind, const std::string& name);
+
+}  // namespace terrace::node::compose

@@ -1,0 +1,128 @@
+// Translates volumes, bind mounts, tmpfs and shm_size into mounts, and warns of data that lives on one node only.
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "node/compose/merge.h"
+#include "node/compose/stack.h"
+#include "node/compose/syntax.h"
+
+namespace terrace::node::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+// Returns whether the data of a volume is on the disk of the node that mounts it.
+bool is_local_volume(const Json& volume) {
+  const std::string type = text_at(object_at(volume, "driver_opts"), "type");
+  return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
+}
+
+class MountTranslator {
+ public:
+  MountTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
+
+  void translate(const std::string& name, Json& service) {
+    name_ = name;
+    dropped_.clear();
+    Json mounts = take_member(service, "volumes");
+    for (const Json& each : take_member(service, "tmpfs")) mounts.push_back(tmpfs_mount(each.get<std::string>()));
+    std::set<std::string> targets;
+    for (Json& mount : mounts) {
+      check_mount(mount);
+      if (!targets.insert(clean_path(text_at(mount, "target"))).second)
+        throw AppProblem{fmt::format("{} has two mounts at {}", name, text_at(mount, "target")), "Remove one of them."};
+    }
+    const Json shared_memory = take_member(service, "shm_size");
+    if (!shared_memory.is_null() && targets.contains("/dev/shm")) dropped_.insert("shm_size");
+    if (!shared_memory.is_null() && !targets.contains("/dev/shm")) {
+      mounts.push_back(tmpfs_mount("/dev/shm:size=" + shared_memory.get<std::string>()));
+      check_mount(mounts.back());
+    }
+    if (!mounts.empty()) service["volumes"] = std::move(mounts);
+    if (!dropped_.empty())
+      warn(fmt::format("{} mounts without {}, which Docker's swarm mode does not support.", name,
+                       fmt::join(dropped_, ", ")));
+  }
+
+  void warn_of_local_data() {
+    if (!volumes_.empty())
+      warn(fmt::format("A local volume is lost with its node, and a task that moves starts with an empty one: {}.",
+                       fmt::join(volumes_, ", ")));
+    if (!folders_.empty())
+      warn(fmt::format("A bind mount must exist on the node, and what is written there is lost with that node: {}.",
+                       fmt::join(folders_, ", ")));
+  }
+
+ private:
+  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  // Converts PATH[:OPTIONS].
+  Json tmpfs_mount(const std::string& entry) {
+    const size_t colon = entry.find(':');
+    Json mount{{"type", "tmpfs"}, {"target", entry.substr(0, colon)}};
+    if (colon == std::string::npos) return mount;
+    for (const std::string& option : split(entry.substr(colon + 1), ',')) {
+      budget_.spend(Budget::kValueBytes);
+      if (option.starts_with("size=") && parse_bytes(option.substr(5))) {
+        mount["tmpfs"]["size"] = option.substr(5);
+      } else if (option == "ro") {
+        mount["read_only"] = true;
+      } else if (option != "rw" && option != "noexec" && option != "nosuid" && option != "nodev" && !option.empty()) {
+        dropped_.insert("the tmpfs option " + option);  // the others are Docker's defaults
+      }
+    }
+    return mount;
+  }
+
+  void check_mount(Json& mount) {
+    const std::string type = text_at(mount, "type"), source = text_at(mount, "source");
+    const std::string target = text_at(mount, "target");
+    if (type == "bind" && !source.starts_with('/'))
+      throw AppProblem{fmt::format("{} mounts {} of this machine", name_, source.empty() ? "a folder" : source),
+                       "Nodes don't have that folder. Use a config or a volume."};
+    if (!target.starts_with('/'))
+      throw AppProblem{fmt::format("{} has a mount with the target \"{}\"", name_, target),
+                       "The target must be an absolute path in the container."};
+    if (type.empty() || type == "npipe" || type == "image" || (type == "tmpfs" && !source.empty()))
+      throw AppProblem{fmt::format("{} has an invalid type for its mount at {}", name_, target),
+                       "Nodes can mount the types volume, bind, and tmpfs without a source."};
+    for (const Json& option : take_member(mount, "options")) dropped_.insert("the option " + option.get<std::string>());
+    // Docker rejects the settings of another type.
+    for (const std::string other : {"bind", "volume", "tmpfs"}) {
+      if (other != type && !take_member(mount, other.c_str()).is_null())
+        dropped_.insert(fmt::format("the {} options at {}", other, target));
+    }
+    if (mount.contains("tmpfs")) mount["tmpfs"]["size"] = *parse_bytes(text_at(mount["tmpfs"], "size"));
+    if (type == "volume" && source.empty()) volumes_.insert(fmt::format("{} of {}", target, name_));
+    if (type == "volume" && !source.empty() && is_local_volume(definition_of(project_, "volumes", source, name_)))
+      volumes_.insert(source);
+    if (type != "bind") return;
+    if (source.ends_with("/docker.sock")) {
+      warn(name_ + " mounts Docker's socket, which makes it root on its node. That Docker does not manage the swarm.");
+    } else if (!flag_at(mount, "read_only")) {
+      folders_.insert(source);
+    }
+  }
+
+  Project& project_;
+  Budget& budget_;
+  std::string name_;               // of the current service
+  std::set<std::string> dropped_;  // its options
+  std::set<std::string> volumes_;  // the local ones of all services
+  std::set<std::string> folders_;  // that any service writes to
+};
+
+}  // namespace
+
+void translate_mounts(Project& project, Budget& budget) {
+  MountTranslator translator(project, budget);
+  for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
+  translator.warn_of_local_data();
+}
+
+}  // namespace terrace::node::compose

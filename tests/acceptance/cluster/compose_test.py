@@ -1,0 +1,151 @@
+"""`terrace apps check` reads Compose projects as docker compose does, and `apps deploy` checks before it writes."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import cluster
+import missing
+import world
+
+sys.path.append(str(world.ROOT / "tools" / "agree"))
+from compose import command, readers, schema  # noqa: E402
+
+TERRACE = pathlib.Path(os.environ["TERRACE"]).resolve()
+SEEDS = range(1, 31)
+SHOP = """
+services:
+  web: {image: "web:${TAG}", secrets: [password], volumes: ["data:/data"]}
+volumes: {data: }
+secrets:
+  password: {file: password.txt}
+"""
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="compose-")), "shop")
+        self.folder.mkdir()
+        self.write({"compose.yaml": SHOP, ".env": "TAG=1\n", "password.txt": "first-value"})
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.folder / name).write_text(text)
+
+
+class Referees(InFolder):
+    def programs(self):
+        compose = readers.find_compose() if shutil.which("docker") else "docker is not on PATH"
+        if isinstance(compose, str):
+            missing.report(self._testMethodName, compose)
+            return None
+        return command.Programs(TERRACE, compose)
+
+    def test_generated_projects_mean_what_they_mean_in_compose(self):
+        if not (programs := self.programs()):
+            return
+        verdicts = {seed: command.compare_seed(programs, seed) for seed in SEEDS}
+        self.assertEqual({seed: each.lines for seed, each in verdicts.items() if each.lines}, {})
+        self.assertGreater(sum(each.outcome == "agree" for each in verdicts.values()), len(SEEDS) * 2 / 3)
+
+    def test_no_key_of_the_schema_is_dropped_in_silence(self):
+        if not (programs := self.programs()):
+            return
+        sweep = schema.Sweep(*programs, self.folder)
+        treatments = dict(sweep.treatments())
+        self.assertGreater(len(treatments), 200)
+        wrong = [f"{key}: {how}" for key, how in treatments.items() if how not in ("used", "warned of", "refused")]
+        self.assertEqual(wrong, [], "\n".join(wrong))
+        self.assertEqual(readers.docker_complaint(schema.as_one_stack(sweep.stacks), self.folder), "")
+
+
+class Check(InFolder):
+    def check(self, *words):
+        return subprocess.run([TERRACE, "apps", "check", *words], env={}, text=True, capture_output=True, timeout=60)
+
+    def test_prints_the_stack_and_its_warnings_without_credentials(self):
+        done = self.check(self.folder)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("    image: web:1\n", done.stdout)
+        self.assertIn("A local volume is lost with its node", done.stderr)
+        self.assertNotIn("first-value", done.stdout + done.stderr + self.check("-json", self.folder).stdout)
+
+    def test_exits_with_1_where_a_deploy_is_refused(self):
+        (self.folder / "password.txt").unlink()
+        done = self.check(self.folder)
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("The secret password names password.txt", done.stderr)
+
+    def test_accepts_the_applications_of_the_platform(self):
+        for file in sorted(world.ROOT.glob("platform/apps/*/compose.yaml")):
+            done = self.check(file.parent)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+
+class Deploy(InFolder):
+    def setUp(self):
+        super().setUp()
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        self.cluster = cluster.Cluster(moto.endpoint)
+        self.addCleanup(self.cluster.close)
+        client = world.session(moto.endpoint)
+        self.s3, self.ssm, self.bucket = client("s3"), client("ssm"), f"{world.ACCOUNT}-harbor-cloudinit"
+        self.s3.create_bucket(Bucket=self.bucket, CreateBucketConfiguration={"LocationConstraint": world.REGION})
+
+    def deploy(self, *words, code=0):
+        terrace = self.cluster.terrace
+        done = subprocess.run(
+            [terrace.program, "apps", "deploy", *words, self.folder],
+            cwd=terrace.directory,
+            env=terrace.environment,
+            text=True,
+            capture_output=True,
+            timeout=60,
+        )
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout if code == 0 else done.stderr
+
+    def stored(self):
+        objects = self.s3.list_objects_v2(Bucket=self.bucket).get("Contents", [])
+        parameters = self.ssm.get_parameters_by_path(Path="/harbor", Recursive=True, WithDecryption=True)["Parameters"]
+        return [(each["Key"], each["ETag"]) for each in objects], [each["Value"] for each in parameters]
+
+    def test_a_dry_run_and_a_refused_deploy_change_nothing(self):
+        self.assertIn("+    image: web:1\n", self.deploy("-dry-run"))
+        self.assertEqual(self.stored(), ([], []))
+        self.deploy("-detach")
+        before = self.stored()
+        self.assertEqual(before[1], ["first-value"])
+        self.assertIn("No changes", self.deploy("-dry-run"))
+
+        self.write({".env": "TAG=2\n", "password.txt": "second-value"})
+        shown = self.deploy("-dry-run")
+        self.assertIn("-    image: web:1\n+    image: web:2\n", shown)
+        self.assertIn("The secret password would get a new value", shown)
+        as_json = self.deploy("-dry-run", "-json")
+        self.assertEqual(json.loads(as_json)["changed_secrets"], ["password"])
+        self.assertNotIn("-value", shown + as_json)
+
+        for secret, message in ("{external: true}", "shop has no secret token"), ("{file: none}", "token names none"):
+            self.write({"compose.yaml": f"{SHOP}  token: {secret}\n"})
+            self.assertIn(message, self.deploy("-detach", code=1))
+        self.assertEqual(self.stored(), before)
+
+    def test_refuses_the_port_of_another_application(self):
+        service = {"name": "web", "state": "running", "ports": ["8080 -> 80/tcp"]}
+        report = {"time": "", "applications": [{"name": "blog", "state": "running", "services": [service]}]}
+        self.s3.put_object(Bucket=self.bucket, Key="etcd/apps/status.json", Body=json.dumps(report))
+        self.write({"compose.override.yaml": "services: {web: {ports: ['8080:81']}}"})
+        self.assertIn("The application blog has it", self.deploy("-detach", code=1))
+        self.write({"compose.override.yaml": "services: {web: {ports: ['8080:81/udp']}}"})
+        self.deploy("-detach")
+
+
+if __name__ == "__main__":
+    unittest.main()

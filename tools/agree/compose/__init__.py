@@ -1,0 +1,1 @@
+"""Seeded random lives: a configuration, then edits and commands. `command.py` is the entry point."""
