@@ -23,10 +23,9 @@ bool is_paused(const RepairPolicy& policy, const RepairRecord& record, const Rep
 // Workers can delete and forge registry entries, so a failure needs a second witness.
 bool shows_life(const RepairPolicy& policy, const RepairNode& node) {
   if (policy.ask_the_members && node.etcd_runs) return true;
-  const bool is_ready = policy.ask_the_swarm && !is_member_node(node) && node.is_ready_in_swarm;
-  // The agent of a node without its disks runs. Its Docker does not.
-  if (!node.disk_fault.empty()) return is_ready;
+  if (!node.disk_fault.empty()) return false;  // the node itself has said so
   if (policy.ask_the_agent && node.agent == AgentProbe::kResponded) return true;
+  const bool is_ready = policy.ask_the_swarm && !is_member_node(node) && node.is_ready_in_swarm;
   // A refused connection shows that the path to the node works, and that its agent does not.
   return is_ready && node.agent != AgentProbe::kRefused;
 }

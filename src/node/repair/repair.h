@@ -52,7 +52,7 @@ struct RepairNode : Instance {
 
   // A member works if its etcd responds and has a leader. Another node works if it is in the registry.
   bool works = false;
-  std::string disk_fault;  // as the node reports it
+  std::string disk_fault;  // from the node's own response, or a member's object in the bucket
   bool is_voter = false;
   bool is_rebooting = false;  // holds a reboot lock
 

@@ -158,8 +158,8 @@ int repair_status_command(Context& context, const Arguments& arguments) {
   const node::RepairRecord& record = *access.facts.repairs;
   const bool color = context.terminal.color();
   context.print(record.pauses.contains(node::kAllNodes) ? "Auto-repair is paused.\n"
-                : etcd_works                            ? "Auto-repair is enabled.\n"
-                             : "Auto-repair is enabled, but needs a leader of etcd. Run \"terrace status\".\n");
+                : etcd_works                            ? "Auto-repair is not paused.\n"
+                             : "Auto-repair is not paused, but needs a leader of etcd. Run \"terrace status\".\n");
   context.print(problems_text(verdict, color));
   std::vector<std::vector<std::string>> rows = {{"REPLACED", "ROLE", "AGE", "STATE", "SUCCESSOR", "REASON"}};
   for (const node::NodeReplacement& each : record.replacements)
@@ -228,7 +228,7 @@ int repair_resume_command(Context& context, const Arguments& arguments) {
     }
   });
   if (!changed) return 1;
-  context.print(fmt::format("Auto-repair is enabled for {}.\n", is_for_all ? "all nodes" : target));
+  context.print(fmt::format("Resumed auto-repair for {}.\n", is_for_all ? "all nodes" : target));
   return 0;
 }
 
