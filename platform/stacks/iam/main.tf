@@ -113,38 +113,36 @@ locals {
     ] : statement if local.has_containers
   ]
 
+  # A user's inline policies may have 2,048 characters in all, so these statements have no Sid.
   deploys_containers = [
     for statement in [
+      # The state of s3 tells whether there is a bucket for the session lock.
       {
-        Sid       = "SeeContainers"
         Effect    = "Allow"
         Action    = ["s3:ListBucket"]
-        Resource  = [local.cloudinit_arn]
-        Condition = merge(local.own_buckets, { StringLikeIfExists = { "s3:prefix" = ["etcd/apps/*"] } })
+        Resource  = [local.cloudinit_arn, local.states_arn]
+        Condition = merge(local.own_buckets, { StringLikeIfExists = { "s3:prefix" = ["etcd/apps/*", "s3/terraform.tfstate*"] } })
       },
+      # A deployment stops while an operator has locked the cluster.
       {
-        Sid       = "DeployContainers"
         Effect    = "Allow"
-        Action    = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-        Resource  = ["${local.cloudinit_arn}/etcd/apps/*"]
+        Action    = ["s3:GetObject"]
+        Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*"]
         Condition = local.own_buckets
       },
-      # A deployment checks that its secrets exist, and stores those that come from files.
+      # It checks that its secrets exist, and stores those that come from files.
       {
-        Sid      = "StoreSecretsOfApplications"
         Effect   = "Allow"
         Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter"]
         Resource = ["${local.parameters}/apps/secrets/*"]
       },
-      # A tag wakes etcd's nodes, which poll the bucket rarely while they are idle.
+      # It wakes etcd's nodes with a tag, because they poll the bucket rarely while they are idle.
       {
-        Sid      = "FindEtcdNodes"
         Effect   = "Allow"
         Action   = ["autoscaling:DescribeAutoScalingGroups"]
         Resource = ["*"]
       },
       {
-        Sid      = "WakeEtcdNodes"
         Effect   = "Allow"
         Action   = ["ec2:CreateTags"]
         Resource = ["arn:${local.partition}:ec2:${var.region}:${local.account}:instance/*"]
@@ -152,21 +150,6 @@ locals {
           StringEquals                = { "aws:ResourceTag/Cluster" = var.cluster_name, "aws:ResourceTag/Role" = "etcd" }
           "ForAllValues:StringEquals" = { "aws:TagKeys" = ["TerraceWake"] }
         }
-      },
-      # It stops while an operator has locked the cluster. The state of s3 tells whether there is a bucket for the lock.
-      {
-        Sid       = "ReadSessionLock"
-        Effect    = "Allow"
-        Action    = ["s3:GetObject"]
-        Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*"]
-        Condition = local.own_buckets
-      },
-      {
-        Sid       = "FindStateOfBuckets"
-        Effect    = "Allow"
-        Action    = ["s3:ListBucket"]
-        Resource  = [local.states_arn]
-        Condition = merge(local.own_buckets, { StringLikeIfExists = { "s3:prefix" = ["s3/terraform.tfstate*"] } })
       },
     ] : statement if local.has_containers
   ]
@@ -318,17 +301,15 @@ resource "aws_iam_user_policy" "deployment" {
     Version = "2012-10-17"
     Statement = concat(local.deploys_containers, [
       {
-        Sid       = "SeeWhatIsThere"
         Effect    = "Allow"
         Action    = ["s3:ListBucket"]
         Resource  = [local.config_arn]
         Condition = local.own_buckets
       },
       {
-        Sid       = "ConfigureApplications"
         Effect    = "Allow"
         Action    = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-        Resource  = ["${local.config_arn}/apps/*"]
+        Resource  = concat(["${local.config_arn}/apps/*"], local.has_containers ? ["${local.cloudinit_arn}/etcd/apps/*"] : [])
         Condition = local.own_buckets
       },
     ])
