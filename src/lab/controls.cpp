@@ -231,6 +231,7 @@ Json Controls::status() {
   for (size_t i = first; i < latest.size(); ++i) recent.push_back(event_json(latest[i]));
   return Json{{"nodes", std::move(nodes)},
               {"groups", std::move(groups)},
+              {"broken", broken_},
               {"events", std::move(recent)},
               {"api", wires_.has_api() ? "reachable" : "cut off"}};
 }

@@ -13,8 +13,9 @@ namespace terrace::lab {
 
 class Controls {
  public:
-  Controls(Loop& loop, aws::Client& client, Wires& wires, const Groups& groups, ManagedNodes& nodes, EventLog& events)
-      : loop_(loop), client_(client), wires_(wires), groups_(groups), nodes_(nodes), events_(events) {}
+  Controls(Loop& loop, aws::Client& client, Wires& wires, const Groups& groups, ManagedNodes& nodes,
+           const BrokenNodes& broken, EventLog& events)
+      : loop_(loop), client_(client), wires_(wires), groups_(groups), nodes_(nodes), broken_(broken), events_(events) {}
 
   node::Page respond(const node::PageRequest& request);
 
@@ -33,6 +34,7 @@ class Controls {
   Wires& wires_;
   const Groups& groups_;
   ManagedNodes& nodes_;
+  const BrokenNodes& broken_;
   EventLog& events_;
 };
 

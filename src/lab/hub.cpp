@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <vector>
 
 #include <fmt/format.h>
@@ -194,7 +193,7 @@ struct Hub::Impl {
       co_return;
     }
     account_ = text_at(*identity, "Account");
-    controls_.emplace(effects_.loop, session_->client(), wires_, groups_, nodes_, events_);
+    controls_.emplace(effects_.loop, session_->client(), wires_, groups_, nodes_, broken_, events_);
     done = server_.listen(kControlAddress);
     if (!done.ok()) {
       give_up("the controls: " + done.error());
@@ -233,6 +232,8 @@ struct Hub::Impl {
     for (auto& [id, kept] : nodes_) looks.add(kept.machine->poll());
     co_await looks.join();
     co_await report();
+    if (options_.nodes.kind != NodeKind::kPlain && !services_.is_alive())
+      warnings_.warn("the registry and the name server", "they have ended");
     tell_changes();
   }
 
@@ -295,8 +296,8 @@ struct Hub::Impl {
         make_machine({effects_, wires_, std::move(instance), name, folder_of(id)}, options_.nodes);
     const Status<std::string> started = node->start(account_, session_->region());
     if (!started.ok()) {
-      events_.add(name + " cannot be made: " + started.error());
-      broken_.insert(id);
+      broken_[id] = name + " cannot be made: " + started.error();
+      events_.add(broken_[id]);
       co_return;
     }
     nodes_[id].machine = std::move(node);
@@ -399,6 +400,7 @@ struct Hub::Impl {
       Machine& node = *kept.machine;
       if (!node.up() && !kept.stays_down && !kept.leaves_until) {
         const Status<std::string> booted = node.boot();
+        kept.stays_down = !booted.ok();  // until "lab boot"
         events_.add(booted.ok() ? node.name() + " boots again" : node.name() + " cannot boot: " + booted.error());
       }
       const bool well = node.healthy();
@@ -430,8 +432,8 @@ struct Hub::Impl {
   Groups groups_;  // as the API listed them last
   ManagedNodes nodes_;
   std::multimap<std::string, std::string> left_addresses_;  // by group
-  std::set<std::string> broken_;                            // instances that no node could be made for
-  std::map<std::string, int> made_;                         // nodes of each role so far
+  BrokenNodes broken_;
+  std::map<std::string, int> made_;  // nodes of each role so far
   EventLog events_{effects_.clock, log_};
   node::WarnOnce warnings_{log_};
   std::optional<Controls> controls_;  // once there is a session

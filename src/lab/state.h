@@ -64,6 +64,7 @@ class EventLog {
 
 using Groups = std::map<std::string, Group>;              // by name
 using ManagedNodes = std::map<std::string, ManagedNode>;  // by instance id
+using BrokenNodes = std::map<std::string, std::string>;   // by instance id: why no machine could be made
 
 inline bool leads_etcd(const Machine& machine) {
   return machine.health() && flag_at(object_at(*machine.health(), "etcd"), "leader");

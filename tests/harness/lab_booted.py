@@ -3,8 +3,19 @@
 import os
 import pathlib
 import re
+import shutil
 
 import lab
+import missing
+
+
+def main() -> None:
+    """Runs the cases of a file, or reports why nodes can't boot on this machine."""
+    if not shutil.which("etcdutl"):
+        missing.skip_all("the nodes' version of etcd is not built")
+    if not os.path.exists("/dev/loop-control"):
+        missing.skip_all("this machine has no loop devices")
+    lab.main()
 
 
 class BootedLab(lab.Lab):

@@ -37,12 +37,14 @@ role_config() {
   config=$(metadata user-data) || config='{"ignition": {"version": "3.3.0"}}'
   source=$(tool jq -r '.ignition.config.replace.source // ""' <<<"$config") || return
   if [[ $source == s3://* ]]; then
-    config=$(tool curl -fsS --max-time 60 -H "Authorization: $authorization" "http://$hub:4566/${source#s3://}") || return
+    source=http://$hub:4566/${source#s3://}
+    config=$(tool curl -fsS --max-time 60 -H "Authorization: $authorization" "$source") || return
   fi
   tool jq --arg url "http://$hub:4566/" --arg authorization "$authorization" --arg disks "${disk_prefix:-/dev/}" '
     (.storage.filesystems[]?.device | select(startswith("/dev/xvd"))) |= $disks + ltrimstr("/dev/") |
     (.. | objects | select(.source? | strings | startswith("s3://"))) |=
-      (.source |= $url + ltrimstr("s3://") | .httpHeaders = [{name: "Authorization", value: $authorization}])' <<<"$config"
+      (.source |= $url + ltrimstr("s3://") | .httpHeaders = [{name: "Authorization", value: $authorization}])
+  ' <<<"$config"
 }
 
 # entry FILE PATH [MODE]: prints a file of an Ignition configuration.
@@ -55,7 +57,8 @@ entry() {
 lab_config() {
   local file folder
   {
-    while read -r file; do entry "$boot/guest/files/$file" "/$file"; done < <(find "$boot/guest/files" -type f -printf '%P\n')
+    find "$boot/guest/files" -type f -printf '%P\n' |
+      while read -r file; do entry "$boot/guest/files/$file" "/$file"; done
     entry "$boot/guest/metadata.conf" /etc/systemd/system/coreos-metadata.service.d/50-terrace-lab.conf
     entry "$boot/guest/metadata.conf" /etc/systemd/system/afterburn.service.d/50-terrace-lab.conf
     entry "$keys/registry.pem" /etc/ssl/certs/terrace-lab.pem
@@ -63,13 +66,17 @@ lab_config() {
     entry "$keys/host-key" /etc/terrace-lab/host-key 0600
     for folder; do
       for file in "$boot/guest/$folder"/*; do
-        tool jq -Rs --arg name "${file##*/}" '{name: $name, contents: .} + if contains("[Install]") then {enabled: true} else {} end' "$file"
+        tool jq -Rs --arg name "${file##*/}" \
+          '{name: $name, contents: .} + if contains("[Install]") then {enabled: true} else {} end' "$file"
       done
     done
-    if [ -n "${IMAGE:-}" ]; then # its time servers and updates are out of reach
+    if [ -n "${IMAGE:-}" ]; then
+      entry "$boot/image/machines/usr/lib/udev/rules.d/90-lab-disks.rules" /etc/udev/rules.d/90-lab-disks.rules
+      # Its time servers and updates are out of reach.
       printf '{"name": "%s.service", "mask": true}\n' systemd-timesyncd chronyd update-engine locksmithd zincati
     fi
-  } | tool jq -s '{ignition: {version: "3.3.0"}, storage: {files: map(select(.path))}, systemd: {units: map(select(.name))}}'
+  } | tool jq -cs '{ignition: {version: "3.3.0"}, storage: {files: map(select(.path))},
+    systemd: {units: map(select(.name))}}'
 }
 
 # write_config UNIT-FOLDER...: writes config.ign, which merges the role's configuration with the lab's.
@@ -79,6 +86,9 @@ write_config() {
     sleep 5
   done
   lab_config "$@" >lab.ign
-  printf '{"ignition": {"version": "3.3.0", "config": {"merge": [{"source": "data:;base64,%s"}, {"source": "data:;base64,%s"}]}}}\n' \
-    "$(base64 -w0 role.ign)" "$(base64 -w0 lab.ign)" >config.ign
+  # Compressed, because a guest reads fw_cfg slowly.
+  local part='{"source": "data:;base64,%s", "compression": "gzip"}'
+  # shellcheck disable=SC2059
+  printf '{"ignition": {"version": "3.3.0", "config": {"merge": ['"$part, $part"']}}}\n' \
+    "$(gzip <role.ign | base64 -w0)" "$(gzip <lab.ign | base64 -w0)" >config.ign
 }

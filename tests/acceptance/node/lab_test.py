@@ -1,11 +1,15 @@
 """`terrace lab`, and real etcd in it through what happens to clusters: formed, its leader killed, a disk lost, grown and shrunk, while
 a client writes without pause. The rest of the cases is in labs.py, which ./terrace-dev lab-test runs."""
+import bz2
+import gzip
 import json
+import lzma
 import os
 import pathlib
 import re
 import signal
 import subprocess
+import tempfile
 import time
 import unittest
 
@@ -88,6 +92,9 @@ class Cases(lab.LabCase):
         self.assertEqual(subnets[0], subnets[1])
         self.assertNotEqual(here["id"], there["id"])
         self.assertIn("A lab is already running", labs[0].run("up", expect=1))
+        self.assertIn("part=", labs[0].run("console", "leader"))
+        self.assertIn("has no registry", labs[0].run("push", __file__, expect=1))
+        self.assertIn("no disks", labs[0].run("disks", "-without=data", "all", expect=1))
         labs[0].run("down")
         self.assertEqual([each["state"] for each in labs[1].nodes().values()], ["well"])
 
@@ -145,6 +152,18 @@ class Cases(lab.LabCase):
         self.assertIn("-pending-verification needs -empty", fails("up", "-pending-verification"))
         self.assertIn("-preload needs -containers", fails("up", f"-preload={__file__}"))
         self.assertIn("Cannot read the image archive", fails("up", "-containers", "-preload=/nonexistent/images.tar"))
+        self.assertIn("do not work together", fails("up", "-systemd", "-machines"))
+        self.assertIn("-image needs -machines", fails("up", "-systemd", f"-image={__file__}"))
+        self.assertIn("-memory needs -machines", fails("up", "-memory=1024"))
+        self.assertIn("-memory is in MiB", fails("up", "-machines", "-memory=2"))
+        self.assertIn("Cannot read the image", fails("up", "-machines", "-image=/nonexistent/flatcar.img"))
+        for compress, program in ((bz2.compress, "bunzip2"), (lzma.compress, "unxz"), (gzip.compress, "gunzip")):
+            with tempfile.NamedTemporaryFile(buffering=0) as image:
+                image.write(compress(b"a disk"))
+                self.assertIn(f"Unpack it with {program}", fails("up", "-machines", f"-image={image.name}"))
+        self.assertIn("Node missing", fails("console"))
+        self.assertIn("File missing", fails("push"))
+        self.assertIn("-host needs -node", fails("exec", "-host", "true"))
         self.assertIn("No lab is running", fails("status"))
         self.assertIn("No lab is running", fails("kill", "leader"))
         self.assertIn("Node missing", fails("kill"))

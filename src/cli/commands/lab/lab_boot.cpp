@@ -175,7 +175,9 @@ bool push_to_lab(Context& context, Lab& lab, const std::string& archive) {
 std::string end_of_log(Context& context, const std::string& path, size_t lines) {
   Result<std::string, FileError> text = context.files.read(path);
   if (!text.ok()) return text.error().message + "\n";
-  RE2::GlobalReplace(&*text, RE2(R"(\x1b\[[0-9;?]*[A-Za-z]|\x1bc|[\x00-\x08\x0b-\x1f])", RE2::Latin1), "");
+  RE2::GlobalReplace(&*text, RE2(R"(\x1b\[[0-9;?]*[A-Za-z]|\x1b[cM]|[\x00-\x08\x0b-\x1f])", RE2::Latin1), "");
+  // systemd draws these lines over each other while it waits for a job.
+  RE2::GlobalReplace(&*text, RE2(R"((?m)^(?:\[[ *]{6}\] .*\n)+(\[[ *]{6}\] .*\n))", RE2::Latin1), R"(\1)");
   std::vector<std::string> all = split(*text, '\n');
   if (!all.empty() && all.back().empty()) all.pop_back();
   if (all.size() > lines) all.erase(all.begin(), all.end() - static_cast<std::ptrdiff_t>(lines));

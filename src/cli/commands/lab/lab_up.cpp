@@ -336,6 +336,10 @@ class Up {
       show_events();
       const Result<Json, std::string> status = lab_.control("GET", "/status");
       if (!status.ok()) return context_.fail("The lab does not answer", status.error());
+      if (const Json& broken = (*status)["broken"]; !broken.empty()) {
+        keep_ = false;
+        return context_.fail("Cannot create a node", broken.front());
+      }
       const Json& nodes = (*status)["nodes"];
       const auto healthy =
           std::count_if(nodes.begin(), nodes.end(), [](const Json& node) { return node["state"] == "well"; });
