@@ -2,7 +2,8 @@
 
 moto drops an instance from its group at once. AWS lists it as Terminating:Wait until its lifecycle hook ends, and a new
 member of etcd finds the old one only in that list. The lab decides when the hook ends: NODES/INSTANCE/exists is there
-for as long as the instance has a node. NODES/INSTANCE/heartbeats counts the heartbeats that have extended the hook."""
+for as long as the instance has a node. NODES/INSTANCE/heartbeats counts the heartbeats that have extended the hook.
+With NODES/INSTANCE/leaves-address, the instance that replaces it gets its address, which moto never does by itself."""
 
 import collections
 import pathlib
@@ -33,6 +34,16 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
         return listed[group]
 
     FakeAutoScalingGroup.instances = property(instances)
+
+    @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
+    def with_left_addresses(launch: Any, group: Any, *arguments: Any) -> None:
+        before = len(group.instance_states)
+        launch(group, *arguments)
+        markers = {state: nodes / state.instance_id / "leaves-address" for state in listed[group]}
+        left = [state for state, marker in markers.items() if state not in group.instance_states and marker.exists()]
+        for old, new in zip(left, group.instance_states[before:], strict=False):
+            new.instance.nics[0].private_ip_address = old.instance.private_ip_address
+            markers[old].unlink()
 
     @operation_of(AutoScalingResponse)
     def complete_lifecycle_action(_: Any) -> Any:

@@ -160,6 +160,10 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
       if (request.query.contains("same-address")) {
         each->leaves_address = each->stays_down = true;
         each->machine->kill();
+        // The emulated AWS gives the address to the group's next instance (terminations.py).
+        const Status<FileError> marked =
+            files_.write_atomic(directory_of(each->machine->log()) + "/leaves-address", "");
+        if (!marked.ok()) done = Failure{marked.error().message};
       }
     }
     loop_.spawn(replace(ids));

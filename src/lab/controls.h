@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "aws/client.h"
+#include "base/file_system.h"
 #include "lab/state.h"
 #include "lab/wires.h"
 #include "node/runtime/http_server.h"
@@ -13,9 +14,16 @@ namespace terrace::lab {
 
 class Controls {
  public:
-  Controls(Loop& loop, aws::Client& client, Wires& wires, const Groups& groups, ManagedNodes& nodes,
+  Controls(Loop& loop, FileSystem& files, aws::Client& client, Wires& wires, const Groups& groups, ManagedNodes& nodes,
            const BrokenNodes& broken, EventLog& events)
-      : loop_(loop), client_(client), wires_(wires), groups_(groups), nodes_(nodes), broken_(broken), events_(events) {}
+      : loop_(loop),
+        files_(files),
+        client_(client),
+        wires_(wires),
+        groups_(groups),
+        nodes_(nodes),
+        broken_(broken),
+        events_(events) {}
 
   node::Page respond(const node::PageRequest& request);
 
@@ -30,6 +38,7 @@ class Controls {
   nlohmann::json events(const node::PageRequest& request) const;
 
   Loop& loop_;
+  FileSystem& files_;
   aws::Client& client_;
   Wires& wires_;
   const Groups& groups_;

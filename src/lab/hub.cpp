@@ -193,7 +193,7 @@ struct Hub::Impl {
       co_return;
     }
     account_ = text_at(*identity, "Account");
-    controls_.emplace(effects_.loop, session_->client(), wires_, groups_, nodes_, broken_, events_);
+    controls_.emplace(effects_.loop, effects_.files, session_->client(), wires_, groups_, nodes_, broken_, events_);
     done = server_.listen(kControlAddress);
     if (!done.ok()) {
       give_up("the controls: " + done.error());
@@ -280,11 +280,6 @@ struct Hub::Impl {
     const Status<std::string> read = co_await read_launch(session_->client(), std::move(launch_template), &instance);
     warnings_.check("the launch of " + instance.id, read);
     if (!read.ok()) co_return;  // the next poll tries again
-    // AWS gives a free address to whoever comes next, an emulated one may never give it again.
-    if (const auto left = left_addresses_.find(instance.group); left != left_addresses_.end()) {
-      instance.address = left->second;
-      left_addresses_.erase(left);
-    }
     instance.tags = instance_tags(described);
     instance.image = text_at(described, "ImageId");
     instance.type = text_at(described, "InstanceType");
@@ -336,10 +331,8 @@ struct Hub::Impl {
       Machine& node = *kept.machine;
       if (group_with(id) != nullptr) continue;
       follow_heartbeats(id, kept);
-      if (!groups_.contains(node.instance().group)) {  // AWS deletes a group when its instances have ended
-        over.push_back(id);
-      } else if (kept.leaves_address) {
-        left_addresses_.emplace(node.instance().group, node.instance().address);
+      // AWS deletes a group when its instances have ended.
+      if (!groups_.contains(node.instance().group) || kept.leaves_address) {
         over.push_back(id);
       } else if (!kept.leaves_until) {
         kept.hook_timeout = co_await hook_patience(node.instance());
@@ -431,7 +424,6 @@ struct Hub::Impl {
   std::string account_;
   Groups groups_;  // as the API listed them last
   ManagedNodes nodes_;
-  std::multimap<std::string, std::string> left_addresses_;  // by group
   BrokenNodes broken_;
   std::map<std::string, int> made_;  // nodes of each role so far
   EventLog events_{effects_.clock, log_};
