@@ -1,6 +1,7 @@
 """Upgrades of running clusters, with real etcd. ./terrace-dev lab-test runs these cases."""
 
 import contextlib
+import functools
 import hashlib
 import json
 import os
@@ -74,8 +75,8 @@ class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
         self.push(swarm.save_image(image, "web:1", ["httpd"], {"etc/answer": b"version 1\n"}))
-        self.run("exec", self.old, "new", "lab", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32")
-        self.cwd /= "lab"
+        self.run("exec", self.old, "new", "clusters/lab", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32")
+        self.cwd /= "clusters/lab"
         with open(self.cwd / "cluster.tfvars", "a") as values:
             values.write(f"etcd_size = {members}\nworker_size = {{ desired = {workers}, max = {workers} }}\n")
         self.run("exec", self.old, "up", "-auto-approve", "worker")
@@ -143,7 +144,8 @@ class FromTheRelease(lab.LabCase):
         self.assertEqual((versions(one), set(one.nodes())), ([NEW_ETCD] * self.members, instances))
         self.assertTrue(all(map(one.runs_new_agent, instances)))
         one.terrace("plan", "-detailed-exitcode", "worker")
-        one.terrace("status", "-check")
+        status = functools.partial(one.run, "exec", "terrace", "status", "-check", expect=None)
+        until("the warning of the agents' restart has ended", lambda: status().startswith("Healthy"), 120, status)
         answered, failed = one.answers()
         self.assertEqual(failed, [], f"{answered} requests were answered")
         self.assertGreater(answered, 100)
