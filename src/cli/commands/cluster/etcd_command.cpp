@@ -152,7 +152,10 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
   }
   const auto healthy = std::count_if(report->members.begin(), report->members.end(),
                                      [](const auto& each) { return each.member.healthy; });
-  context.print(fmt::format("Cluster {:x}: {} of {} members healthy, reported {} ago\n\n", report->cluster_id, healthy,
+  const bool is_critical = std::ranges::count(etcd_verdict(*facts).problems, cluster::Problem::Level::kCritical,
+                                              &cluster::Problem::level) > 0;
+  context.print(fmt::format("Cluster {:x}: {}{} of {} members healthy, reported {} ago\n\n", report->cluster_id,
+                            is_critical ? "critical, see below. The last report had " : "", healthy,
                             report->members.size(), age_of(context, report->time)));
   context.print(members_text(context, *report));
   const std::optional<Duration> taken = node::snapshot_time(report->newest_snapshot);

@@ -351,6 +351,14 @@ class Roll {
     return std::nullopt;
   }
 
+  bool hold_auto_repair() {
+    const Duration now = context_.clock.monotonic();
+    if (announced_ && now - *announced_ < cluster::kRollNoticeInterval) return true;
+    announced_ = now;
+    const Status<aws::ApiError> done = context_.loop.run(cluster::announce_roll(access_.aws(), observer_.bucket()));
+    return done.ok() || access_.refuse("Pausing auto-repair for the roll", done.error());
+  }
+
   int replace_nodes(cluster::RollStep step) {
     Signals signals(context_);
     signals.is_changing = true;
@@ -360,6 +368,7 @@ class Roll {
     while (true) {
       if (step.kind == Kind::kDone) return done();
       if (step.kind == Kind::kRefuse) return reject(step);
+      if (!hold_auto_repair()) return 1;
       if (step.kind == Kind::kWait) {
         const std::string& unreachable = observer_.etcd_problem();
         const std::string why = unreachable.empty() ? step.why : step.why + ": " + unreachable;
@@ -425,7 +434,8 @@ class Roll {
   cluster::RollRecord record_;
   std::optional<cluster::Launch> before_;  // of the old nodes, if it differs from the new
   std::size_t replaced_ = 0;
-  std::string launch_failure_;  // the newest, while the group lacks nodes
+  std::optional<Duration> announced_;  // when auto-repair was last told of this roll
+  std::string launch_failure_;         // the newest, while the group lacks nodes
   std::set<std::string> shown_failures_;
   std::vector<std::string> failed_;  // the new nodes that caused a rollback
 };
