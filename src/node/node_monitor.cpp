@@ -1,7 +1,7 @@
 #include "node/node_monitor.h"
 
 #include <algorithm>
-#include <array>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,6 +17,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kConditionInterval = std::chrono::seconds(5);
+constexpr Duration kDockerCheckInterval = std::chrono::seconds(15);
 constexpr Duration kImageCleanupInterval = std::chrono::seconds(30);
 constexpr Duration kProblemsRetry = std::chrono::minutes(1);
 constexpr Duration kSystemctlTimeout = std::chrono::minutes(1);
@@ -49,6 +50,8 @@ void NodeMonitor::start(Registration& registration, std::function<std::string()>
   // Without systemd, the disks and Docker are not the node's own.
   if (!systemd_) return;
   loop.spawn(poll([this] { return retry_mounts(); }, kConditionInterval, "mounting disks"));
+  if (etcd_failure_ || !settings_.containers.empty())
+    loop.spawn(poll([this] { return check_docker(); }, kDockerCheckInterval, "checking Docker"));
   loop.spawn(poll([this] { return remove_images(); }, kImageCleanupInterval, "removing unused images"));
 }
 
@@ -75,6 +78,7 @@ Task<Status<std::string>> NodeMonitor::check() {
   const auto add = [&](const char* code, const std::string& message) {
     if (!message.empty()) condition.problems.push_back(node_problem(code, message));
   };
+  add(problem_code::kDockerStart, docker_failure_);
   if (etcd_failure_) {
     add(problem_code::kEtcdStart, etcd_failure_());
     add(problem_code::kEtcdImage, etcd_image_problem(effects_.files, root_));
@@ -98,29 +102,61 @@ void NodeMonitor::set_condition(NodeCondition condition) {
   condition_ = std::move(condition);
 }
 
+Task<Status<std::string>> NodeMonitor::systemctl(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), "systemctl");
+  const Result<int, std::string> code = co_await run_to_end(effects_.loop, arguments, kSystemctlTimeout);
+  if (!code.ok()) co_return Failure{code.error()};
+  if (*code != 0) co_return Failure{fmt::format("{} failed with status {}", joined(arguments, " "), *code)};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> NodeMonitor::start_docker() {
+  // Each request to Docker has tried to start it, which may have exceeded the socket's limit.
+  std::vector<std::string> reset = {"reset-failed", "docker.socket", "docker.service"};
+  (void)co_await systemctl(std::move(reset));
+  std::vector<std::string> start = {"start", "--no-block", "docker.socket", "docker.service"};
+  if (etcd_failure_) start.emplace_back(kEtcdImageUnit);
+  co_return co_await systemctl(std::move(start));
+}
+
 // systemd does not retry a mount that failed, nor start the units that failed with it.
 Task<Status<std::string>> NodeMonitor::retry_mounts() {
-  std::vector<std::string> units;
+  std::vector<std::string> mounts;
   bool docker_lacks_disk = false;
   for (const Disk& disk : disks_.disks()) {
     if (disk.usage) continue;
-    units.push_back(disk.mount_unit);
+    mounts.push_back(disk.mount_unit);
     docker_lacks_disk = docker_lacks_disk || disk.path != kEtcdDiskPath;
   }
   if (docker_lacked_disk_ && !docker_lacks_disk) {
-    units.insert(units.end(), {"docker.socket", "docker.service"});
-    if (etcd_failure_) units.emplace_back(kEtcdImageUnit);
-    // Each request to Docker has tried to start it, which may have exceeded the socket's limit.
-    std::vector<std::string> reset = {"systemctl", "reset-failed", "docker.socket", "docker.service"};
-    (void)co_await run_to_end(effects_.loop, std::move(reset), kSystemctlTimeout);
+    const Status<std::string> started = co_await start_docker();
+    if (!started.ok()) co_return started;
   }
-  if (units.empty()) co_return Status<std::string>();
-  units.insert(units.begin(), {"systemctl", "start", "--no-block"});
-  docker_lacked_disk_ = docker_lacked_disk_ || docker_lacks_disk;
-  const Result<int, std::string> code = co_await run_to_end(effects_.loop, units, kSystemctlTimeout);
-  if (!code.ok()) co_return Failure{code.error()};
-  if (*code != 0) co_return Failure{fmt::format("{} failed with status {}", joined(units, " "), *code)};
   docker_lacked_disk_ = docker_lacks_disk;
+  if (mounts.empty()) co_return Status<std::string>();
+  mounts.insert(mounts.begin(), {"start", "--no-block"});
+  co_return co_await systemctl(std::move(mounts));
+}
+
+// systemd gives up on a Docker that fails repeatedly, so corrected settings would wait for a reboot.
+Task<Status<std::string>> NodeMonitor::check_docker() {
+  const bool seems_to_run = docker_failure_.empty() && effects_.files.exists(root_ + "/run/docker.pid");
+  const bool is_configured = effects_.files.exists(root_ + "/var/lib/docker");
+  if (seems_to_run || !is_configured || docker_lacked_disk_) {
+    docker_failure_.clear();
+    co_return Status<std::string>();
+  }
+  SystemdUnit unit(effects_.loop, "docker.service");
+  const Result<UnitState, std::string> state = co_await unit.state();
+  if (!state.ok()) co_return Failure{state.error()};
+  if (state->active == "active") {
+    const bool has_recovered = !std::exchange(docker_failure_, "").empty();
+    if (has_recovered) co_return co_await start_docker();
+  } else if (!state->exit.empty() && state->exit != "exit status 0") {
+    const std::string exit = co_await unit.last_exit();
+    if (docker_failure_.empty() && !exit.empty()) docker_failure_ = "Docker exited with " + exit;
+    if (state->active == "failed") co_return co_await start_docker();
+  }
   co_return Status<std::string>();
 }
 
@@ -187,7 +223,7 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
   for (const char* code :
-       {kDiskMissing, kDiskUnusable, kDiskFull, kEtcdStart, kEtcdImage, kConfiguration, kRebootPending})
+       {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration, kRebootPending})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
   if (!condition_.configuration.empty())

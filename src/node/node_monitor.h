@@ -1,5 +1,5 @@
-// Finds a node's own problems, and repairs what is safe to repair: it retries mounts, and removes unused images.
-// /health, the metrics, the registry and, on members of etcd, the bucket get its results.
+// Finds a node's own problems, and repairs what is safe to repair: it retries mounts and Docker, and removes unused
+// images. /health, the metrics, the registry and, on members of etcd, the bucket get its results.
 #pragma once
 
 #include <functional>
@@ -34,6 +34,9 @@ class NodeMonitor final : public Reporter {
   Task<void> poll(std::function<Task<Status<std::string>>()> pass, Duration interval, std::string subject);
   Task<Status<std::string>> check();
   Task<Status<std::string>> retry_mounts();
+  Task<Status<std::string>> check_docker();
+  Task<Status<std::string>> start_docker();
+  Task<Status<std::string>> systemctl(std::vector<std::string> arguments);
   Task<Status<std::string>> remove_images();
   Task<Status<std::string>> publish();
   void set_condition(NodeCondition condition);
@@ -55,6 +58,7 @@ class NodeMonitor final : public Reporter {
   std::function<std::string()> etcd_failure_;
   NodeCondition condition_;
   bool docker_lacked_disk_ = false;
+  std::string docker_failure_;
   std::optional<std::string> published_;  // the bucket's object; empty if there is none, nullopt if unknown
   Status<std::string> publish_result_;
   Duration next_publish_{0};  // monotonic

@@ -150,6 +150,17 @@ class Faults(BootCase):
         until("roll agrees", lambda: "older configuration" not in self.terrace("roll", "-dry-run", "worker"), 150)
         self.assertNotRegex(self.terrace("status", "-no-color"), r"worker.*out of date")
 
+    def test_docker_that_does_not_start_says_why_and_recovers(self) -> None:
+        for node in MEMBER, WORKER:
+            self.one.sh(node, "cp /etc/docker/daemon.json /run/good && echo '{\"typo\": 1}' > /etc/docker/daemon.json")
+            self.one.sh(node, "systemctl restart docker", expect=None)
+        for node in MEMBER, WORKER:
+            self.assertIn("typo", self.until_problem(node, "docker_start"))
+        self.until_operator_sees("docker_start")
+        for node in MEMBER, WORKER:
+            self.one.sh(node, "cp /run/good /etc/docker/daemon.json")
+        self.until_no_problem()
+
     def test_etcd_keeps_its_last_good_image(self) -> None:
         good = self.etcd_image()
         self.edit(ETCD_ENV, good, f"{good}-typo")

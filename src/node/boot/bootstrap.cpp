@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "node/boot/file_units.h"
 #include "node/boot/hooks.h"
 #include "node/runtime/background_task.h"
@@ -24,6 +26,7 @@ constexpr Duration kCommandLimit = std::chrono::minutes(1);
 constexpr Duration kMarkerPause = std::chrono::seconds(20);  // and up to as long again
 constexpr Duration kSourceRecheck = std::chrono::minutes(5);
 constexpr const char* kHooks = "/etc/terrace/hooks.d";
+constexpr const char* kDockerSettings = "/etc/docker/daemon.json";
 constexpr int kNoSuchUnit = 5;  // systemctl's exit code
 constexpr uint32_t kPermissions = 07777;
 
@@ -111,6 +114,7 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
 Task<Result<Bootstrap::Source, std::string>> Bootstrap::newest() {
   Result<Source, std::string> source = co_await read_source();
   problem_ = source.ok() ? "" : source.error();
+  refused_.clear();
   source_failed_ = source.ok() ? std::nullopt : std::optional(effects_.clock.monotonic());
   if (source.ok()) co_return source;
   const Result<std::string, FileError> kept = effects_.files.read(kept_path());
@@ -142,6 +146,27 @@ Task<Result<std::string, std::string>> Bootstrap::content_of(ConfiguredFile file
     co_return Failure{fmt::format("{}: the SHA-512 of {} does not match the configuration", file.path,
                                   file.source.starts_with("data:") ? "the configuration" : file.source)};
   co_return content;
+}
+
+// Docker would not start with settings that it rejects, and on a member neither would etcd.
+Task<Status<std::string>> Bootstrap::check_docker_settings(std::string content) {
+  const Result<std::string, FileError> current = effects_.files.read(root_ + kDockerSettings);
+  if (trim(content).empty() || (current.ok() && *current == content)) co_return Status<std::string>();
+  if (!checked_json(content).is_object()) co_return Failure{std::string("it is not a JSON object")};
+  if (!systemd_) co_return Status<std::string>();
+  // Engines before version 23 cannot validate their settings.
+  std::vector<std::string> ask = {"dockerd", "--help"};
+  const Result<std::string, std::string> help =
+      co_await output_of_program(effects_.loop, std::move(ask), kCommandLimit);
+  const std::string copy = folder_ + "/daemon.json";
+  if (!help.ok() || help->find("--validate") == std::string::npos) co_return Status<std::string>();
+  if (!effects_.files.make_directories(folder_, 0700).ok() || !effects_.files.write_atomic(copy, content, 0600).ok())
+    co_return Status<std::string>();
+  std::vector<std::string> validate = {"dockerd", "--validate", "--config-file=" + copy};
+  const int code = co_await run_tool(std::move(validate), kCommandLimit);
+  (void)effects_.files.remove(copy);
+  if (code == 1) co_return Failure{std::string("dockerd rejects it; see journalctl -t terraced")};
+  co_return Status<std::string>();
 }
 
 void Bootstrap::unsettle(const std::string& path) {
@@ -332,9 +357,14 @@ Task<Status<std::string>> Bootstrap::apply() {
   for (const ConfiguredFile& file : configuration.files) {
     ConfiguredFile copy = file;
     Result<std::string, std::string> content = co_await content_of(std::move(copy));
+    if (content.ok() && file.path == kDockerSettings) {
+      const Status<std::string> valid = co_await check_docker_settings(*content);
+      if (!valid.ok()) content = Failure{file.path + ": " + valid.error()};
+    }
     if (!content.ok()) {
       problem_ = content.error();
-      source_failed_.reset();
+      source_failed_ = effects_.clock.monotonic();
+      refused_ = node_configuration_version(source->text);
       co_return Failure{content.error()};
     }
     contents.push_back(std::move(*content));
@@ -415,12 +445,14 @@ Task<Status<std::string>> Bootstrap::apply_early() {
   co_return done;
 }
 
-// Ends the problem once the bucket has a usable configuration again. That one still waits for a boot, or for -now.
-Task<void> Bootstrap::recheck_source() {
-  if (!source_failed_ || effects_.clock.monotonic() - *source_failed_ < kSourceRecheck) co_return;
+// Ends the problem once the bucket has another, readable configuration. That one still waits for a boot, or for -now.
+Task<void> Bootstrap::recheck_source(bool at_once) {
+  if (!source_failed_ || (!at_once && effects_.clock.monotonic() - *source_failed_ < kSourceRecheck)) co_return;
   const Result<Source, std::string> source = co_await read_source();
-  problem_ = source.ok() ? "" : source.error();
-  source_failed_ = source.ok() ? std::nullopt : std::optional(effects_.clock.monotonic());
+  source_failed_ = effects_.clock.monotonic();
+  if (!source.ok() || node_configuration_version(source->text) == refused_) co_return;
+  problem_.clear();
+  source_failed_.reset();
 }
 
 Task<void> Bootstrap::apply_after_boot() {
@@ -473,8 +505,9 @@ Task<void> Bootstrap::follow() {
 }
 
 Task<Status<std::string>> Bootstrap::look() {
-  co_await recheck_source();
   const std::string wanted = co_await asked_for();
+  const bool is_new = std::exchange(last_wanted_, wanted) != wanted;
+  co_await recheck_source(is_new);
   const bool half = applied_.version.empty();
   if (!half && (wanted.empty() || wanted == applied_.version || wanted == gone_)) co_return Status<std::string>();
   if (!half) effects_.log.write(LogLevel::kInfo, "the operator requested configuration " + wanted);

@@ -91,8 +91,9 @@ class Bootstrap {
   Task<std::set<std::string>> enable_units();
   Task<void> restart(std::vector<std::string> changed);
   Task<void> end_unit(std::string path);
+  Task<Status<std::string>> check_docker_settings(std::string content);
   bool is_current() const;
-  Task<void> recheck_source();
+  Task<void> recheck_source(bool at_once);
   Task<std::string> asked_for();
   // One look for the marker, and what follows from it.
   Task<Status<std::string>> look();
@@ -113,7 +114,9 @@ class Bootstrap {
   std::set<std::string> wanted_;     // its files
   bool is_member_ = false;           // of etcd
   std::string problem_;
-  std::optional<Duration> source_failed_;  // monotonic; set while problem_ is that the newest one cannot be read
+  std::optional<Duration> source_failed_;  // monotonic; set while problem_ is that the newest one cannot be used
+  std::string refused_;                    // its version, if it could be read
+  std::string last_wanted_;                // by the marker
   std::optional<ObjectAddress> source_;
   BucketWatch* watch_ = nullptr;
   std::string gone_;  // a version that was asked for and is not in the bucket any more

@@ -4,8 +4,6 @@
 #include <string>
 
 #include "base/file_system.h"
-#include "base/loop.h"
-#include "base/task.h"
 
 namespace terrace::node {
 
@@ -16,7 +14,5 @@ inline constexpr const char* kEtcdImageRecord = "/var/lib/terrace/etcd-image.env
 std::string etcd_image_id(FileSystem& files, const std::string& root);
 // Returns why the image of etcd.env is not the last good one, or an empty string.
 std::string etcd_image_problem(FileSystem& files, const std::string& root);
-// Pulls the image of etcd.env now. On success, etcd's next start uses it. Does not restart etcd.
-Task<Status<std::string>> fetch_etcd_image(Loop& loop, FileSystem& files, std::string root);
 
 }  // namespace terrace::node

@@ -181,9 +181,14 @@ Task<void> LocalEtcd::stop() {
 // each new text is written to the bucket.
 void LocalEtcd::note_failure(std::string why) {
   const Duration now = loop_.clock().monotonic();
+  last_failure_ = now;
   if (!start_failure_.empty() && now - failure_noted_ < kStartLasted) return;
   start_failure_ = std::move(why);
   failure_noted_ = now;
+}
+
+std::string LocalEtcd::start_failure() const {
+  return loop_.clock().monotonic() - last_failure_ < 2 * kStartLasted ? start_failure_ : "";
 }
 
 Task<bool> LocalEtcd::running() {

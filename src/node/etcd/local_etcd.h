@@ -39,8 +39,8 @@ class LocalEtcd final : public EtcdProcess {
   bool is_strict();
   // From now on, a folder that is not a mount point is a missing disk, not lost data.
   void require_disk() { has_own_disk_ = true; }
-  // Returns why etcd's recent starts did not last. It is empty once etcd has run for a minute.
-  const std::string& start_failure() const { return start_failure_; }
+  // Returns why etcd's recent starts did not last. It is empty two minutes after the last such start.
+  std::string start_failure() const;
 
  private:
   // The error says that the disk of etcd's data is not mounted.
@@ -67,6 +67,7 @@ class LocalEtcd final : public EtcdProcess {
   std::optional<Duration> started_;  // monotonic; set while a start has neither lasted nor ended
   std::string start_failure_;
   Duration failure_noted_{0};  // monotonic
+  Duration last_failure_{0};   // monotonic
 };
 
 }  // namespace terrace::node

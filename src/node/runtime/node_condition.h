@@ -20,6 +20,7 @@ namespace problem_code {
 inline constexpr const char* kDiskMissing = "disk_missing";      // the volume is not attached
 inline constexpr const char* kDiskUnusable = "disk_unusable";    // it is attached, but not mounted or read-only
 inline constexpr const char* kDiskFull = "disk_full";            // less than 5% of its space or inodes are free
+inline constexpr const char* kDockerStart = "docker_start";      // dockerd has exited with an error
 inline constexpr const char* kEtcdImage = "etcd_image";          // the image of etcd.env cannot be pulled or used
 inline constexpr const char* kEtcdStart = "etcd_start";          // etcd exits soon after its start
 inline constexpr const char* kConfiguration = "configuration";   // the newest configuration is not fully applied

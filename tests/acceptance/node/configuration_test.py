@@ -148,6 +148,18 @@ class Bootstrap(OneNode):
         self.assertEqual([line for line in asked() if "start" in line], ["restart early.service"])
         self.assertTrue(self.path("/hook").exists())
 
+    def test_settings_that_would_stop_docker_are_refused(self):
+        path, _ = self.systemctl()
+        dockerd = pathlib.Path(self.folder.name, "bin/dockerd")
+        dockerd.write_text('#!/bin/sh\n[ "$1" = --help ] && echo --validate || ! grep -q typo "${2#*=}"\n')
+        dockerd.chmod(0o755)
+        for text, error in (("{}", None), ('{"a": 1,}', "not a JSON object"), ('{"typo": 1}', "dockerd rejects it")):
+            self.configure([{"path": "/etc/docker/daemon.json", "contents": inline(text)}])
+            done = self.bootstrap(supervisor="systemd", path=path)
+            self.assertEqual(done.returncode, 1 if error else 0, done.stderr)
+            self.assertIn(error or "", done.stderr)
+            self.assertEqual(self.path("/etc/docker/daemon.json").read_text(), "{}")
+
     def systemctl(self):
         """A PATH with one that keeps what it is asked, and what that was since the last time."""
         tools, asked = pathlib.Path(self.folder.name, "bin"), pathlib.Path(self.folder.name, "asked")
