@@ -36,18 +36,22 @@ Json rescheduled(const Json& service) {
 std::optional<BalanceStep> next_balance_step(
     const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
     const std::function<bool(const std::string& service, const std::string& node)>& was_tried) {
+  std::map<std::string, std::vector<std::string>> places;  // the node of each running task, by service
+  for (const Json& task : docker.tasks) {
+    if (text_at(task, "DesiredState") == "running")
+      places[text_at(task, "ServiceID")].push_back(text_at(task, "NodeID"));
+  }
   for (const Json& service : docker.services) {
-    if (!is_quiet(service)) continue;
     const std::string id = text_at(service, "ID");
+    if (!is_quiet(service) || places[id].size() < 2) continue;
     std::map<std::string, uint64_t> load;  // tasks by node
     for (const Json& node : docker.nodes) {
       if (is_schedulable(node) && allows(service, node)) load[text_at(node, "ID")] = 0;
     }
     uint64_t tasks = 0;
-    for (const Json& task : docker.tasks) {
-      const auto place = load.find(text_at(task, "NodeID"));
-      if (text_at(task, "ServiceID") != id || text_at(task, "DesiredState") != "running" || place == load.end())
-        continue;
+    for (const std::string& node : places[id]) {
+      const auto place = load.find(node);
+      if (place == load.end()) continue;
       ++place->second;
       ++tasks;
     }

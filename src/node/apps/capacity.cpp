@@ -30,12 +30,20 @@ Json next_worker(const DockerView& docker) {
   return Json{{"Spec", {{"Role", "worker"}, {"Labels", {{"role", "worker"}}}}}};
 }
 
-const Json* service_of(const DockerView& docker, const Json& task) {
-  for (const Json& service : docker.services) {
-    if (text_at(service, "ID") == text_at(task, "ServiceID")) return &service;
+// Finds the service of a task.
+class ServicesById {
+ public:
+  explicit ServicesById(const DockerView& docker) {
+    for (const Json& service : docker.services) services_[text_at(service, "ID")] = &service;
   }
-  return nullptr;
-}
+  const Json* of(const Json& task) const {
+    const auto found = services_.find(text_at(task, "ServiceID"));
+    return found == services_.end() ? nullptr : found->second;
+  }
+
+ private:
+  std::map<std::string, const Json*> services_;
+};
 
 struct Worker {
   std::string instance;
@@ -50,9 +58,10 @@ std::map<std::string, Worker> workers_of(const DockerView& docker) {
     if (!is_worker(node) || !is_schedulable(node)) continue;
     workers[text_at(node, "ID")] = {instance_of_node(node), size_of(node), {}, {}};
   }
+  const ServicesById services(docker);
   for (const Json& task : docker.tasks) {
     const auto place = workers.find(text_at(task, "NodeID"));
-    const Json* service = service_of(docker, task);
+    const Json* service = services.of(task);
     if (place == workers.end() || service == nullptr || !should_run(task)) continue;
     place->second.free -= reserved_by(*service);
     if (has_host_ports(*service)) place->second.ports.insert(text_at(*service, "ID"));
@@ -100,10 +109,11 @@ WorkerShortage missing_workers(const DockerView& docker, Duration now) {
   const Resources size = size_of(worker);
   WorkerShortage shortage;
   Resources left;  // free on the last additional worker
+  const ServicesById services(docker);
   for (const Json& task : docker.tasks) {
     const Json& status = object_at(task, "Status");
     const std::string error = text_at(status, "Err");
-    const Json* service = service_of(docker, task);
+    const Json* service = services.of(task);
     const bool is_waiting = text_at(status, "State") == "pending" && should_run(task) && !error.empty();
     // Docker rewrites the status at each scheduling attempt, so the wait counts from the task's creation.
     const Duration since = aws::parse_timestamp(text_at(task, "CreatedAt")).value_or(now);

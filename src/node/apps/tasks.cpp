@@ -55,19 +55,27 @@ bool is_of(const Json& task, const Json& service_spec) {
           list_at(mine, "Args") == list_at(desired, "Args") && list_at(mine, "Env") == list_at(desired, "Env"));
 }
 
+// Docker's lists, indexed once for all services.
+struct TaskIndex {
+  explicit TaskIndex(const DockerView& docker) {
+    for (const Json& task : docker.tasks) by_service[text_at(task, "ServiceID")].push_back(&task);
+    for (const Json& node : docker.nodes) {
+      const std::string instance = instance_of_node(node);
+      node_names[text_at(node, "ID")] =
+          instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
+    }
+  }
+  std::map<std::string, std::vector<const Json*>> by_service;
+  std::map<std::string, std::string> node_names;  // by id
+};
+
 // The tasks of one service, the newest first.
 class Tasks {
  public:
-  Tasks(const std::string& service, const DockerView& docker, Duration now) : now_(now) {
-    for (const Json& each : docker.tasks) {
-      if (text_at(each, "ServiceID") == service) tasks_.push_back(&each);
-    }
+  Tasks(const std::string& service, const TaskIndex& index, Duration now) : now_(now), nodes_(index.node_names) {
+    if (const auto found = index.by_service.find(service); found != index.by_service.end()) tasks_ = found->second;
     std::sort(tasks_.begin(), tasks_.end(),
               [](const Json* a, const Json* b) { return text_at(*a, "CreatedAt") > text_at(*b, "CreatedAt"); });
-    for (const Json& node : docker.nodes) {
-      const std::string instance = instance_of_node(node);
-      nodes_[text_at(node, "ID")] = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
-    }
   }
 
   // Returns the newest task of each replica slot, or of each node for a global service.
@@ -114,7 +122,7 @@ class Tasks {
   }
   Duration now_;
   std::vector<const Json*> tasks_;
-  std::map<std::string, std::string> nodes_;  // names by id
+  const std::map<std::string, std::string>& nodes_;  // names by id
 };
 
 void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Duration now) {
@@ -156,11 +164,11 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   }
 }
 
-ServiceView view_of(const std::string& app, const Json& service, const DockerView& docker, Duration now) {
+ServiceView view_of(const std::string& app, const Json& service, const TaskIndex& index, Duration now) {
   const Json& spec = object_at(service, "Spec");
   const Json& labels = object_at(spec, "Labels");
   const Json& replicated = object_at(object_at(spec, "Mode"), "Replicated");
-  const Tasks tasks(text_at(service, "ID"), docker, now);
+  const Tasks tasks(text_at(service, "ID"), index, now);
   ServiceView view;
   view.name = text_at(spec, "Name");
   if (view.name.starts_with(app + "_")) view.name.erase(0, app.size() + 1);
@@ -192,11 +200,12 @@ std::string to_string(ServicePhase phase) {
 
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now) {
   std::map<std::string, std::vector<ServiceView>> found;
+  const TaskIndex index(docker);
   for (const Json& service : docker.services) {
     const Json& labels = object_at(object_at(service, "Spec"), "Labels");
     const std::string app = text_at(labels, kStackLabel);
     // Stacks that were deployed by hand are not managed.
-    if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(app, service, docker, now));
+    if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(app, service, index, now));
   }
   for (auto& [app, services] : found) {
     std::sort(services.begin(), services.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
