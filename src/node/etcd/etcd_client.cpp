@@ -16,7 +16,8 @@ constexpr Duration kReadTimeout = std::chrono::seconds(4);
 constexpr Duration kChangeTimeout = std::chrono::seconds(8);
 constexpr Duration kLongTimeout = std::chrono::minutes(10);
 constexpr Duration kSilence = std::chrono::minutes(1);  // within a snapshot
-constexpr size_t kMaxEtcdResponseMib = 16;              // any client can store values of 1.5 MiB under any prefix
+constexpr uint64_t kLongestLockSeconds = 600;
+constexpr size_t kMaxEtcdResponseMib = 16;  // any client can store values of 1.5 MiB under any prefix
 
 // The gateway writes 64-bit numbers as strings and bytes as base64, and leaves out what is zero, empty or false.
 std::string bytes_at(const Json& object, const char* key) {
@@ -177,13 +178,27 @@ Task<Status<std::string>> EtcdClient::remove(std::string endpoint, uint64_t memb
   return change(std::move(endpoint), "cluster/member/remove", Json{{"ID", std::to_string(member)}});
 }
 
+// Replaces a lock that no agent has taken: one without a lease, or with a long one. It would block the others for good.
+Task<Result<bool, std::string>> EtcdClient::take_foreign_lock(std::string endpoint, std::string name, std::string owner,
+                                                              uint64_t lease) {
+  const Result<std::optional<KeyValue>, std::string> held = co_await get(endpoint, name);
+  if (!held.ok() || !*held) co_return false;
+  if ((*held)->lease != 0) {
+    Json body{{"ID", std::to_string((*held)->lease)}};
+    const std::string method = "lease/timetolive";
+    const Result<Json, std::string> answer = co_await call(endpoint, method, std::move(body), kReadTimeout);
+    if (!answer.ok() || number_at(*answer, "grantedTTL") <= kLongestLockSeconds) co_return false;
+  }
+  co_return co_await put_if(std::move(endpoint), std::move(name), std::move(owner), lease, (*held)->mod_revision);
+}
+
 Task<Result<std::optional<uint64_t>, std::string>> EtcdClient::lock(std::string endpoint, std::string name,
                                                                     std::string owner, int seconds) {
   using Answer = Result<std::optional<uint64_t>, std::string>;
   const Result<uint64_t, std::string> lease = co_await grant(endpoint, seconds);
   if (!lease.ok()) co_return Answer(Failure{lease.error()});
-  const Result<bool, std::string> taken =
-      co_await put_if(endpoint, std::move(name), std::move(owner), lease.value(), 0);
+  Result<bool, std::string> taken = co_await put_if(endpoint, name, owner, lease.value(), 0);
+  if (taken.ok() && !*taken) taken = co_await take_foreign_lock(endpoint, name, owner, lease.value());
   if (taken.ok() && *taken) co_return Answer(std::optional<uint64_t>(*lease));
   // Where the answer was lost the lock may be ours: it goes with the lease.
   const Status<std::string> revoked = co_await revoke(endpoint, lease.value());

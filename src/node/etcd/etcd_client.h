@@ -69,6 +69,8 @@ class EtcdClient final : public EtcdCluster {
   HttpRequest request(const std::string& endpoint, const std::string& method, const Json& body) const;
   Task<Result<Json, std::string>> call(std::string endpoint, std::string method, Json body, Duration timeout);
   Task<Result<std::vector<KeyValue>, std::string>> read_range(std::string endpoint, Json range);
+  Task<Result<bool, std::string>> take_foreign_lock(std::string endpoint, std::string name, std::string owner,
+                                                    uint64_t lease);
   Task<Status<std::string>> change(std::string endpoint, std::string method, Json body);
 
   Network& network_;

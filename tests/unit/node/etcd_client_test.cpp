@@ -49,12 +49,36 @@ TEST_F(EtcdClientTest, WithoutAQuorumThereAreNoMembers) {
 TEST_F(EtcdClientTest, ALockThatAnotherHoldsGivesItsLeaseBack) {
   network_.answer(200, R"({"ID":"77","TTL":"30"})");
   network_.answer(200, R"({"header":{}})");
+  network_.answer(200, R"({"kvs":[{"lease":"5","mod_revision":"9"}]})");
+  network_.answer(200, R"({"grantedTTL":"40"})");
   network_.answer(200, R"({})");
   const auto lock = loop_.run(etcd_.lock(kEndpoint, "lock", "i-1", 30));
   ASSERT_TRUE(lock.ok());
   EXPECT_FALSE(lock->has_value());
   EXPECT_EQ(network_.requests().back().url, "https://10.0.0.1:2379/v3/lease/revoke");
   EXPECT_EQ(network_.requests().back().body, R"({"ID":"77"})");
+}
+
+TEST_F(EtcdClientTest, ALockWithoutALeaseOrWithALongOneIsTakenOver) {
+  for (const bool has_lease : {false, true}) {
+    network_.answer(200, R"({"ID":"77","TTL":"30"})");
+    network_.answer(200, R"({"header":{}})");
+    network_.answer(200,
+                    has_lease ? R"({"kvs":[{"lease":"5","mod_revision":"9"}]})" : R"({"kvs":[{"mod_revision":"9"}]})");
+    if (has_lease) network_.answer(200, R"({"grantedTTL":"86400"})");
+    network_.answer(200, R"({"succeeded":true})");
+    EXPECT_EQ(loop_.run(etcd_.lock(kEndpoint, "lock", "i-1", 30)).value(), 77U);
+    EXPECT_NE(network_.requests().back().body.find(R"("mod_revision":"9")"), std::string::npos);
+  }
+}
+
+TEST_F(EtcdClientTest, AResponseThatIsTooLargeIsAnErrorAndNotAnEmptyList) {
+  network_.otherwise([](const HttpRequest& request) {
+    return HttpResult(HttpResponse{200, {}, R"({"kvs":[{"ke)", request.max_body_bytes != 0});
+  });
+  const auto keys = loop_.run(etcd_.list(kEndpoint, "terrace/nodes/"));
+  ASSERT_FALSE(keys.ok());
+  EXPECT_EQ(keys.error(), "10.0.0.1:2379: the response to kv/range exceeds 16 MiB");
 }
 
 TEST_F(EtcdClientTest, ASnapshotThatEndsTooEarlyIsNone) {
