@@ -33,7 +33,7 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       registration_(
           effects.loop, etcd_, client, [this] { return members_.endpoints(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
-                                    [this] { return members_.endpoints(); }, nullptr, certificate_.paths(), *this}),
+                                    [this] { return members_.endpoints(); }, certificate_.paths(), *this}),
       reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,
                                      [this] { return members_.endpoints(); }, [this] { return members_.reached(); },
                                      [] { return always(); }, [this] { return containers_.may_reboot(); }},

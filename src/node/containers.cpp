@@ -20,54 +20,7 @@ size_t ready_nodes(const Engine& engine) {
       std::count_if(engine.entries.begin(), engine.entries.end(), [](const SwarmEntry& each) { return each.ready; }));
 }
 
-SwarmPeer peer_of(const Machine& machine) {
-  const auto value = [&](const char* key) {
-    const auto found = machine.metadata.find(key);
-    return found == machine.metadata.end() ? std::string() : found->second;
-  };
-  return SwarmPeer{machine.swarm, machine.id, machine.address, value("role"), value("zone")};
-}
-
 }  // namespace
-
-Task<Result<SwarmRegistry::Contents, std::string>> EtcdSwarmRegistry::read() {
-  std::string error = "etcd is not known yet";
-  const std::vector<std::string> endpoints = endpoints_();
-  const std::string state_key = kSwarmKey;
-  const std::string nodes_key = kMachinePrefix;
-  for (const std::string& endpoint : endpoints) {
-    const Result<std::vector<KeyValue>, std::string> state = co_await etcd_.list(endpoint, state_key);
-    if (!state.ok()) {
-      error = state.error();
-      continue;
-    }
-    const Result<std::vector<KeyValue>, std::string> nodes = co_await etcd_.list(endpoint, nodes_key);
-    if (!nodes.ok()) co_return Failure{nodes.error()};
-    Contents seen;
-    for (const KeyValue& each : *state) {
-      if (each.key != state_key) continue;
-      const Result<SwarmState, std::string> parsed = parse_swarm_state(each.value);
-      if (!parsed.ok()) co_return Failure{parsed.error()};
-      seen.state = *parsed;
-      seen.revision = each.mod_revision;
-    }
-    for (const KeyValue& each : *nodes) {
-      const Result<Machine, std::string> machine = parse_machine(each.value);
-      if (machine.ok()) seen.peers.push_back(peer_of(*machine));
-    }
-    co_return seen;
-  }
-  co_return Failure{error};
-}
-
-Task<Result<bool, std::string>> EtcdSwarmRegistry::write(SwarmState state, uint64_t revision) {
-  const std::vector<std::string> endpoints = endpoints_();
-  if (endpoints.empty()) co_return Failure{std::string("etcd is not known yet")};
-  const std::string& endpoint = endpoints.front();
-  const std::string key = kSwarmKey;
-  const std::string text = to_text(state);
-  co_return co_await etcd_.put_if(endpoint, key, text, 0, revision);
-}
 
 Containers::Containers(const Parts& parts)
     : parts_(parts),
@@ -76,22 +29,21 @@ Containers::Containers(const Parts& parts)
       docker_(parts.effects.network, processes_, join_path(parts.root, "run/docker.sock")),
       engine_(docker_, parts.effects.network, parts.effects.files, parts.settings.address, parts.settings.containers,
               join_path(parts.root, std::string("var/lib/") + kSwarmRecord)),
-      registry_(parts.etcd, parts.registration, parts.endpoints),
-      agent_(SwarmAgent::Parts{parts.effects.loop, engine_, registry_, parts.group, log_,
+      store_(parts.client, parts.settings.bucket),
+      registry_(parts.etcd, parts.effects.network, parts.registration, parts.endpoints),
+      agent_(SwarmAgent::Parts{parts.effects.loop, engine_, registry_, store_, parts.groups, log_,
                                [this](bool became_leader) { return reconcile(became_leader); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
-      departures_(parts.client, parts.metadata, parts.effects.clock, docker_, parts.settings.cluster, log_),
-      exporter_(Exporter::Parts{parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files,
-                                parts.tls, parts.settings.address, parts.group != nullptr,
-                                parts.group == nullptr ? NodePaths(parts.root).state + "/metrics/targets.json" : "",
-                                [this] { return metrics_text(parts_.node); }, [this] { return agent_.view().peers; },
-                                log_}),
-      store_(parts.client, parts.settings.bucket) {
-  if (!is_on() || parts.group == nullptr) return;
+      departures_(parts.client, parts.effects.clock, docker_, parts.settings.cluster, log_),
+      exporter_(Exporter::Parts{
+          parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files, parts.tls,
+          parts.settings.address, parts.settings.role, NodePaths(parts.root).state + "/metrics/targets.json",
+          [this] { return metrics_text(parts_.node); }, [this] { return status_text(); }, registry_, log_}) {
+  if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, parts.client, store_,
                                             parts.etcd, docker_, parts.settings, parts.root, log_, parts.groups,
-                                            parts.activity});
+                                            parts.activity, [this] { return agent_.view().state_in_etcd; }});
 }
 
 Task<void> Containers::run() {
@@ -109,6 +61,13 @@ void Containers::end() {
   agent_.end();
 }
 
+// Returns this node's registry entry, with its current swarm status.
+std::string Containers::status_text() const {
+  Machine machine = parts_.registration.machine();
+  if (is_on()) machine.swarm = agent_.status();
+  return to_text(machine) + "\n";
+}
+
 // Leaves the swarm after containers were turned off. Does not call Docker on a node that never was in a swarm.
 Task<void> Containers::leave_swarm() {
   while (!ended_) {
@@ -120,6 +79,8 @@ Task<void> Containers::leave_swarm() {
       SwarmStatus status;
       status.membership = SwarmMembership{};
       (void)co_await parts_.registration.report(std::move(status));
+      // If containers are turned on again, other etcd nodes must learn that this manager will not return.
+      if (parts_.groups != nullptr) warnings_.check("serving this node's status", exporter_.listen());
       co_return;
     }
     warnings_.check("leaving the swarm", left);
@@ -130,7 +91,7 @@ Task<void> Containers::leave_swarm() {
 
 Task<void> Containers::watch_for_termination() {
   // etcd nodes run no tasks.
-  const Duration draining = parts_.group == nullptr ? kDrainDelay : Duration{0};
+  const Duration draining = parts_.groups == nullptr ? kDrainDelay : Duration{0};
   while (!ended_) {
     Leaving why = co_await termination_notice(parts_.metadata);
     const Duration now = parts_.effects.clock.monotonic();
@@ -149,8 +110,8 @@ Task<void> Containers::watch_for_termination() {
 }
 
 Task<void> Containers::reconcile(bool became_leader) {
-  const std::vector<SwarmPeer> peers = agent_.view().peers;
-  const Status<std::string> released = co_await catch_exceptions(departures_.reconcile(peers));
+  std::vector<Departure> leaving = departures_in(agent_.view());
+  const Status<std::string> released = co_await catch_exceptions(departures_.reconcile(std::move(leaving)));
   warnings_.check("nodes that are leaving", released);
   if (applications_) co_await applications_->reconcile(became_leader);
 }
@@ -173,7 +134,7 @@ bool Containers::must_leave_swarm_first() const {
   const SwarmView& view = agent_.view();
   if (!is_on() || !view.engine.in_swarm()) return false;
   return std::any_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
-    return each.instance != view.me && each.role == "etcd" && each.leaving == Leaving::kNo;
+    return each.instance != view.me && each.is_etcd() && each.contact != Contact::kNone && each.leaving == Leaving::kNo;
   });
 }
 
@@ -191,6 +152,7 @@ bool Containers::health(nlohmann::json& document) const {
                                           {"nodes", ready_nodes(engine)},
                                           {"leaving", to_string(view.leaving)},
                                           {"empty", is_empty_},
+                                          {"state_in", view.state_in_etcd ? "etcd" : "bucket"},
                                           {"generation", view.record ? view.record->generation : 0}};
   const bool works = engine.state == Engine::State::kActive && view.lost == Duration{0};
   return view.docker_responds && works && (!engine.manager || engine.has_leader);

@@ -17,25 +17,10 @@
 #include "node/swarm/departures.h"
 #include "node/swarm/docker_engine.h"
 #include "node/swarm/docker_swarm.h"
-#include "node/swarm/machines.h"
+#include "node/swarm/etcd_swarm_registry.h"
 #include "node/swarm/swarm_agent.h"
 
 namespace terrace::node {
-
-// Stores the swarm's state and the nodes' status in etcd.
-class EtcdSwarmRegistry final : public SwarmRegistry {
- public:
-  EtcdSwarmRegistry(EtcdClient& etcd, Registration& registration, std::function<std::vector<std::string>()> endpoints)
-      : etcd_(etcd), registration_(registration), endpoints_(std::move(endpoints)) {}
-  Task<Result<Contents, std::string>> read() override;
-  Task<Result<bool, std::string>> write(SwarmState state, uint64_t revision) override;
-  Task<Status<std::string>> report(SwarmStatus status) override { return registration_.report(std::move(status)); }
-
- private:
-  EtcdClient& etcd_;
-  Registration& registration_;
-  std::function<std::vector<std::string>()> endpoints_;
-};
 
 class Containers final : public Reporter {
  public:
@@ -48,7 +33,6 @@ class Containers final : public Reporter {
     EtcdClient& etcd;
     Registration& registration;
     std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
-    Group* group;                                         // the etcd group; null on other nodes
     TlsFiles tls;
     const Reporter& node;             // provides the exported metrics
     ClusterGroups* groups = nullptr;  // both are null unless this is an etcd node
@@ -72,6 +56,7 @@ class Containers final : public Reporter {
   void metrics(Metrics& metrics) const override;
 
  private:
+  std::string status_text() const;
   Task<void> leave_swarm();
   Task<void> watch_for_termination();
   Task<void> reconcile(bool became_leader);
@@ -81,11 +66,11 @@ class Containers final : public Reporter {
   SystemProcesses processes_;
   DockerEngine docker_;
   DockerSwarm engine_;
+  BucketStore store_;
   EtcdSwarmRegistry registry_;
   SwarmAgent agent_;
   Departures departures_;
   Exporter exporter_;
-  BucketStore store_;
   std::optional<Applications> applications_;  // only on nodes that can lead the swarm
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request

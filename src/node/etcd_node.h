@@ -11,7 +11,6 @@
 #include "node/etcd/local_etcd.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/etcd/repository_feed.h"
-#include "node/etcd/scaling_group.h"
 #include "node/etcd/snapshots.h"
 #include "node/leader_duties.h"
 #include "node/node_monitor.h"
@@ -67,7 +66,6 @@ class EtcdNode final : public RoleNode {
   BucketWatch watch_;
   AwsGroups groups_;
   OwnTermination termination_;
-  ScalingGroup group_;
   std::unique_ptr<Supervisor> supervisor_;
   LocalEtcd process_;
   Snapshots snapshots_;

@@ -1,5 +1,7 @@
 #include "node/exporter.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
@@ -13,9 +15,16 @@ namespace {
 
 constexpr Duration kScrapeInterval = std::chrono::seconds(15);  // the same as Prometheus'
 constexpr Duration kScrapeTimeout = std::chrono::seconds(5);
+constexpr size_t kNodesPerInterval = 25;
+constexpr size_t kMaxIntervals = 120;
 constexpr const char* kPrometheus = "text/plain; version=0.0.4";
 
 }  // namespace
+
+Duration targets_interval(const std::string& role, size_t nodes) {
+  const size_t intervals = role == "worker" ? std::clamp<size_t>(nodes / kNodesPerInterval, 1, kMaxIntervals) : 1;
+  return kScrapeInterval * static_cast<int>(intervals);
+}
 
 std::string targets_text(const std::vector<SwarmPeer>& nodes) {
   Json groups = Json::array();
@@ -38,7 +47,8 @@ Exporter::Exporter(Parts parts)
 Page Exporter::page(const PageRequest& request) const {
   if (request.method != "GET") return Page{405, "text/plain", "only GET\n"};
   if (request.path == "/metrics") return Page{200, kPrometheus, parts_.metrics()};
-  if (request.path != "/metrics/etcd" || !parts_.has_etcd) return Page{};
+  if (request.path == kSwarmStatusPath) return Page{200, "application/json", parts_.status()};
+  if (request.path != "/metrics/etcd" || parts_.role != "etcd") return Page{};
   if (etcd_.empty()) return Page{503, "text/plain", "etcd does not answer\n"};
   return Page{200, kPrometheus, etcd_};
 }
@@ -53,24 +63,36 @@ Task<void> Exporter::read_etcd() {
   etcd_ = response.ok() && response->status == 200 ? response->body : "";
 }
 
-Status<std::string> Exporter::write_targets() {
-  const std::string text = targets_text(parts_.nodes());
-  if (parts_.targets.empty() || text == written_) return {};
+Task<Status<std::string>> Exporter::write_targets() {
+  const Duration now = parts_.loop.clock().monotonic();
+  if (now < targets_due_) co_return Status<std::string>();
+  const Result<std::vector<SwarmPeer>, std::string> nodes = co_await parts_.registry.nodes();
+  if (!nodes.ok()) co_return Failure{nodes.error()};
+  targets_due_ = now + targets_interval(parts_.role, nodes->size());
+  const std::string text = targets_text(*nodes);
+  if (text == written_) co_return Status<std::string>();
   Status<FileError> done = parts_.files.make_directories(directory_of(parts_.targets), 0755);
   if (done.ok()) done = parts_.files.write_atomic(parts_.targets, text, 0644);
-  if (!done.ok()) return Failure{done.error().message};
+  if (!done.ok()) co_return Failure{done.error().message};
   written_ = text;
-  return {};
+  co_return Status<std::string>();
+}
+
+Status<std::string> Exporter::listen() {
+  if (is_listening_) return {};
+  Status<std::string> listening = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
+  is_listening_ = listening.ok();
+  return listening;
 }
 
 Task<void> Exporter::run() {
-  bool is_listening = false;
   while (true) {
-    Status<std::string> done;
-    if (!is_listening) done = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
-    is_listening = is_listening || done.ok();
-    if (parts_.has_etcd) co_await read_etcd();
-    if (done.ok()) done = write_targets();
+    Status<std::string> done = listen();
+    if (parts_.role == "etcd") {
+      co_await read_etcd();
+    } else if (done.ok()) {
+      done = co_await write_targets();
+    }
     warnings_.check("metrics for the cluster", done);
     Duration pause = kScrapeInterval;
     co_await parts_.loop.sleep(pause);

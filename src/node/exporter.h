@@ -1,5 +1,5 @@
-// Serves the metrics of this node and its etcd at the node's address, for a Prometheus that runs on the cluster. Also
-// writes the list of scrape targets.
+// Serves the metrics of this node and its etcd at the node's address, for a Prometheus that runs on the cluster, and
+// the node's status for the swarm's managers. Also writes the list of scrape targets.
 #pragma once
 
 #include <functional>
@@ -11,11 +11,10 @@
 #include "base/loop.h"
 #include "node/runtime/http_server.h"
 #include "node/runtime/warn_once.h"
-#include "node/swarm/swarm.h"
+#include "node/swarm/swarm_documents.h"
+#include "node/swarm/swarm_registry.h"
 
 namespace terrace::node {
-
-inline constexpr int kExporterPort = 9978;
 
 class Exporter {
  public:
@@ -26,27 +25,36 @@ class Exporter {
     FileSystem& files;
     TlsFiles tls;  // client certificate for etcd
     std::string address;
-    bool has_etcd;
-    std::string targets;  // path of the target list; may be empty
+    std::string role;
+    std::string targets;  // path of the target list, which etcd nodes do not write
     std::function<std::string()> metrics;
-    std::function<std::vector<SwarmPeer>()> nodes;
+    std::function<std::string()> status;
+    SwarmRegistry& registry;
     Log& log;
   };
   explicit Exporter(Parts parts);
+  // Starts serving, unless it already does.
+  Status<std::string> listen();
   // Runs until this object is destroyed.
   Task<void> run();
 
  private:
   Page page(const PageRequest& request) const;
   Task<void> read_etcd();
-  Status<std::string> write_targets();
+  Task<Status<std::string>> write_targets();
 
   Parts parts_;
   HttpServer server_;
   std::string etcd_;  // etcd's latest metrics
+  bool is_listening_ = false;
   std::string written_;
+  Duration targets_due_{0};
   WarnOnce warnings_{parts_.log};
 };
+
+// Returns how often a node reads the whole registry for its targets. For workers the interval grows with the number of
+// nodes, so that the load on etcd grows only linearly. Prometheus usually runs on an admiral node.
+Duration targets_interval(const std::string& role, size_t nodes);
 
 // Returns the scrape targets in the format of Prometheus' file_sd_configs.
 std::string targets_text(const std::vector<SwarmPeer>& nodes);

@@ -4,6 +4,8 @@
 //   simulate-swarm -mutations [SEEDS [NAME]]
 //                                      turns one rule off at a time; the rule's stored seed, or one of the next SEEDS
 //                                      (300), must find a violation
+//   simulate-swarm -scale              counts the requests with 10, 100 and 1,000 workers; they must grow at most
+//   linearly
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -33,7 +35,40 @@ void only_replacements(SwarmChaos& chaos) {
   chaos.pace = 6;
 }
 
+// A worker writes to etcd, and nothing else happens.
+void only_forger(SwarmChaos& chaos) {
+  chaos = SwarmChaos{};
+  chaos.forger = chaos.guarded = true;
+}
+
 const Mutation kMutations[] = {
+    {"the state stays in etcd", [](SwarmPolicy& policy) { policy.state_in_bucket = false; }, only_forger, 1},
+    {"a worker's role comes from the registry", [](SwarmPolicy& policy) { policy.roles_from_aws = false; }, only_forger,
+     1},
+    {"the status of etcd nodes comes from the registry", [](SwarmPolicy& policy) { policy.ask_members = false; },
+     only_forger, 1},
+    {"the status of workers comes from the registry", [](SwarmPolicy& policy) { policy.ask_workers = false; },
+     only_forger, 1},
+    {"the key is carried over to the bucket", [](SwarmPolicy& policy) { policy.distrust_old_key = false; },
+     [](SwarmChaos& chaos) {
+       only_forger(chaos);
+       chaos.managers = 1;
+       chaos.old_agents = true;
+     },
+     1},
+    {"the state moves to the bucket while old agents remain",
+     [](SwarmPolicy& policy) { policy.follow_old_agents = false; },
+     [](SwarmChaos& chaos) {
+       only_forger(chaos);
+       chaos.old_agents = true;
+     },
+     1},
+    {"a loss that is not certain is not waited for", [](SwarmPolicy& policy) { policy.hurry_only_if_certain = false; },
+     [](SwarmChaos& chaos) {
+       only_replacements(chaos);
+       chaos.departures = true;
+     },
+     1},
     {"a manager continues alone although the others can return",
      [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 5},
     {"the generation stays when a manager continues alone",
@@ -100,6 +135,44 @@ int run_seeds(uint64_t count, uint64_t first) {
   return failed == 0 && faults > count && swarms >= count ? 0 : 1;
 }
 
+// Prints the load for each size, and checks it against limits that are constant or linear in the number of workers.
+int run_scale() {
+  int exceeded = 0;
+  for (const uint64_t workers : {10U, 100U, 1000U}) {
+    terrace::simulation::SwarmLoad load;
+    SwarmWorld world(1, SwarmPolicy{}, false);
+    for (const std::string& violation : world.measure(static_cast<int>(workers), &load)) {
+      std::printf("%s\n", violation.c_str());
+      return 1;
+    }
+    const auto show = [&](const char* what, uint64_t count, uint64_t passes, uint64_t limit) {
+      // The count may include a pass that began before it.
+      const bool is_within = count <= limit * (passes == 1 ? 1 : passes + 1);
+      if (!is_within) ++exceeded;
+      std::printf("  %-48s %6.0f%s\n", what, static_cast<double>(count) / static_cast<double>(passes),
+                  is_within ? "" : "  TOO MANY");
+    };
+    std::printf("%d workers\n", static_cast<int>(workers));
+    show("steady leader, a pass: AWS requests", load.leader.aws, load.leader.passes, 0);
+    show("steady leader, a pass: etcd requests", load.leader.etcd, load.leader.passes, 2);
+    show("steady leader, a pass: keys read", load.leader.keys, load.leader.passes, workers + 4);
+    show("steady leader, a pass: Docker polls and changes", load.leader.docker, load.leader.passes, 1);
+    show("steady leader, a pass: requests to agents", load.leader.agents, load.leader.passes, 2);
+    show("steady worker, a pass: AWS requests", load.worker.aws, load.worker.passes, 0);
+    show("steady worker, a pass: keys read", load.worker.keys, load.worker.passes, 1);
+    show("all join: the leader's passes", load.join.passes, 1, 10);
+    show("all join: its AWS requests", load.join.aws, 1, 10);
+    show("all join: its Docker polls and changes", load.join.docker, 1, workers + 10);
+    show("all join: its requests to agents", load.join.agents, 1, 2 * workers + 40);
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(load.join_time).count();
+    show("all join: virtual seconds", static_cast<uint64_t>(seconds), 1, 20 + workers / 10);
+    show("all are terminated: the leader's passes", load.removal.passes, 1, 60);
+    show("all are terminated: its AWS requests", load.removal.aws, 1, 10);
+    show("bytes of the state", load.state_bytes, 1, 1000);
+  }
+  return exceeded == 0 ? 0 : 1;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -110,6 +183,7 @@ int main(int argc, char** argv) {
     SwarmWorld world(number(2, 1), SwarmPolicy{}, true);
     return world.run().empty() ? 0 : 1;
   }
+  if (argc > 1 && std::strcmp(argv[1], "-scale") == 0) return run_scale();
   if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0)
     return terrace::simulation::run_mutations<SwarmWorld>(kMutations, number(2, 300), argc > 3 ? argv[3] : "");
   return run_seeds(number(1, 2000), number(2, 1));

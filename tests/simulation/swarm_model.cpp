@@ -23,30 +23,29 @@ bool SwarmWorld::is_up(const SwarmMachine& machine) const {
   return machine.alive && machine.on && machine.frozen_until <= now() && machine.started + kStarting <= now();
 }
 
-SwarmMachine* SwarmWorld::machine_with(const std::string& entry) {
-  for (SwarmMachine& each : machines_)
-    if (each.alive && each.data && each.data->node == entry) return &each;
-  return nullptr;
+SwarmMachine* SwarmWorld::machine_with(const std::string& entry) const {
+  const auto found = by_entry_.find(entry);
+  SwarmMachine* machine = found == by_entry_.end() ? nullptr : found->second;
+  return machine != nullptr && machine->alive && machine->data && machine->data->node == entry ? machine : nullptr;
 }
 
-SwarmMachine* SwarmWorld::machine_at(const std::string& address) {
-  for (SwarmMachine& each : machines_)
-    if (each.alive && each.address == address) return &each;
-  return nullptr;
+SwarmMachine* SwarmWorld::machine_at(const std::string& address) const {
+  const auto found = by_address_.find(address);
+  return found != by_address_.end() && found->second->alive ? found->second : nullptr;
 }
 
 bool SwarmWorld::has_quorum(const Raft& raft, const SwarmMachine& from) const {
   size_t heard = 0;
-  for (const SwarmMachine& each : machines_) {
-    const bool is_member = each.data && each.data->raft.get() == &raft && raft.members.contains(each.data->node);
-    if (is_member && is_up(each) && each.side == from.side) ++heard;
+  for (const std::string& member : raft.members) {
+    const SwarmMachine* each = machine_with(member);
+    if (each != nullptr && each->data->raft.get() == &raft && is_up(*each) && each->side == from.side) ++heard;
   }
   return 2 * heard > raft.members.size();
 }
 
 SwarmMachine* SwarmWorld::leader(Raft& raft) {
-  for (SwarmMachine& each : machines_) {
-    if (each.id != raft.leader) continue;
+  if (!raft.leader.empty()) {
+    SwarmMachine& each = *by_id_.at(raft.leader);
     const bool leads = is_up(each) && each.data && each.data->raft.get() == &raft &&
                        raft.members.contains(each.data->node) && has_quorum(raft, each);
     if (leads) return raft.elected <= now() ? &each : nullptr;
@@ -111,6 +110,8 @@ Status<std::string> SwarmWorld::init(SwarmMachine& machine, bool force) {
   if (!force && machine.data) return Failure{std::string("This node is already part of a swarm.")};
   if (force && (!machine.data || !machine.data->manager))
     return Failure{std::string("This node is not a swarm manager.")};
+  if (machine.role != "etcd") violated(machine.id + " is a worker, and starts a swarm");
+  check_undisturbed(&machine, " starts a swarm");
   auto raft = std::make_shared<Raft>();
   if (force) {
     ++forces_;
@@ -124,6 +125,7 @@ Status<std::string> SwarmWorld::init(SwarmMachine& machine, bool force) {
     raft->swarm = "swarm-" + std::to_string(++swarms_);
     EngineData data;
     data.node = "node-" + std::to_string(next_node_++);
+    by_entry_[data.node] = &machine;
     SwarmEntry entry;
     entry.id = data.node;
     entry.address = machine.address;
@@ -147,6 +149,7 @@ Status<std::string> SwarmWorld::join(SwarmMachine& machine, const std::vector<st
   if (machine.data) return Failure{std::string("This node is already part of a swarm.")};
   EngineData data;
   data.node = "node-" + std::to_string(next_node_++);
+  by_entry_[data.node] = &machine;
   for (const std::string& address : addresses) {
     SwarmMachine* there = machine_at(address);
     if (there == nullptr || there->side != machine.side || leader_for(*there) == nullptr) continue;
@@ -173,6 +176,7 @@ void SwarmWorld::leave(SwarmMachine& machine) {
     const bool is_manager = each.alive && each.data && each.data->manager && each.data->raft != nullptr;
     return is_manager && state_ && each.data->raft->swarm == state_->id;
   };
+  if (machine.data && machine.data->raft != nullptr) check_undisturbed(&machine, " leaves");
   const bool had_data = has_data(machine);
   machine.data.reset();
   machine.record.reset();
@@ -193,6 +197,14 @@ Status<std::string> SwarmWorld::change(SwarmMachine& machine, const SwarmEntry& 
       if (each != entry.id) ++left;
     if (2 * left <= raft.members.size() - 1) violated("without " + entry.id + " the managers have no quorum");
   }
+  if (const SwarmMachine* owner = machine_with(entry.id)) {
+    const auto role = entry.labels.find("role");
+    if (role != entry.labels.end() && role->second != owner->role) violated(owner->id + " is labeled " + role->second);
+    if (owner->role != "etcd" && entry.promoted) violated(owner->id + " is a worker, and is promoted");
+    if (owner->role == "etcd" && !entry.drained) violated(owner->id + " is an etcd node, and gets tasks");
+    if (entry.drained && !found->second.drained) check_undisturbed(owner, " is drained");
+    if (!entry.promoted && found->second.promoted) check_undisturbed(owner, " is demoted");
+  }
   found->second.labels = entry.labels;
   found->second.drained = entry.drained;
   found->second.promoted = entry.promoted;
@@ -203,6 +215,7 @@ Status<std::string> SwarmWorld::remove(SwarmMachine& machine, const std::string&
   if (leader_for(machine) == nullptr) return Failure{std::string("The swarm does not have a leader.")};
   Raft& raft = *machine.data->raft;
   if (raft.members.contains(entry)) return Failure{"node " + entry + " is a cluster manager"};
+  check_undisturbed(machine_with(entry), " is removed");
   raft.entries.erase(entry);
   return {};
 }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "node/swarm/swarm_documents.h"
+#include "simulation/swarm_effects.h"
+
 namespace terrace::simulation {
 
 using node::Leaving;
@@ -11,100 +14,14 @@ using node::SwarmState;
 namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(12);
 constexpr Duration kLease = std::chrono::seconds(60);
-const std::string kTimeoutError = "context deadline exceeded";
+constexpr Duration kRenewal = std::chrono::seconds(15);
+
+// Returns the policy of an old agent, as far as others can tell: it keeps the state in etcd.
+node::SwarmPolicy policy_for(const SwarmMachine& machine, node::SwarmPolicy policy) {
+  if (machine.is_old) policy.state_in_bucket = false;
+  return policy;
+}
 }  // namespace
-
-// The effects of one simulated node. A request is delayed, may fail, and may take effect although its response is lost.
-class SwarmEffects final : public node::SwarmEngine, public node::SwarmRegistry, public node::Group {
- public:
-  SwarmEffects(SwarmWorld& world, SwarmMachine& machine)
-      : world_(world), machine_(machine), incarnation_(machine.incarnation) {}
-
-  Task<Result<node::Engine, std::string>> poll() override {
-    co_await travel();
-    node::Engine engine = world_.poll(machine_);
-    // Docker waits for a leader before it reports that there is none.
-    const bool waits = engine.manager && !engine.has_leader;
-    if (waits) co_await world_.loop().sleep(std::chrono::seconds(10));
-    co_await travel();
-    co_return engine;
-  }
-  Task<Status<std::string>> init(bool force) override {
-    co_await travel();
-    Status<std::string> done = world_.init(machine_, force);
-    co_await travel();
-    co_return done;
-  }
-  Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) override {
-    co_await travel();
-    Status<std::string> done = world_.join(machine_, addresses, token);
-    if (!done.ok()) co_await world_.loop().sleep(std::chrono::seconds(20));
-    co_await travel();
-    co_return done;
-  }
-  Task<Status<std::string>> leave() override {
-    co_await travel();
-    world_.leave(machine_);
-    co_await travel();
-    co_return Status<std::string>();
-  }
-  Task<Status<std::string>> change(node::SwarmEntry entry) override {
-    co_await travel();
-    Status<std::string> done = world_.change(machine_, entry);
-    co_await travel();
-    co_return done;
-  }
-  Task<Status<std::string>> remove(std::string entry) override {
-    co_await travel();
-    Status<std::string> done = world_.remove(machine_, entry);
-    co_await travel();
-    co_return done;
-  }
-  Result<std::optional<node::SwarmRecord>, std::string> record() override { return machine_.record; }
-  Status<std::string> write_record(const node::SwarmRecord& record) override {
-    if (machine_.incarnation == incarnation_) machine_.record = record;
-    return {};
-  }
-
-  Task<Result<Contents, std::string>> read() override {
-    co_await travel();
-    if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
-    Contents seen = world_.registry();
-    co_await travel();
-    co_return seen;
-  }
-  Task<Result<bool, std::string>> write(node::SwarmState state, uint64_t revision) override {
-    co_await travel();
-    const double fate = world_.draw();
-    if (!world_.etcd_responds(machine_) || fate < 0.01) co_return Failure{kTimeoutError};
-    const bool done = world_.write(machine_, state, revision);
-    co_await travel();
-    if (fate < 0.03) co_return Failure{kTimeoutError};
-    co_return done;
-  }
-  Task<Status<std::string>> report(node::SwarmStatus status) override {
-    co_await travel();
-    machine_.status = status;
-    if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
-    world_.report(machine_);
-    co_await travel();
-    co_return Status<std::string>();
-  }
-
-  Task<Result<node::GroupView, std::string>> list() override {
-    co_await travel();
-    if (machine_.side != 0) co_return Failure{kTimeoutError};
-    co_return world_.listing();
-  }
-  Task<Status<std::string>> release() override { co_return Status<std::string>(); }
-
- private:
-  Task<void> travel() { return world_.travel(machine_, incarnation_); }
-
-  SwarmWorld& world_;
-  SwarmMachine& machine_;
-  uint64_t incarnation_;
-};
 
 struct SwarmWorld::Agent {
   Agent(SwarmWorld& world, SwarmMachine& machine)
@@ -112,8 +29,8 @@ struct SwarmWorld::Agent {
         log(world, machine.id),
         agent(
             node::SwarmAgent::Parts{
-                world.loop_, effects, effects, machine.role == "etcd" ? &effects : nullptr, log, {}},
-            world.policy_, machine.id, machine.address) {}
+                world.loop_, effects, effects, effects, machine.role == "etcd" ? &effects : nullptr, log, {}},
+            policy_for(machine, world.policy_), machine.id, machine.address) {}
   SwarmEffects effects;
   TraceLog log;
   node::SwarmAgent agent;
@@ -147,6 +64,15 @@ void SwarmWorld::draw_chaos() {
   chaos.reboots = maybe(0.3);
   chaos.disasters = maybe(0.2);
   chaos.early = maybe(0.3);
+  chaos.aws_outages = maybe(0.2);
+  chaos.slow_terminations = maybe(0.3);
+  if (maybe(0.15)) {
+    chaos = SwarmChaos{chaos.managers, chaos.workers};
+    chaos.guarded = true;
+  }
+  chaos.old_agents = maybe(0.3);
+  chaos.downgrade = maybe(0.3);
+  chaos.forger = maybe(chaos.guarded ? 0.7 : 0.3);
 }
 
 Task<void> SwarmWorld::travel(SwarmMachine& machine, uint64_t incarnation) {
@@ -177,13 +103,14 @@ Task<void> SwarmWorld::restart(SwarmMachine& machine, uint64_t incarnation, Dura
 SwarmMachine& SwarmWorld::launch(const std::string& role) {
   std::string free;
   for (const SwarmMachine& each : machines_) {
-    const bool taken = machine_at(each.address) != nullptr;
-    if (!taken && each.role == role && chaos.same_addresses) free = each.address;
+    if (chaos.same_addresses && each.role == role && machine_at(each.address) == nullptr) free = each.address;
   }
   SwarmMachine& machine = machines_.emplace_back();
   machine.id = "i-" + std::to_string(1000 - draw_below(900)) + "-" + std::to_string(next_instance_++);
   machine.role = role;
   machine.address = free.empty() ? "10.10.1." + std::to_string(next_instance_) : free;
+  machine.is_old = launches_old_[role];
+  by_id_[machine.id] = by_address_[machine.address] = &machine;
   machine.started = now();
   say("launched " + machine.id + " at " + machine.address + " for " + role);
   boot(machine);
@@ -191,7 +118,7 @@ SwarmMachine& SwarmWorld::launch(const std::string& role) {
 }
 
 void SwarmWorld::boot(SwarmMachine& machine) {
-  ++machine.incarnation;
+  machine.agent_incarnation = ++machine.incarnation;
   machine.status = node::SwarmStatus{};
   Agent& agent = *agents_.emplace_back(std::make_unique<Agent>(*this, machine));
   machine.agent = &agent.agent;
@@ -220,15 +147,33 @@ SwarmMachine* SwarmWorld::pick() {
   return alive.empty() ? nullptr : alive[static_cast<size_t>(draw_below(static_cast<int>(alive.size())))];
 }
 
-// ---- etcd and the group ---------------------------------------------------------------------------------------------
+// ---- etcd, the agents and AWS ---------------------------------------------------------------------------------------
 
-node::SwarmRegistry::Contents SwarmWorld::registry() const {
-  node::SwarmRegistry::Contents seen;
-  seen.state = state_;
-  seen.revision = state_ ? state_revision_ : 0;
-  for (const auto& [instance, registration] : registry_)
-    if (registration.until > now()) seen.peers.push_back(registration.peer);
-  return seen;
+std::vector<SwarmPeer> SwarmWorld::registry() const {
+  std::vector<SwarmPeer> peers;
+  for (const auto& [instance, forged] : forged_)
+    if (forged.until > now()) peers.push_back(forged.peer);
+  for (const auto& [instance, registration] : registry_) {
+    const auto forged = forged_.find(instance);
+    if (registration.until > now() && (forged == forged_.end() || forged->second.until <= now()))
+      peers.push_back(registration.peer);
+  }
+  return peers;
+}
+
+bool SwarmWorld::is_registered(const std::string& instance) const {
+  const auto found = registry_.find(instance);
+  return found != registry_.end() && found->second.until > now();
+}
+
+node::SwarmRegistry::Response SwarmWorld::ask(const SwarmMachine& from, const std::string& instance,
+                                              const std::string& address) {
+  const SwarmMachine* there = machine_at(address);
+  const bool responds = there != nullptr && there->on && there->frozen_until <= now() && there->side == from.side &&
+                        there->agent_incarnation == there->incarnation;
+  if (responds && there->is_old) return {node::Contact::kOldAgent, {}};
+  if (!responds || there->id != instance) return {};
+  return {node::Contact::kDirect, there->agent->status()};
 }
 
 void SwarmWorld::report(SwarmMachine& machine) {
@@ -238,28 +183,34 @@ void SwarmWorld::report(SwarmMachine& machine) {
   peer.address = machine.address;
   peer.role = machine.role;
   peer.zone = "a";
-  registry_[machine.id] = Registration{peer, now() + kLease};
+  registry_[machine.id] = Registration{peer, now() + kLease, now()};
 }
 
-// Renews the node's lease. An existing entry keeps its content.
+// Renews the node's lease. The node writes its entry again if it is missing, and after a while if it differs.
 void SwarmWorld::renew(SwarmMachine& machine) {
   const auto registration = registry_.find(machine.id);
-  if (registration == registry_.end() || registration->second.until <= now()) {
+  if (registration == registry_.end() || registration->second.until <= now() ||
+      now() - registration->second.checked >= kRenewal) {
     report(machine);
   } else {
     registration->second.until = now() + kLease;
   }
 }
 
-node::GroupView SwarmWorld::listing() const {
-  node::GroupView group;
+node::GroupListing SwarmWorld::listing() const {
+  node::GroupListing listing{now(), {{"etcd", {}}}};
   for (const SwarmMachine& each : machines_) {
     const bool is_hidden = glitch_until_ > now() && glitch_ == each.id;
-    if (each.alive && each.role == "etcd" && !is_hidden)
-      group.instances.push_back({each.id, each.address, "InService"});
+    const char* lifecycle = each.is_departing ? "Terminating:Wait" : "InService";
+    if (each.alive && !is_hidden)
+      listing.groups[each.role].instances.push_back({each.id, each.address, lifecycle, "a"});
   }
-  group.desired = static_cast<int>(group.instances.size());
-  return group;
+  return listing;
+}
+
+bool SwarmWorld::is_terminated(const std::string& instance) const {
+  const auto found = by_id_.find(instance);
+  return !chaos.slow_terminations && found != by_id_.end() && !found->second->alive;
 }
 
 // Counts the managers that still have their data, reachable or not.
@@ -285,12 +236,36 @@ void SwarmWorld::check_write(const SwarmMachine& machine, const SwarmState& next
   }
 }
 
-bool SwarmWorld::write(SwarmMachine& machine, const SwarmState& state, uint64_t revision) {
-  if (revision != (state_ ? state_revision_ : 0)) return false;
-  check_write(machine, state);
-  state_ = state;
-  state_revision_ = ++revision_;
-  if (!state.id.empty() && state.forming.empty()) snapshots_.emplace_back(state, registry_);
+// Checks that nothing happens to a node that stays, where there is no fault.
+void SwarmWorld::check_undisturbed(const SwarmMachine* machine, const std::string& event) {
+  if (is_guarded_ && machine != nullptr && !machine->is_departing) violated(machine->id + event + " without a fault");
+}
+
+void SwarmWorld::accept_state(const SwarmMachine& machine, const std::string& text) {
+  const Result<SwarmState, std::string> state = node::parse_swarm_state(text);
+  if (!state.ok()) return;
+  check_write(machine, *state);
+  state_ = *state;
+  if (!state->id.empty() && state->forming.empty()) snapshots_.emplace_back(*state, registry_);
+}
+
+void SwarmWorld::set_key(const std::string& text) {
+  key_ = {text, text.empty() ? 0 : ++revision_};
+}
+
+bool SwarmWorld::write_key(SwarmMachine& machine, const std::string& text, uint64_t revision) {
+  if (revision != key_.revision) return false;
+  if (!stored_texts_.contains(text) || machine.agent->view().state_in_etcd) accept_state(machine, text);
+  set_key(text);
+  return true;
+}
+
+bool SwarmWorld::write_object(SwarmMachine& machine, const std::string& text, const std::string& etag) {
+  if (machine.role != "etcd") violated(machine.id + " is a worker, and writes to the bucket");
+  if (etag != (object_ ? object_->etag : "")) return false;
+  accept_state(machine, text);
+  stored_texts_.insert(text);
+  object_ = node::StoredObject{text, text};  // as in S3, the same content has the same ETag
   return true;
 }
 
@@ -314,6 +289,7 @@ Task<void> SwarmWorld::autoscale() {
 // Drains a node for a scale-in or a reboot, then terminates or reboots it.
 Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t incarnation, Leaving why) {
   say(machine.id + " is to go: " + node::to_string(why));
+  if (why == Leaving::kScaleIn) machine.is_departing = true;
   const Duration limit = now() + std::chrono::minutes(4);
   while (now() < limit && machine.alive && machine.incarnation == incarnation) {
     machine.agent->leave_for(why);
@@ -332,7 +308,7 @@ Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t incarnation, Leavi
 void SwarmWorld::inject_fault() {
   SwarmMachine* victim = pick();
   if (victim == nullptr) return;
-  switch (draw_below(14)) {
+  switch (draw_below(15)) {
     case 0:
       if (!chaos.power_cuts) return;
       switch_off(*victim, draw_duration(2, draw() < 0.3 ? 400 : 40));
@@ -377,12 +353,12 @@ void SwarmWorld::inject_fault() {
       if (!chaos.snapshots || snapshots_.empty() || draw() < 0.5) return;
       const auto& [state, registrations] =
           snapshots_[static_cast<size_t>(draw_below(static_cast<int>(snapshots_.size())))];
-      state_ = state;
-      state_revision_ = ++revision_;
+      if (!object_ || object_->body == node::kStateInEtcd) state_ = state;
+      set_key(to_text(state));
       registry_ = registrations;
-      for (auto& [instance, registration] : registry_) registration.until = now() + kLease;
+      for (auto& [instance, registration] : registry_) registration = {registration.peer, now() + kLease, now()};
       etcd_down_until_ = now() + draw_duration(5, 60);
-      say("etcd goes back to a snapshot, of generation " + std::to_string(state_->generation));
+      say("etcd goes back to a snapshot, of generation " + std::to_string(state.generation));
       break;
     }
     case 9:
@@ -414,6 +390,11 @@ void SwarmWorld::inject_fault() {
         break;
       }
       break;
+    case 14:
+      if (!chaos.aws_outages) return;
+      aws_down_until_ = now() + draw_duration(5, 120);
+      say("AWS is unreachable");
+      break;
   }
   ++faults_;
 }
@@ -430,7 +411,7 @@ Task<void> SwarmWorld::inject_faults() {
     each.side = 0;
     each.frozen_until = Duration{0};
   }
-  etcd_down_until_ = glitch_until_ = Duration{0};
+  etcd_down_until_ = aws_down_until_ = glitch_until_ = Duration{0};
 }
 
 bool SwarmWorld::settled() {
@@ -451,6 +432,8 @@ bool SwarmWorld::settled() {
   }
   if (raft == nullptr || static_cast<int>(managers) != chaos.managers || leader(*raft) == nullptr) return false;
   if (raft->entries.size() != nodes || raft->members.size() != managers) return false;
+  // In the end the bucket has the state, and etcd a copy.
+  if (policy_.state_in_bucket && (!object_ || object_->body != key_.text)) return false;
   return state_ && state_->id == raft->swarm && state_->forming.empty() && state_->orphans.empty() &&
          state_->managers.size() == managers;
 }
@@ -473,6 +456,9 @@ std::string SwarmWorld::describe() {
 }
 
 Task<void> SwarmWorld::play() {
+  is_rolling_ = launches_old_["etcd"] = launches_old_["worker"] = chaos.old_agents;
+  if (chaos.old_agents) loop_.spawn(roll());
+  if (chaos.forger) loop_.spawn(forge());
   loop_.spawn(autoscale());
   loop_.spawn(heartbeat());
   loop_.spawn(inject_faults());
@@ -480,7 +466,8 @@ Task<void> SwarmWorld::play() {
   bool done = false;
   while (!over_ && now() < end) {
     co_await loop_.sleep(std::chrono::seconds(3));
-    if (!calm_ || !settled()) continue;
+    is_guarded_ = chaos.guarded && now() > std::chrono::seconds(60);
+    if (!calm_ || is_rolling_ || !settled()) continue;
     done = true;
     break;
   }

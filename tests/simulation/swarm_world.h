@@ -1,5 +1,5 @@
 // A simulated cluster for the swarm agents, on virtual time: engines with their raft, etcd's key and registry, the
-// groups, the network, and injected faults.
+// bucket, the groups, the network, and injected faults.
 #pragma once
 
 #include <deque>
@@ -34,12 +34,34 @@ struct EngineData {
   bool connected = false;       // since it started
 };
 
+// The requests of one node's swarm agent.
+struct SwarmRequests {
+  uint64_t passes = 0;
+  uint64_t aws = 0;
+  uint64_t etcd = 0;
+  uint64_t keys = 0;  // that etcd returned
+  uint64_t docker = 0;
+  uint64_t agents = 0;  // to other nodes
+};
+
+// The load in a cluster of some size.
+struct SwarmLoad {
+  SwarmRequests leader;  // both in a steady minute
+  SwarmRequests worker;
+  SwarmRequests join;  // the leader's, while all workers join at once
+  Duration join_time{0};
+  SwarmRequests removal;  // the leader's, after all workers were terminated
+  size_t state_bytes = 0;
+};
+
 struct SwarmMachine {
   std::string id;
   std::string address;
   std::string role;
   bool alive = true;  // the instance is not terminated
   bool on = true;
+  bool is_old = false;  // its agent knows only etcd: neither the bucket nor the other agents
+  bool is_departing = false;
   uint64_t incarnation = 0;  // counts agent starts; an earlier agent never acts again
   Duration started{0};
   Duration frozen_until{0};
@@ -49,6 +71,8 @@ struct SwarmMachine {
   node::SwarmStatus status;
   std::set<std::string> reachable;  // managers, as of its last poll
   node::SwarmAgent* agent = nullptr;
+  uint64_t agent_incarnation = 0;
+  SwarmRequests requests;
 };
 
 // The faults of a scenario, drawn from its seed.
@@ -69,7 +93,13 @@ struct SwarmChaos {
   bool reboots = false;
   bool disasters = false;  // several managers at once
   bool early = false;      // faults begin before there is a swarm
-  double pace = 1;         // relative fault rate
+  bool aws_outages = false;
+  bool slow_terminations = false;  // EC2 never calls an instance terminated
+  bool old_agents = false;         // the cluster starts with them, and is rolled
+  bool downgrade = false;          // after that, one etcd node runs an old agent again for a while
+  bool forger = false;             // a worker writes to etcd
+  bool guarded = false;            // there is no other fault, so no task may be disturbed
+  double pace = 1;                 // relative fault rate
   double crash_chance = 0.002;
   Duration calm = std::chrono::minutes(25);  // time allowed for recovery
 };
@@ -81,6 +111,8 @@ class SwarmWorld : public Scenario {
   ~SwarmWorld();
   // Runs the scenario. Returns the violated invariants.
   std::vector<std::string> run();
+  // Runs a scenario without faults instead, with so many workers.
+  std::vector<std::string> measure(int workers, SwarmLoad* load);
   int swarms() const { return swarms_; }
   int forces() const { return forces_; }
 
@@ -99,13 +131,22 @@ class SwarmWorld : public Scenario {
   Status<std::string> change(SwarmMachine& machine, const node::SwarmEntry& entry);
   Status<std::string> remove(SwarmMachine& machine, const std::string& entry);
 
-  // etcd and the group.
+  // etcd, the agents and AWS.
   bool etcd_responds(const SwarmMachine& machine) const { return machine.side == 0 && etcd_down_until_ <= now(); }
-  node::SwarmRegistry::Contents registry() const;
-  bool write(SwarmMachine& machine, const node::SwarmState& state, uint64_t revision);
+  const node::SwarmRegistry::Key& key() const { return key_; }
+  bool write_key(SwarmMachine& machine, const std::string& text, uint64_t revision);
+  std::vector<node::SwarmPeer> registry() const;
+  bool is_registry_too_large() const { return registry_too_large_until_ > now(); }
+  bool is_registered(const std::string& instance) const;
   void report(SwarmMachine& machine);
   void renew(SwarmMachine& machine);
-  node::GroupView listing() const;
+  node::SwarmRegistry::Response ask(const SwarmMachine& from, const std::string& instance, const std::string& address);
+  bool aws_responds(const SwarmMachine& machine) const { return machine.side == 0 && aws_down_until_ <= now(); }
+  const std::optional<node::StoredObject>& object() const { return object_; }
+  // `etag` is empty if the object must be missing.
+  bool write_object(SwarmMachine& machine, const std::string& text, const std::string& etag);
+  node::GroupListing listing() const;
+  bool is_terminated(const std::string& instance) const;
   SwarmChaos chaos;
 
  private:
@@ -113,6 +154,7 @@ class SwarmWorld : public Scenario {
   struct Registration {
     node::SwarmPeer peer;
     Duration until{0};
+    Duration checked{0};  // when its node last read it back
   };
   void draw_chaos();
   SwarmMachine& launch(const std::string& role);
@@ -120,12 +162,15 @@ class SwarmWorld : public Scenario {
   void switch_off(SwarmMachine& machine, Duration downtime);
   void terminate(SwarmMachine& machine);
   SwarmMachine* pick();
-  SwarmMachine* machine_with(const std::string& entry);
-  SwarmMachine* machine_at(const std::string& address);
+  SwarmMachine* machine_with(const std::string& entry) const;
+  SwarmMachine* machine_at(const std::string& address) const;
   size_t count_returning(const Raft& raft) const;
   std::vector<std::shared_ptr<Raft>> rafts() const;
   void apply_roles(const std::shared_ptr<Raft>& raft);
+  void set_key(const std::string& text);  // deletes it if `text` is empty
+  void accept_state(const SwarmMachine& machine, const std::string& text);
   void check_write(const SwarmMachine& machine, const node::SwarmState& next);
+  void check_undisturbed(const SwarmMachine* machine, const std::string& event);
   bool has_quorum(const Raft& raft, const SwarmMachine& from) const;
 
   Task<void> play();
@@ -138,15 +183,37 @@ class SwarmWorld : public Scenario {
   bool settled();
   std::string describe();
 
+  // swarm_changeover.cpp
+  Task<void> roll();
+  Task<void> roll_group(std::string role, bool to_old);
+  Task<void> forge();
+  void forge_key(const SwarmMachine& victim);
+  void forge_entry(const SwarmMachine& victim);
+
+  // swarm_scale.cpp
+  Task<void> play_scale(int workers, SwarmLoad* load);
+  Task<Duration> until_settled();
+
   node::SwarmPolicy policy_;
 
   std::deque<SwarmMachine> machines_;
   std::deque<std::unique_ptr<Agent>> agents_;
-  std::optional<node::SwarmState> state_;
+  std::map<std::string, SwarmMachine*> by_id_;
+  std::map<std::string, SwarmMachine*> by_address_;  // the last one that had it
+  std::map<std::string, SwarmMachine*> by_entry_;
+  std::optional<node::SwarmState> state_;  // the last one that an agent decided on, wherever it is stored
+  node::SwarmRegistry::Key key_;
+  std::optional<node::StoredObject> object_;
+  std::set<std::string> stored_texts_;  // all that the object has held
   uint64_t revision_ = 0;
-  uint64_t state_revision_ = 0;
   std::vector<std::pair<node::SwarmState, std::map<std::string, Registration>>> snapshots_;
   std::map<std::string, Registration> registry_;
+  std::map<std::string, Registration> forged_;  // entries that the forger keeps writing
+  std::map<std::string, bool> launches_old_;    // by role
+  bool is_rolling_ = false;
+  bool is_guarded_ = false;  // the swarm has formed, and no task may be disturbed from now on
+  Duration registry_too_large_until_{0};
+  Duration aws_down_until_{0};
   Duration etcd_down_until_{0};
   Duration glitch_until_{0};
   std::string glitch_;

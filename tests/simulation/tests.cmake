@@ -18,8 +18,10 @@ target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_js
 
 terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.cpp
   AGENT etcd/agent.cpp etcd/documents.cpp)
-terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp
-  AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp)
+terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp swarm_effects.cpp
+  swarm_changeover.cpp swarm_scale.cpp
+  AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp swarm/swarm_store.cpp swarm/swarm_peers.cpp
+  swarm/swarm_documents.cpp)
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
   AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
 
@@ -32,5 +34,6 @@ simulation_test(simulation simulate 1500)
 simulation_test(simulation_mutations simulate -mutations)
 simulation_test(swarm_simulation simulate-swarm 500)
 simulation_test(swarm_mutations simulate-swarm -mutations)
+simulation_test(swarm_scale simulate-swarm -scale)
 simulation_test(repair_simulation simulate-repair 100)
 simulation_test(repair_mutations simulate-repair -mutations)

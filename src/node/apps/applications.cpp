@@ -6,7 +6,10 @@ namespace terrace::node {
 
 Applications::Applications(const Parts& parts)
     : desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
-      observed_(parts.docker, parts.etcd, client_endpoint(parts.settings.address), parts.clock, parts.log),
+      observed_(parts.docker,
+                RecordStore(parts.store, parts.etcd, client_endpoint(parts.settings.address), parts.has_old_agents,
+                            parts.log),
+                parts.clock),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
                   platform_variables(parts.settings.cluster, parts.settings.account, parts.settings.region)),
@@ -29,6 +32,7 @@ Task<bool> Applications::run_stage(const char* subject, Task<Status<std::string>
 Task<void> Applications::reconcile(bool became_leader) {
   if (became_leader) {
     desired_.reset();
+    observed_.reset();
     repository_.reset();
     publisher_.reset();
   }

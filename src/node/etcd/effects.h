@@ -80,15 +80,6 @@ class EtcdProcess {
   virtual Task<Status<std::string>> restore(Record record, std::string key) = 0;
 };
 
-// The autoscaling group of this node.
-class Group {
- public:
-  virtual ~Group() = default;
-  virtual Task<Result<GroupView, std::string>> list() = 0;
-  // Completes the lifecycle action that holds this instance back from its termination.
-  virtual Task<Status<std::string>> release() = 0;
-};
-
 // The termination of this instance by its group.
 class Termination {
  public:

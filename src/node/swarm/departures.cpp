@@ -3,11 +3,18 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/etcd/scaling_group.h"
+#include "node/etcd/lifecycle_hook.h"
 
 namespace terrace::node {
 
 using Json = nlohmann::json;
+
+namespace {
+
+constexpr Duration kDrainTakesEffect = std::chrono::seconds(10);
+constexpr int kMaxReleasesOfAPass = 50;  // each takes two requests to AWS, and the applications wait meanwhile
+
+}  // namespace
 
 Task<Leaving> termination_notice(InstanceMetadata& metadata) {
   // This path exists only in the two minutes before AWS interrupts a spot instance.
@@ -26,8 +33,8 @@ Task<bool> is_empty(DockerEngine& docker) {
   co_return running.ok() && running->empty();
 }
 
-Task<Result<bool, std::string>> Departures::has_tasks(std::string entry) {
-  const std::string path = docker_path("/tasks", {{"node", {entry}}});
+Task<Result<bool, std::string>> Departures::has_tasks(std::vector<std::string> entries) {
+  const std::string path = docker_path("/tasks", {{"node", entries}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   co_return std::any_of(tasks->begin(), tasks->end(), [](const Json& task) {
@@ -36,31 +43,41 @@ Task<Result<bool, std::string>> Departures::has_tasks(std::string entry) {
   });
 }
 
-Task<Status<std::string>> Departures::reconcile(std::vector<SwarmPeer> peers) {
-  const SwarmPolicy policy;
-  const Duration now = clock_.monotonic();
-  std::map<std::string, Duration> since;
-  for (const SwarmPeer& each : peers) {
-    if (each.role == "etcd" || each.leaving != Leaving::kScaleIn || released_.contains(each.instance)) continue;
-    const auto known = since_.find(each.instance);
-    since[each.instance] = known == since_.end() ? now : known->second;
+std::vector<Departure> departures_in(const SwarmView& view) {
+  const SwarmIndex index(view);
+  std::unordered_map<const SwarmPeer*, std::vector<std::string>> entries;
+  for (const SwarmEntry& each : view.engine.entries) entries[index.owner(each)].push_back(each.id);
+  std::vector<Departure> departures;
+  for (const SwarmPeer& each : view.peers) {
+    if (!each.is_etcd() && each.leaving == Leaving::kScaleIn)
+      departures.push_back({each.instance, each.role, std::move(entries[&each])});
   }
-  since_ = since;
-  for (const SwarmPeer& each : peers) {
-    const auto leaving = since.find(each.instance);
-    if (leaving == since.end()) continue;
-    if (now - leaving->second < policy.drain_timeout && each.membership && !each.membership->node.empty()) {
-      const Result<bool, std::string> busy = co_await has_tasks(each.membership->node);
+  return departures;
+}
+
+Task<Status<std::string>> Departures::reconcile(std::vector<Departure> departures) {
+  const Duration now = clock_.monotonic();
+  std::map<std::string, Progress> progress;
+  for (const Departure& each : departures) {
+    const auto known = progress_.find(each.instance);
+    progress[each.instance] = known == progress_.end() ? Progress{now, false} : known->second;
+  }
+  progress_ = std::move(progress);
+  int releases = 0;
+  for (const Departure& each : departures) {
+    Progress& mine = progress_.at(each.instance);
+    if (mine.is_released || now - mine.since <= kDrainTakesEffect) continue;
+    if (now - mine.since < SwarmPolicy{}.drain_timeout && !each.entries.empty()) {
+      const Result<bool, std::string> busy = co_await has_tasks(each.entries);
       if (!busy.ok()) co_return Failure{busy.error()};
-      // The leader's last poll may predate the notice. It drains the node in its next pass.
-      const bool is_drained = now - leaving->second > std::chrono::seconds(10);
-      if (*busy || !is_drained) continue;
+      if (*busy) continue;
     }
-    ScalingGroup group(client_, metadata_, cluster_ + "-" + each.role, Instance{each.instance, each.address, {}});
-    const Status<std::string> released = co_await group.release();
+    LifecycleHook hook(client_, cluster_ + "-" + each.role, each.instance);
+    const Status<std::string> released = co_await hook.release();
     if (!released.ok()) co_return released;
-    released_.insert(each.instance);
+    mine.is_released = true;
     log_.write(LogLevel::kInfo, each.instance + " is drained and can be terminated");
+    if (++releases == kMaxReleasesOfAPass) break;
   }
   co_return Status<std::string>();
 }

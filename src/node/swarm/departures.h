@@ -19,27 +19,36 @@ Task<Leaving> termination_notice(InstanceMetadata& metadata);
 // Returns whether no service task runs on this node.
 Task<bool> is_empty(DockerEngine& docker);
 
+// A worker that its group is terminating.
+struct Departure {
+  std::string instance;
+  std::string role;
+  std::vector<std::string> entries;  // its ready entries in Docker's list
+};
+std::vector<Departure> departures_in(const SwarmView& view);
+
 // Releases drained workers. Runs on the swarm leader; etcd nodes complete their own lifecycle hooks.
 class Departures {
  public:
-  Departures(aws::Client& client, InstanceMetadata& metadata, const Clock& clock, DockerEngine& docker,
-             std::string cluster, Log& log)
-      : client_(client), metadata_(metadata), clock_(clock), docker_(docker), cluster_(std::move(cluster)), log_(log) {}
+  Departures(aws::Client& client, const Clock& clock, DockerEngine& docker, std::string cluster, Log& log)
+      : client_(client), clock_(clock), docker_(docker), cluster_(std::move(cluster)), log_(log) {}
 
   // Completes the lifecycle hooks of nodes that are drained or have reached the drain timeout.
-  Task<Status<std::string>> reconcile(std::vector<SwarmPeer> peers);
+  Task<Status<std::string>> reconcile(std::vector<Departure> departures);
 
  private:
-  Task<Result<bool, std::string>> has_tasks(std::string entry);
+  Task<Result<bool, std::string>> has_tasks(std::vector<std::string> entries);
 
   aws::Client& client_;
-  InstanceMetadata& metadata_;
   const Clock& clock_;
   DockerEngine& docker_;
   std::string cluster_;
   Log& log_;
-  std::map<std::string, Duration> since_;  // when each unreleased instance began to leave
-  std::set<std::string> released_;
+  struct Progress {
+    Duration since{0};  // when the instance began to leave
+    bool is_released = false;
+  };
+  std::map<std::string, Progress> progress_;  // by instance
 };
 
 }  // namespace terrace::node

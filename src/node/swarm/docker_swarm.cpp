@@ -1,5 +1,8 @@
 #include "node/swarm/docker_swarm.h"
 
+#include <algorithm>
+#include <charconv>
+
 #include "base/json_fields.h"
 #include "base/stream.h"
 #include "node/swarm/swarm_documents.h"
@@ -11,7 +14,6 @@ using Json = nlohmann::json;
 namespace {
 
 constexpr int kPort = 2377;
-constexpr int kSubnetBits = 24;
 constexpr Duration kReachable = std::chrono::seconds(1);
 
 // "10.10.1.5:2377" -> "10.10.1.5"
@@ -32,6 +34,13 @@ Engine::State state_of(const std::string& text) {
 }
 
 }  // namespace
+
+int subnet_bits(const std::string& pool) {
+  int bits = 24;
+  const std::string_view length = std::string_view(pool).substr(pool.rfind('/') + 1);
+  std::from_chars(length.data(), length.data() + length.size(), bits);
+  return std::clamp(bits + 8, 20, 24);
+}
 
 Engine engine_of(const Json& info) {
   const Json& swarm = object_at(info, "Swarm");
@@ -105,7 +114,7 @@ Task<Status<std::string>> DockerSwarm::init(bool force) {
             {"ForceNewCluster", force},          {"Spec", Json::object()}};
   if (!force) {
     body["DefaultAddrPool"] = Json::array({networks_});
-    body["SubnetSize"] = kSubnetBits;
+    body["SubnetSize"] = subnet_bits(networks_);
   }
   const std::string path = "/swarm/init";
   co_return co_await post(path, std::move(body));

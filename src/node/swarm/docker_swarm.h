@@ -43,6 +43,10 @@ class DockerSwarm final : public SwarmEngine {
   std::string record_;
 };
 
+// Returns the prefix length of the networks that are cut from `pool`: a 256th of it, from a /24 to a /20. Each node and
+// each task on a network takes one address, so a /24 as the ingress network ends at about 250 nodes.
+int subnet_bits(const std::string& pool);
+
 // Parse the responses to GET /info and GET /nodes.
 Engine engine_of(const nlohmann::json& info);
 std::vector<SwarmEntry> entries_of(const nlohmann::json& nodes);

@@ -14,7 +14,6 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kLeaseSeconds = 60;
-constexpr size_t kMaxMachineBytes = 16U << 10U;
 constexpr Duration kRenewalInterval = std::chrono::seconds(15);
 constexpr Duration kLeaseRetry = std::chrono::seconds(2);
 constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for a monitor that polls each minute

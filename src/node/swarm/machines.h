@@ -32,6 +32,7 @@ struct Machine {
 
 inline constexpr const char* kMachinePrefix = "terrace/nodes/";       // in etcd, with the id behind it
 inline constexpr const char* kMachinesObject = "etcd/machines.json";  // in the bucket
+inline constexpr size_t kMaxMachineBytes = 16U << 10U;                // of one entry
 
 Machine machine_of(const Settings& settings);
 std::string to_text(const Machine& machine);
@@ -55,6 +56,7 @@ class Registration {
                std::function<std::vector<std::string>()> endpoints, Machine me, Log& log)
       : loop_(loop), etcd_(etcd), aws_(aws), endpoints_(std::move(endpoints)), me_(std::move(me)), log_(log) {}
   Task<void> keep();
+  const Machine& machine() const { return me_; }
   bool registered() const { return lease_ != 0; }
   // Adds the swarm status to this node's entry. Writes it immediately if the node is registered.
   Task<Status<std::string>> report(SwarmStatus status);

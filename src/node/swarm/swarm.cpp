@@ -58,6 +58,7 @@ const char* to_string(SwarmStep::Kind kind) {
     case Kind::kRemove:
       return "remove";
     case Kind::kChange:
+    case Kind::kWorkers:
       return "change";
     case Kind::kReconcile:
       return "keep";
@@ -84,6 +85,19 @@ size_t count_returning_managers(const SwarmView& view) {
                                            [&](const auto& each) { return can_return(view, each.first); }));
 }
 
+// Returns whether it is known, and not just inferred from silence, that no other node has a manager's data.
+bool are_others_certainly_lost(const SwarmView& view) {
+  const auto is_lost = [&](const std::string& instance, const SwarmPeer* peer) {
+    if (instance == view.me || view.terminated.contains(instance)) return true;
+    return peer != nullptr && peer->contact == Contact::kDirect && peer->membership && peer->membership->node.empty();
+  };
+  return !view.state_in_etcd &&
+         std::all_of(view.state->managers.begin(), view.state->managers.end(),
+                     [&](const auto& each) { return is_lost(each.first, view.find(each.first)); }) &&
+         std::all_of(view.peers.begin(), view.peers.end(),
+                     [&](const SwarmPeer& each) { return !each.is_etcd() || is_lost(each.instance, &each); });
+}
+
 bool is_quorum_lost(const SwarmPolicy& policy, const SwarmView& view) {
   if (!view.state || !view.engine.manager || view.engine.has_leader) return false;
   return !policy.wait_for_managers || 2 * count_returning_managers(view) <= view.state->managers.size();
@@ -94,7 +108,7 @@ bool is_quorum_lost(const SwarmPolicy& policy, const SwarmView& view) {
 bool has_no_other_manager(const SwarmView& view) {
   if (!view.state || view.state->id.empty() || count_returning_managers(view) > 0) return false;
   return std::none_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
-    return each.instance != view.me && is_manager_of(each, view.state->id);
+    return each.is_etcd() && each.instance != view.me && is_manager_of(each, view.state->id);
   });
 }
 
@@ -121,22 +135,58 @@ bool is_lost(const SwarmView& view) {
   });
 }
 
-}  // namespace
-
-const SwarmPeer* owner_of(const SwarmView& view, const SwarmEntry& entry) {
-  for (const SwarmPeer& each : view.peers)
-    if (each.membership && each.membership->node == entry.id && each.membership->record.id == view.engine.swarm)
-      return &each;
-  return nullptr;
+// Returns how long an entry that is not ready is kept, or nullopt if its node may still use it.
+std::optional<Duration> removal_delay(const SwarmPolicy& policy, const SwarmIndex& index, const SwarmEntry& entry) {
+  if (entry.ready || index.owner(entry) != nullptr) return std::nullopt;
+  if (!policy.wait_for_owners) return Duration{0};
+  const SwarmPeer* peer = index.labeled(entry);
+  if (peer == nullptr) return policy.grace_period;
+  if (!peer->is_etcd()) return index.is_ready(*peer) ? std::optional(policy.grace_period) : std::nullopt;
+  if (!peer->membership) return 2 * policy.grace_period;  // outlasts a reboot
+  return peer->contact == Contact::kDirect ? policy.certain_grace_period : policy.grace_period;
 }
 
-bool lacks_entry(const SwarmView& view, const SwarmPeer& peer) {
-  return peer.membership && !peer.membership->node.empty() && peer.membership->record.id == view.engine.swarm &&
-         view.engine.find(peer.membership->node) == nullptr;
+}  // namespace
+
+SwarmIndex::SwarmIndex(const SwarmView& view) : swarm_(view.engine.swarm) {
+  for (const SwarmPeer& each : view.peers) {
+    by_instance_[each.instance] = &each;
+    if (each.is_etcd()) {
+      if (each.membership && each.membership->record.id == swarm_) by_entry_[each.membership->node] = &each;
+    } else if (!each.address.empty()) {
+      // A terminating instance is still listed when its successor has taken its address.
+      const SwarmPeer*& known = by_address_[each.address];
+      if (known == nullptr || known->leaving == Leaving::kScaleIn) known = &each;
+    }
+  }
+  for (const SwarmEntry& each : view.engine.entries) {
+    entries_.insert(each.id);
+    if (each.ready) ready_addresses_.insert(each.address);
+  }
+}
+
+const SwarmPeer* SwarmIndex::owner(const SwarmEntry& entry) const {
+  if (const auto found = by_entry_.find(entry.id); found != by_entry_.end()) {
+    const SwarmPeer* peer = found->second;
+    if (peer->contact == Contact::kDirect || peer->address == entry.address) return peer;
+  }
+  const auto found = by_address_.find(entry.address);
+  return entry.ready && found != by_address_.end() ? found->second : nullptr;
+}
+
+const SwarmPeer* SwarmIndex::labeled(const SwarmEntry& entry) const {
+  const auto label = entry.labels.find("instance");
+  const auto found = label == entry.labels.end() ? by_instance_.end() : by_instance_.find(label->second);
+  return found == by_instance_.end() ? nullptr : found->second;
+}
+
+bool SwarmIndex::lacks_entry(const SwarmStatus& status) const {
+  return status.membership && !status.membership->node.empty() && status.membership->record.id == swarm_ &&
+         !entries_.contains(status.membership->node);
 }
 
 void SwarmTimers::observe(const SwarmPolicy& policy, Duration now, SwarmView* view) {
-  if (!view->docker_responds || !view->etcd_responds) return;
+  if (!view->docker_responds || !view->store_error.empty()) return;
   if (now - last_ > policy.max_poll_gap) since_.clear();
   last_ = now;
   std::map<std::string, Duration> since;
@@ -149,24 +199,26 @@ void SwarmTimers::observe(const SwarmPolicy& policy, Duration now, SwarmView* vi
   };
   // Timers that depend on the state restart when the state changes.
   const std::string state = std::to_string(view->revision);
-  const bool has_manager = std::any_of(view->peers.begin(), view->peers.end(), [](const SwarmPeer& each) {
-    return each.membership && each.membership->manager;
-  });
-  view->without_managers = duration_of("without managers", !has_manager);
-  view->lost = duration_of("lost", is_lost(*view));
-  view->no_other_manager = duration_of("no other manager " + state, has_no_other_manager(*view));
+  // These two do not depend on etcd, so they run while it waits for a restore.
+  view->no_other_manager = duration_of("no other manager " + state, view->is_etcd && has_no_other_manager(*view));
   view->quorum_lost = duration_of("quorum lost " + state, is_quorum_lost(policy, *view));
-  view->stuck = duration_of("stuck " + state, is_stuck(*view));
-  if (view->engine.leads()) {
-    const Duration grace_period = policy.wait_for_owners ? policy.grace_period : Duration{0};
+  if (view->etcd_responds) {
+    const bool has_manager = std::any_of(view->peers.begin(), view->peers.end(), [](const SwarmPeer& each) {
+      return each.is_etcd() && each.membership && each.membership->manager;
+    });
+    view->without_managers = duration_of("without managers", !has_manager);
+    view->lost = duration_of("lost", is_lost(*view));
+    view->stuck = duration_of("stuck " + state, is_stuck(*view));
+  }
+  if (view->etcd_responds && view->engine.leads()) {
+    const SwarmIndex index(*view);
     for (const SwarmEntry& each : view->engine.entries) {
-      const bool is_dead = !each.ready && owner_of(*view, each) == nullptr;
-      const Duration dead = duration_of("dead " + each.id, is_dead);
-      if (is_dead && dead >= grace_period) view->dead.insert(each.id);
+      const std::optional<Duration> delay = removal_delay(policy, index, each);
+      if (delay && duration_of("dead " + each.id, true) >= *delay) view->dead.insert(each.id);
     }
     for (const SwarmPeer& each : view->peers) {
-      const Duration missing = duration_of("missing " + each.instance, lacks_entry(*view, each));
-      if (missing >= policy.grace_period) view->missing.insert(each.instance);
+      if (index.lacks_entry(each) && duration_of("missing " + each.instance, true) >= policy.grace_period)
+        view->missing.insert(each.instance);
     }
   }
   since_ = std::move(since);
@@ -176,7 +228,7 @@ std::map<std::string, std::string> managers_of(const SwarmView& view) {
   // Falls back to the address if the instance is unknown. The group's listing can be searched by either.
   const auto name_of = [&](const std::string& address) {
     for (const SwarmPeer& each : view.peers)
-      if (each.address == address) return each.instance;
+      if (each.is_etcd() && each.address == address) return each.instance;
     if (view.state) {
       for (const auto& [instance, known] : view.state->managers)
         if (known == address) return instance;
@@ -189,8 +241,9 @@ std::map<std::string, std::string> managers_of(const SwarmView& view) {
     managers[view.me] = view.address;
     return managers;
   }
+  const SwarmIndex index(view);
   for (const SwarmEntry& each : view.engine.entries) {
-    const SwarmPeer* owner = owner_of(view, each);
+    const SwarmPeer* owner = index.owner(each);
     if (!each.manager && !(each.promoted && owner != nullptr)) continue;
     const auto label = each.labels.find("instance");
     if (owner != nullptr) {
@@ -212,11 +265,14 @@ class Decision {
   SwarmStep decide() const {
     if (!view_.docker_responds) return wait("Docker does not answer");
     if (!view_.etcd_responds) return wait("etcd does not answer with a quorum");
+    if (!view_.store_error.empty()) return wait(view_.store_error);
     const bool is_newer = view_.record && (!view_.state || view_.state->generation < view_.record->generation);
-    if (is_newer) return rewrite_state();
+    if (is_newer && view_.is_etcd && engine_.manager) return rewrite_state();
+    if (is_newer && view_.state_in_etcd)
+      return wait("etcd knows an older swarm than this node: its managers write it again");
     if (!view_.state) return begin();
     const SwarmState& state = *view_.state;
-    if (state.forming == view_.me) return state.id.empty() ? form() : continue_alone();
+    if (view_.is_etcd && state.forming == view_.me) return state.id.empty() ? form() : continue_alone();
     if (view_.is_etcd && view_.gone.contains(state.forming))
       return form_new_swarm(state.forming + " was forming the swarm and is gone");
     if (state.id.empty()) return wait(state.forming + " forms the swarm");
@@ -245,11 +301,17 @@ class Decision {
     return step;
   }
 
+  // Returns how long the other managers must have been lost.
+  Duration loss_grace_period() const {
+    if (!policy_.hurry_only_if_certain) return Duration{1};
+    return are_others_certainly_lost(view_) ? policy_.certain_grace_period : policy_.grace_period;
+  }
+
   uint64_t next_generation() const {
-    uint64_t newest = view_.state ? view_.state->generation : 0;
+    uint64_t newest = std::max(view_.reported_generation, view_.state ? view_.state->generation : 0);
     if (view_.record) newest = std::max(newest, view_.record->generation);
     for (const SwarmPeer& each : view_.peers)
-      if (each.membership) newest = std::max(newest, each.membership->record.generation);
+      if (each.is_etcd() && each.membership) newest = std::max(newest, each.membership->record.generation);
     return newest + 1;
   }
 
@@ -260,26 +322,32 @@ class Decision {
     return write(std::move(state), std::move(why));
   }
 
-  // Handles a state that is older than this engine's data, which means that etcd was restored from a snapshot.
+  // Writes the state from this manager's engine, if it is missing or older than the engine's data.
   SwarmStep rewrite_state() const {
-    if (!engine_.manager) return wait("etcd knows an older swarm than this node: its managers write it again");
+    const bool is_outdated = std::any_of(view_.peers.begin(), view_.peers.end(), [&](const SwarmPeer& each) {
+      return each.contact == Contact::kDirect && each.is_etcd() && each.membership && each.membership->manager &&
+             each.membership->record.generation > view_.record->generation;
+    });
+    if (is_outdated) return wait("another manager has newer data");
     SwarmState state;
     state.id = view_.record->id;
     state.generation = view_.record->generation;
     state.token = engine_.token;
     if (state.token.empty() && view_.state && view_.state->id == state.id) state.token = view_.state->token;
     state.managers = managers_of(view_);
-    return write(std::move(state), "etcd knows an older swarm than this one");
+    return write(std::move(state), "the stored state is missing, or older than this swarm");
   }
 
   SwarmStep begin() const {
     if (!view_.is_etcd) return wait("there is no swarm yet");
     if (view_.leaving != Leaving::kNo) return wait("this node is leaving");
-    // If etcd was restored from before the swarm existed, the swarm's managers may need time to register again.
-    const bool is_forgotten = std::any_of(view_.peers.begin(), view_.peers.end(), [](const SwarmPeer& each) {
-      return each.membership && !each.membership->record.id.empty();
+    // An earlier swarm's manager may be among the etcd nodes that have not reported their own status.
+    const bool is_uncertain = std::any_of(view_.peers.begin(), view_.peers.end(), [](const SwarmPeer& each) {
+      return each.is_etcd() && (each.contact != Contact::kDirect || !each.membership);
     });
-    const Duration grace_period = is_forgotten ? policy_.unlisted_timeout : policy_.forming_grace_period;
+    Duration grace_period = policy_.forming_grace_period;
+    if (view_.reported_generation > 0 || view_.record)
+      grace_period = is_uncertain ? policy_.unlisted_timeout : policy_.grace_period;
     if (view_.without_managers < grace_period) return wait("checking for a manager");
     return form_new_swarm("there is no swarm yet");
   }
@@ -327,7 +395,7 @@ class Decision {
   SwarmStep member() const {
     const SwarmState& state = *view_.state;
     if (!view_.record || view_.record->id != state.id) return leave("this engine is not in the cluster's swarm");
-    if (view_.record->generation < state.generation) {
+    if (view_.record->generation != state.generation) {
       // The engine may hold a lost manager's data even if it does not report that role.
       if (view_.is_etcd) return leave("the swarm continued without this manager");
       return with_record(Kind::kRecord, SwarmRecord{state.id, state.generation},
@@ -336,8 +404,11 @@ class Decision {
     if (policy_.notify_orphans && state.orphans.contains(view_.me)) return leave("no manager knows this node");
     if (policy_.leave_when_lost && view_.lost >= (engine_.manager ? policy_.unlisted_timeout : policy_.grace_period))
       return leave("this engine finds no manager of the swarm");
+    if (engine_.manager && !view_.is_etcd) return wait("this node is not an etcd node, and will be demoted");
     if (engine_.manager && !engine_.has_leader) return without_leader();
     if (engine_.leads()) return decide_as_leader(policy_, view_);
+    // Any manager may do this, because the stranger may be the leader.
+    if (std::optional<SwarmStep> step = demote_stranger(policy_, view_)) return *step;
     const bool is_demoted = view_.is_etcd && engine_.state == Engine::State::kActive && !engine_.manager;
     if (is_demoted && view_.leaving == Leaving::kScaleIn) return leave("this node is leaving");
     if (view_.lost > Duration{0}) return wait("this engine looks for a manager of the swarm");
@@ -352,10 +423,10 @@ class Decision {
       if (view_.no_other_manager < policy_.grace_period) return wait("the swarm continued without this manager");
       SwarmState known = state;
       known.managers = managers_of(view_);
-      return write(std::move(known), "no manager that etcd knows is left, and this node is one");
+      return write(std::move(known), "no listed manager is left, and this node is one");
     }
     const size_t left = count_returning_managers(view_);
-    if (view_.quorum_lost < policy_.grace_period && view_.stuck < policy_.stuck_timeout)
+    if (view_.quorum_lost < loss_grace_period() && view_.stuck < policy_.stuck_timeout)
       return wait(fmt::format("the swarm has no leader: {} of {} managers can come back", left, state.managers.size()));
     SwarmState alone = state;
     alone.forming = view_.me;
@@ -366,12 +437,12 @@ class Decision {
   SwarmStep join() const {
     const SwarmState& state = *view_.state;
     if (view_.leaving != Leaving::kNo) return wait("this node is leaving");
-    if (view_.is_etcd && view_.no_other_manager >= policy_.grace_period)
+    if (view_.is_etcd && view_.no_other_manager >= loss_grace_period())
       return form_new_swarm("no manager of the swarm is left");
     if (state.orphans.contains(view_.me)) return wait("the swarm's leader still lists this node's old entry");
     SwarmStep step = with_record(Kind::kJoin, SwarmRecord{state.id, state.generation}, "this node is not in a swarm");
     for (const auto& [instance, address] : state.managers)
-      if (view_.find(instance) != nullptr) step.addresses.push_back(address);
+      if (can_return(view_, instance)) step.addresses.push_back(address);
     if (step.addresses.empty()) return wait("no manager of the swarm is running");
     return step;
   }
@@ -384,7 +455,18 @@ class Decision {
 }  // namespace
 
 SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view) {
-  return Decision(policy, view).decide();
+  SwarmStep step = Decision(policy, view).decide();
+  if (view.is_confirmed || step.kind == Kind::kWait || step.kind == Kind::kReconcile) return step;
+  step.needs_confirmation = true;
+  if (step.kind == Kind::kWorkers) {
+    // Draining is always safe, and must not wait for AWS.
+    std::erase_if(step.changed, [](const SwarmEntry& each) { return !each.drained; });
+    step.removed.clear();
+  } else {
+    step.kind = Kind::kWait;
+    step.why = "AWS does not answer, so this step waits: " + step.why;
+  }
+  return step;
 }
 
 }  // namespace terrace::node

@@ -7,6 +7,9 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "base/clock.h"
@@ -21,7 +24,7 @@ struct SwarmRecord {
   bool operator==(const SwarmRecord&) const = default;
 };
 
-// The cluster's current swarm, stored in one etcd key and changed only by compare-and-swap.
+// The cluster's current swarm. It is changed only by compare-and-swap (swarm_store.h).
 struct SwarmState {
   std::string id;  // empty while a new one is formed
   uint64_t generation = 0;
@@ -43,19 +46,29 @@ struct SwarmMembership {
   bool operator==(const SwarmMembership&) const = default;
 };
 
-// The swarm status that a node reports in the registry.
+// The swarm status that a node reports.
 struct SwarmStatus {
   std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
   Leaving leaving = Leaving::kNo;
   bool operator==(const SwarmStatus&) const = default;
 };
 
-// A node as the registry lists it.
+// The outcome of asking a node for its status at its own address.
+enum class Contact : uint8_t {
+  kNone,      // it was not asked, or did not respond: its status is unknown
+  kOldAgent,  // its agent reports only to etcd, so its status is its entry in the registry
+  kDirect,    // the status is its own response
+};
+
+// A node. In a SwarmView, its instance, address, role and zone come from AWS.
 struct SwarmPeer : SwarmStatus {
   std::string instance;
   std::string address;
   std::string role;
   std::string zone;
+  Contact contact = Contact::kNone;
+  bool may_be_leaving = false;  // the registry says so, and the node did not respond
+  bool is_etcd() const { return role == "etcd"; }
 };
 
 // An entry in Docker's list of swarm nodes.
@@ -91,7 +104,8 @@ struct Engine {
 // Timeouts and safety rules. Only the simulation turns a rule off, to show that it is needed.
 struct SwarmPolicy {
   Duration grace_period = std::chrono::seconds(60);
-  Duration unlisted_timeout = std::chrono::minutes(3);  // outlasts the stale leases of a restored etcd
+  Duration certain_grace_period = std::chrono::seconds(20);  // for a loss that is known; outlasts an election
+  Duration unlisted_timeout = std::chrono::minutes(3);       // outlasts the stale leases of a restored etcd
   Duration forming_grace_period = std::chrono::seconds(10);
   Duration stuck_timeout = std::chrono::minutes(10);
   Duration max_poll_gap = std::chrono::seconds(60);  // a longer gap between polls restarts all timers
@@ -108,6 +122,13 @@ struct SwarmPolicy {
   bool keep_quorum = true;
   bool one_manager_an_address = true;
   bool leave_when_lost = true;
+  bool state_in_bucket = true;
+  bool follow_old_agents = true;
+  bool distrust_old_key = true;
+  bool roles_from_aws = true;
+  bool ask_members = true;
+  bool ask_workers = true;
+  bool hurry_only_if_certain = true;
 };
 
 // The input of the decision.
@@ -122,21 +143,51 @@ struct SwarmView {
   std::optional<SwarmRecord> record;
 
   bool etcd_responds = false;
+  std::string store_error;  // why the state is unknown; empty if it is known, or known to be missing
   std::optional<SwarmState> state;
-  uint64_t revision = 0;         // etcd's revision of the last change of the state
-  std::vector<SwarmPeer> peers;  // all registered nodes, including this one
-  std::set<std::string> gone;    // etcd instances missing from their group for the grace period
+  bool state_in_etcd = false;  // etcd nodes with old agents still share it there
+  uint64_t revision = 0;       // changes with the state
+  bool is_confirmed = false;   // the state and the groups were just read from AWS, and not from a cache
+
+  // Only etcd nodes know the following.
+  std::vector<SwarmPeer> peers;      // the instances of all groups, and this node
+  std::set<std::string> gone;        // etcd instances that are terminated, or missing for the grace period
+  std::set<std::string> terminated;  // those of them that EC2 calls terminated
+  uint64_t reported_generation = 0;  // the newest in the registry, unless the bucket has the state; not trusted
 
   // How long each condition has held over consecutive polls (SwarmTimers).
-  Duration without_managers{0};   // no registered node is a manager
+  Duration without_managers{0};   // no etcd node reports that it is a manager
   Duration lost{0};               // this engine cannot join or rejoin the swarm
   Duration no_other_manager{0};   // no other manager is left
   Duration quorum_lost{0};        // at most half of the managers can return
   Duration stuck{0};              // all managers that can return are up, but have no leader
-  std::set<std::string> dead;     // entries that were not ready and had no owner for the grace period
+  std::set<std::string> dead;     // entries that are not ready, and that no node will use again
   std::set<std::string> missing;  // instances whose entry was missing for the grace period
 
   const SwarmPeer* find(const std::string& instance) const;
+};
+
+// Matches the nodes of a view with the entries of Docker's list. Each lookup takes constant time.
+class SwarmIndex {
+ public:
+  explicit SwarmIndex(const SwarmView& view);  // keeps pointers into the view
+  // Returns the node that `entry` belongs to, or null. An etcd node owns the entry that it reports. Any other node owns
+  // the ready entries at its address, which Docker takes from the connection.
+  const SwarmPeer* owner(const SwarmEntry& entry) const;
+  // Returns the node that the label "instance" names, or null.
+  const SwarmPeer* labeled(const SwarmEntry& entry) const;
+  bool is_ready(const SwarmPeer& peer) const { return ready_addresses_.contains(peer.address); }
+  // Returns whether `status` names an entry that is missing from the list.
+  bool lacks_entry(const SwarmStatus& status) const;
+
+ private:
+  using Peers = std::unordered_map<std::string_view, const SwarmPeer*>;
+  std::string_view swarm_;
+  Peers by_instance_;
+  Peers by_entry_;    // etcd nodes
+  Peers by_address_;  // the others
+  std::unordered_set<std::string_view> entries_;
+  std::unordered_set<std::string_view> ready_addresses_;
 };
 
 // Tracks how long each condition of a SwarmView has held, and writes the durations into the view.
@@ -152,7 +203,7 @@ class SwarmTimers {
 struct SwarmStep {
   enum class Kind : uint8_t {
     kWait,       // do nothing; `why` has the reason
-    kWrite,      // replace the observed state in etcd with `state`
+    kWrite,      // replace the observed state with `state`
     kRecord,     // store `record` with the engine's data
     kInit,       // create a swarm, then store `record`
     kForce,      // force a new cluster of this manager alone, then store `record`
@@ -160,6 +211,7 @@ struct SwarmStep {
     kLeave,      // leave the engine's current swarm
     kRemove,     // remove `entry` from the swarm
     kChange,     // update the labels, availability and role of `entry`
+    kWorkers,    // update `changed` and remove `removed`, then reconcile the applications
     kReconcile,  // the swarm is healthy: reconcile the applications
   };
   Kind kind = Kind::kWait;
@@ -169,6 +221,9 @@ struct SwarmStep {
   SwarmRecord record;
   std::vector<std::string> addresses;
   SwarmEntry entry;
+  std::vector<SwarmEntry> changed;
+  std::vector<std::string> removed;  // ids of entries
+  bool needs_confirmation = false;   // a change is held back until the view is confirmed
 };
 
 const char* to_string(SwarmStep::Kind kind);
@@ -180,10 +235,8 @@ SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view);
 // Returns the next step of the swarm leader (swarm_leader.cpp).
 SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view);
 
-// Returns the node that reports `entry` as its own, or null.
-const SwarmPeer* owner_of(const SwarmView& view, const SwarmEntry& entry);
-// Returns whether `peer` reports an entry that is missing from the leader's list.
-bool lacks_entry(const SwarmView& view, const SwarmPeer& peer);
+// Returns the demotion of a manager that AWS lists in another group than etcd's, if there is one to make.
+std::optional<SwarmStep> demote_stranger(const SwarmPolicy& policy, const SwarmView& view);
 
 // Returns the managers that the state should list: raft's members if there is a leader, otherwise those known to this
 // engine.

@@ -12,19 +12,27 @@ using Kind = SwarmStep::Kind;
 
 constexpr Duration kPollInterval = std::chrono::seconds(2);
 constexpr Duration kPauseAfterStep = std::chrono::milliseconds(200);
-constexpr Duration kGroupPollInterval = std::chrono::seconds(5);
+constexpr Duration kAbsencePollInterval = std::chrono::seconds(5);
+constexpr int kMaxErrorsOfAPass = 3;  // each can take ten seconds, if Docker has lost its leader
 
 }  // namespace
 
 SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address)
-    : parts_(parts), policy_(policy), instance_(std::move(instance)), address_(std::move(address)) {}
+    : parts_(parts),
+      policy_(policy),
+      instance_(std::move(instance)),
+      address_(std::move(address)),
+      store_(parts.loop.clock(), parts.registry, parts.bucket, policy, parts.groups != nullptr) {
+  if (parts.groups != nullptr) peers_.emplace(parts.loop, parts.registry, *parts.groups, policy);
+}
 
 Task<void> SwarmAgent::run() {
-  if (parts_.group != nullptr) parts_.loop.spawn(watch_group());
+  if (peers_) parts_.loop.spawn(watch_absences());
   while (!ended_) {
     const Status<std::string> stepped = co_await catch_exceptions(reconcile());
     if (!stepped.ok()) check(stepped);
-    const bool is_idle = step_.kind == Kind::kWait || step_.kind == Kind::kReconcile || !error_.empty();
+    const bool is_idle =
+        step_.kind == Kind::kWait || step_.kind == Kind::kReconcile || step_.kind == Kind::kWorkers || !error_.empty();
     Duration pause = is_idle ? kPollInterval : kPauseAfterStep;
     co_await parts_.loop.sleep(pause);
   }
@@ -34,39 +42,12 @@ Task<void> SwarmAgent::reconcile() {
   (void)co_await step();
 }
 
-Task<void> SwarmAgent::watch_group() {
+Task<void> SwarmAgent::watch_absences() {
   while (!ended_) {
-    co_await log_exceptions(parts_.log, poll_group());
-    Duration pause = kGroupPollInterval;
+    co_await log_exceptions(parts_.log, peers_->poll_absences(instance_));
+    Duration pause = kAbsencePollInterval;
     co_await parts_.loop.sleep(pause);
   }
-}
-
-Task<void> SwarmAgent::poll_group() {
-  const Result<GroupView, std::string> group = co_await parts_.group->list();
-  if (!group.ok()) co_return;
-  // Watches every instance that is, was or will be a manager.
-  std::map<std::string, std::string> watched;
-  if (seen_.state) {
-    watched = seen_.state->managers;
-    if (!seen_.state->forming.empty()) watched.emplace(seen_.state->forming, "");
-  }
-  for (const SwarmEntry& each : seen_.engine.entries) {
-    const auto role = each.labels.find("role");
-    const auto label = each.labels.find("instance");
-    if (role != each.labels.end() && role->second == "etcd" && label != each.labels.end())
-      watched.emplace(label->second, each.address);
-  }
-  std::vector<Member> members;
-  for (const auto& [name, address] : watched) {
-    Member member;
-    member.name = name;
-    member.address = address;
-    member.healthy = seen_.find(name) != nullptr;
-    members.push_back(std::move(member));
-  }
-  const Policy policy;
-  absences_.observe(*group, instance_, members, policy, parts_.loop.clock().monotonic());
 }
 
 void SwarmAgent::check(const Status<std::string>& status) {
@@ -74,69 +55,87 @@ void SwarmAgent::check(const Status<std::string>& status) {
   warnings_.check(to_string(step_.kind), status);
 }
 
-// Reports this node's status. An engine that is starting or does not respond keeps its last membership.
 Task<void> SwarmAgent::report() {
-  const Engine& engine = view_.engine;
-  const bool is_settled = !engine.in_swarm() || engine.state == Engine::State::kActive || engine.manager;
-  if (view_.docker_responds && is_settled)
-    membership_ = SwarmMembership{view_.record.value_or(SwarmRecord{}), engine.node, engine.manager};
-  const SwarmStatus status{membership_, leaving_};
-  if (reported_ == status) co_return;
-  const Status<std::string> reported = co_await parts_.registry.report(status);
-  if (reported.ok()) reported_ = status;
+  const SwarmStatus current = status();
+  if (reported_ == current) co_return;
+  const Status<std::string> reported = co_await parts_.registry.report(current);
+  if (reported.ok()) reported_ = current;
 }
 
-Task<void> SwarmAgent::observe() {
-  view_ = SwarmView{};
-  view_.me = instance_;
-  view_.address = address_;
-  view_.is_etcd = parts_.group != nullptr;
-  view_.leaving = leaving_;
-  // Polls the engine first: that can take many seconds, and the data from etcd must be fresh.
-  const Result<Engine, std::string> engine = co_await parts_.engine.poll();
+Task<SwarmView> SwarmAgent::observe_node() {
+  SwarmView view;
+  view.me = instance_;
+  view.address = address_;
+  view.is_etcd = peers_.has_value();
+  Result<Engine, std::string> engine = co_await parts_.engine.poll();
   const Result<std::optional<SwarmRecord>, std::string> record = parts_.engine.record();
-  view_.docker_responds = engine.ok() && record.ok();
-  if (view_.docker_responds) {
-    view_.engine = *engine;
-    if (engine->in_swarm()) view_.record = *record;
+  view.leaving = leaving_;
+  view.docker_responds = engine.ok() && record.ok();
+  if (!view.docker_responds) co_return view;
+  view.engine = std::move(*engine);
+  if (view.engine.in_swarm()) view.record = *record;
+  // An engine that is starting or does not respond keeps its last membership.
+  if (!view.engine.in_swarm() || view.engine.state == Engine::State::kActive || view.engine.manager)
+    membership_ = SwarmMembership{view.record.value_or(SwarmRecord{}), view.engine.node, view.engine.manager};
+  co_return view;
+}
+
+// Adds the state, the other nodes and the timers to `view`. With `confirm`, it bypasses the caches.
+Task<SwarmView> SwarmAgent::observe_cluster(SwarmView view, bool confirm) {
+  view.is_confirmed = co_await store_.poll(confirm);
+  if (peers_) {
+    const bool is_listed = co_await peers_->list(status(), confirm, &view);
+    view.is_confirmed = view.is_confirmed && is_listed;
   }
-  co_await report();
-  const Result<SwarmRegistry::Contents, std::string> registry = co_await parts_.registry.read();
-  view_.etcd_responds = registry.ok();
-  if (registry.ok()) {
-    view_.state = registry->state;
-    view_.revision = registry->revision;
-    view_.peers = registry->peers;
-    // After a restore, etcd may hold an old status of this node.
-    const SwarmPeer* mine = view_.find(instance_);
-    if (mine != nullptr && reported_ != static_cast<const SwarmStatus&>(*mine)) reported_.reset();
-  }
-  const Policy policy;
-  if (view_.state) {
-    for (const auto& [instance, address] : view_.state->managers)
-      if (absences_.gone(instance, policy)) view_.gone.insert(instance);
-    if (absences_.gone(view_.state->forming, policy)) view_.gone.insert(view_.state->forming);
-  }
-  for (const SwarmEntry& each : view_.engine.entries) {
-    const auto label = each.labels.find("instance");
-    if (label != each.labels.end() && absences_.gone(label->second, policy)) view_.gone.insert(label->second);
-  }
-  timers_.observe(policy_, parts_.loop.clock().monotonic(), &view_);
+  store_.fill(&view);
+  if (peers_) co_await peers_->complete(&view);
+  timers_.observe(policy_, parts_.loop.clock().monotonic(), &view);
+  co_return view;
 }
 
 Task<SwarmStep> SwarmAgent::step() {
   error_.clear();
-  co_await observe();
-  seen_ = view_;
+  // Polls the engine first: that can take many seconds, and the rest must be fresh.
+  const SwarmView node = co_await observe_node();
+  co_await report();
+  view_ = co_await observe_cluster(node, false);
   step_ = decide(policy_, view_);
+  if (step_.needs_confirmation) {
+    view_ = co_await observe_cluster(node, true);
+    step_ = decide(policy_, view_);
+  }
   if (const std::string message = fmt::format("{}: {}", to_string(step_.kind), step_.why); message != logged_) {
     logged_ = message;
     parts_.log.write(LogLevel::kInfo, message);
   }
+  if (!view_.engine.leads() || !view_.etcd_responds) has_reconciled_ = false;
   const SwarmStep step = step_;
   co_await perform(step);
-  was_leader_ = view_.engine.leads() && view_.etcd_responds;
+  const Status<std::string> published = co_await store_.publish();
+  warnings_.check("copying the swarm's state to etcd", published);
   co_return step;
+}
+
+Task<void> SwarmAgent::change_workers(SwarmStep step) {
+  int errors = 0;
+  for (const SwarmEntry& each : step.changed) {
+    const Status<std::string> changed = co_await parts_.engine.change(each);
+    check(changed);
+    if (!changed.ok() && ++errors == kMaxErrorsOfAPass) co_return;
+  }
+  for (const std::string& each : step.removed) {
+    const Status<std::string> removed = co_await parts_.engine.remove(each);
+    check(removed);
+    if (!removed.ok() && ++errors == kMaxErrorsOfAPass) co_return;
+  }
+}
+
+Task<void> SwarmAgent::reconcile_applications() {
+  if (!parts_.applications) co_return;
+  Task<void> pass = parts_.applications(!has_reconciled_);
+  has_reconciled_ = true;
+  const Status<std::string> done = co_await catch_exceptions(std::move(pass));
+  if (!done.ok()) parts_.log.write(LogLevel::kError, "the applications: " + done.error());
 }
 
 Task<void> SwarmAgent::perform(SwarmStep step) {
@@ -144,9 +143,9 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
     case Kind::kWait:
       break;
     case Kind::kWrite: {
-      const Result<bool, std::string> written = co_await parts_.registry.write(step.state, view_.revision);
       // If another node wrote first, the next poll reads its state.
-      if (!written.ok()) check(Failure{written.error()});
+      const Status<std::string> written = co_await store_.write(step.state);
+      check(written);
       break;
     }
     case Kind::kRecord:
@@ -167,7 +166,7 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
         SwarmState state = *view_.state;
         state.forming.clear();
         state.managers = {{instance_, address_}};
-        (void)co_await parts_.registry.write(state, view_.revision);
+        (void)co_await store_.write(state);
       }
       const Status<std::string> forced = co_await parts_.engine.init(true);
       check(forced);
@@ -201,14 +200,13 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       check(changed);
       break;
     }
-    case Kind::kReconcile: {
-      if (!parts_.applications) break;
-      const bool became_leader = !was_leader_;
-      Task<void> pass = parts_.applications(became_leader);
-      const Status<std::string> done = co_await catch_exceptions(std::move(pass));
-      if (!done.ok()) parts_.log.write(LogLevel::kError, "the applications: " + done.error());
+    case Kind::kWorkers:
+      co_await change_workers(step);
+      co_await reconcile_applications();
       break;
-    }
+    case Kind::kReconcile:
+      co_await reconcile_applications();
+      break;
   }
 }
 

@@ -10,9 +10,10 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "node/etcd/effects.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/swarm.h"
+#include "node/swarm/swarm_peers.h"
+#include "node/swarm/swarm_store.h"
 
 namespace terrace::node {
 
@@ -35,29 +36,14 @@ class SwarmEngine {
   virtual Status<std::string> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
 };
 
-// The swarm's state and the nodes' status, shared through etcd.
-class SwarmRegistry {
- public:
-  struct Contents {
-    std::optional<SwarmState> state;
-    uint64_t revision = 0;  // of the state's last change; 0 without a state
-    std::vector<SwarmPeer> peers;
-  };
-  virtual ~SwarmRegistry() = default;
-  virtual Task<Result<Contents, std::string>> read() = 0;
-  // Returns false if the state was changed after `revision`.
-  virtual Task<Result<bool, std::string>> write(SwarmState state, uint64_t revision) = 0;
-  // Publishes this node's status.
-  virtual Task<Status<std::string>> report(SwarmStatus status) = 0;
-};
-
 class SwarmAgent {
  public:
   struct Parts {
     Loop& loop;
     SwarmEngine& engine;
     SwarmRegistry& registry;
-    Group* group;  // the etcd group; null on other nodes, which are never managers
+    DurableStore& bucket;
+    ClusterGroups* groups;  // null unless this is an etcd node; other nodes are never managers
     Log& log;
     // Reconciles the applications while this node leads a healthy swarm. The argument is true on the first call after
     // it became the leader.
@@ -70,21 +56,23 @@ class SwarmAgent {
   void end() { ended_ = true; }
   // Polls once and performs one step, which it returns.
   Task<SwarmStep> step();
-  // Polls the group once. Runs apart from step(), which a slow Docker call can block.
-  Task<void> poll_group();
 
   // Sets whether this node is about to terminate or reboot.
   void leave_for(Leaving why) { leaving_ = why; }
 
-  const SwarmView& view() const { return seen_; }      // the last complete poll
+  SwarmStatus status() const { return SwarmStatus{membership_, leaving_}; }
+  const SwarmView& view() const { return view_; }      // the last complete poll
   const SwarmStep& last() const { return step_; }      // the step decided from it
   const std::string& error() const { return error_; }  // of that step; empty on success
 
  private:
   Task<void> reconcile();
-  Task<void> watch_group();
-  Task<void> observe();
+  Task<void> watch_absences();
+  Task<SwarmView> observe_node();
+  Task<SwarmView> observe_cluster(SwarmView view, bool confirm);
   Task<void> report();
+  Task<void> change_workers(SwarmStep step);
+  Task<void> reconcile_applications();
   Task<void> perform(SwarmStep step);
   void check(const Status<std::string>& status);
 
@@ -94,16 +82,16 @@ class SwarmAgent {
   std::string address_;
   bool ended_ = false;
   Leaving leaving_ = Leaving::kNo;
-  SwarmView view_;  // the poll in progress
-  SwarmView seen_;
+  SwarmView view_;
   SwarmStep step_;
   std::string error_;
   std::string logged_;
-  bool was_leader_ = false;
+  bool has_reconciled_ = false;  // since this node became the leader
   std::optional<SwarmStatus> reported_;
   std::optional<SwarmMembership> membership_;
   SwarmTimers timers_;
-  Absences absences_;
+  SwarmStore store_;
+  std::optional<SwarmPeers> peers_;  // only on etcd nodes
   WarnOnce warnings_{parts_.log};
 };
 

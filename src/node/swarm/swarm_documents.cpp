@@ -59,7 +59,7 @@ Result<SwarmState, std::string> parse_swarm_state(const std::string& text) {
       if (each.is_string()) state.orphans.insert(each);
     return state;
   } catch (const std::exception& error) {
-    return Failure{std::string(kSwarmKey) + " in etcd cannot be read: " + error.what()};
+    return Failure{std::string("the state of the swarm cannot be read: ") + error.what()};
   }
 }
 

@@ -1,5 +1,4 @@
-// The swarm's stored JSON documents: its state in etcd, the record in an engine's data, and a node's status in the
-// registry.
+// The swarm's JSON documents: its state, the record in an engine's data, and a node's status.
 #pragma once
 
 #include <string>
@@ -13,6 +12,14 @@ namespace terrace::node {
 
 inline constexpr const char* kSwarmKey = "terrace/swarm";                 // in etcd
 inline constexpr const char* kSwarmRecord = "docker/terrace-swarm.json";  // below /var/lib
+// The state in the bucket. Under this prefix, the policies of all released platforms let only etcd nodes write, and all
+// nodes read.
+inline constexpr const char* kSwarmObject = "etcd/certificates/swarm.json";
+inline constexpr const char* kStateInEtcd = "{\"state\":\"etcd\"}\n";  // its content after old agents have returned
+
+// Each node with containers serves its registry entry here, next to its metrics.
+inline constexpr int kExporterPort = 9978;
+inline constexpr const char* kSwarmStatusPath = "/swarm";
 
 std::string to_text(const SwarmState& state);
 std::string to_text(const SwarmRecord& record);

@@ -1,4 +1,5 @@
-// The swarm leader's decisions: reconciles Docker's list of nodes with the cluster, one change per pass.
+// The swarm leader's decisions: reconciles Docker's list of nodes with the cluster. A pass changes one
+// etcd node, or all workers.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -13,20 +14,36 @@ using Kind = SwarmStep::Kind;
 
 class SwarmLeader {
  public:
-  SwarmLeader(const SwarmPolicy& policy, const SwarmView& view) : policy_(policy), view_(view), engine_(view.engine) {}
+  SwarmLeader(const SwarmPolicy& policy, const SwarmView& view)
+      : policy_(policy), view_(view), engine_(view.engine), index_(view) {}
 
   SwarmStep decide_as_leader() const {
     for (const SwarmEntry& each : engine_.entries) {
+      if (!each.promoted && !each.manager) continue;
       if (std::optional<SwarmStep> step = remove_lost(each)) return *step;
     }
+    if (std::optional<SwarmStep> step = demote_stranger()) return *step;
     for (const SwarmEntry& each : engine_.entries) {
       if (std::optional<SwarmStep> step = demote_leaving(each)) return *step;
     }
     for (const SwarmEntry& each : engine_.entries) {
-      if (std::optional<SwarmStep> step = update_labels(each)) return *step;
+      const SwarmPeer* peer = owner(each);
+      if (peer == nullptr || !peer->is_etcd()) continue;
+      if (std::optional<SwarmEntry> desired = relabeled(each, *peer))
+        return change(std::move(*desired), peer->instance + " gets no tasks");
     }
     if (std::optional<SwarmStep> step = promote()) return *step;
-    return update_state();
+    SwarmStep step = update_state();
+    if (step.kind == Kind::kReconcile) add_workers(&step);
+    return step;
+  }
+
+  std::optional<SwarmStep> demote_stranger() const {
+    for (const SwarmEntry& each : engine_.entries) {
+      const SwarmPeer* peer = each.manager && each.promoted ? owner(each) : nullptr;
+      if (peer != nullptr && !peer->is_etcd()) return demote(each, peer->instance + " is not an etcd node");
+    }
+    return std::nullopt;
   }
 
  private:
@@ -38,7 +55,7 @@ class SwarmLeader {
     return step;
   }
 
-  const SwarmPeer* owner(const SwarmEntry& entry) const { return owner_of(view_, entry); }
+  const SwarmPeer* owner(const SwarmEntry& entry) const { return index_.owner(entry); }
 
   bool is_manager(const SwarmEntry& entry) const { return policy_.count_members ? entry.manager : entry.promoted; }
 
@@ -66,11 +83,18 @@ class SwarmLeader {
     return label == entry.labels.end() ? entry.id : label->second;
   }
 
+  bool is_gone(const SwarmEntry& entry) const {
+    const SwarmPeer* peer = owner(entry);
+    return view_.gone.contains(peer == nullptr ? name_of(entry) : peer->instance);
+  }
+
+  bool is_lost(const SwarmEntry& entry) const {
+    return entry.id != engine_.node && (view_.dead.contains(entry.id) || is_gone(entry));
+  }
+
   std::optional<SwarmStep> remove_lost(const SwarmEntry& entry) const {
-    if (entry.id == engine_.node) return std::nullopt;
-    const bool is_gone = view_.gone.contains(name_of(entry));
-    if (!is_gone && !view_.dead.contains(entry.id)) return std::nullopt;
-    const std::string why = name_of(entry) + (is_gone ? " is gone" : " is down, and no node claims it");
+    if (!is_lost(entry)) return std::nullopt;
+    const std::string why = name_of(entry) + (is_gone(entry) ? " is gone" : " is down, and no node claims it");
     if (is_manager(entry)) return demote(entry, why);
     SwarmStep step;
     step.kind = Kind::kRemove;
@@ -86,17 +110,35 @@ class SwarmLeader {
     return demote(entry, peer->instance + " goes");
   }
 
-  std::optional<SwarmStep> update_labels(const SwarmEntry& entry) const {
-    const SwarmPeer* peer = owner(entry);
-    if (peer == nullptr) return std::nullopt;
+  // Returns the entry with the labels and the availability of its node, or nullopt if it has them.
+  static std::optional<SwarmEntry> relabeled(const SwarmEntry& entry, const SwarmPeer& peer) {
     SwarmEntry desired = entry;
-    desired.labels["instance"] = peer->instance;
-    desired.labels["role"] = peer->role;
-    desired.labels["zone"] = peer->zone;
-    desired.drained = peer->role == "etcd" || peer->leaving != Leaving::kNo;
+    desired.labels["instance"] = peer.instance;
+    desired.labels["role"] = peer.role;
+    if (!peer.zone.empty()) desired.labels["zone"] = peer.zone;
+    desired.drained = peer.is_etcd() || peer.leaving != Leaving::kNo || (peer.may_be_leaving && entry.drained);
     if (desired.labels == entry.labels && desired.drained == entry.drained) return std::nullopt;
-    const char* work = desired.drained ? " gets no tasks" : " gets tasks";
-    return change(std::move(desired), peer->instance + work);
+    return desired;
+  }
+
+  // Adds the changes of all entries that are not managers. They are independent of each other and of the quorum.
+  void add_workers(SwarmStep* step) const {
+    std::string first;
+    for (const SwarmEntry& each : engine_.entries) {
+      if (each.promoted || each.manager) continue;
+      const SwarmPeer* peer = owner(each);
+      if (is_lost(each)) {
+        step->removed.push_back(each.id);
+        if (first.empty()) first = name_of(each) + " is removed";
+      } else if (std::optional<SwarmEntry> desired = peer == nullptr ? std::nullopt : relabeled(each, *peer)) {
+        if (first.empty()) first = peer->instance + (desired->drained ? " gets no tasks" : " gets tasks");
+        step->changed.push_back(std::move(*desired));
+      }
+    }
+    const size_t count = step->removed.size() + step->changed.size();
+    if (count == 0) return;
+    step->kind = Kind::kWorkers;
+    step->why = count == 1 ? first : fmt::format("{}, and {} more nodes change", first, count - 1);
   }
 
   std::optional<SwarmStep> promote() const {
@@ -114,7 +156,8 @@ class SwarmLeader {
     if (!has_room) return std::nullopt;
     for (const SwarmEntry& each : engine_.entries) {
       const SwarmPeer* peer = owner(each);
-      if (peer == nullptr || peer->role != "etcd" || peer->leaving == Leaving::kScaleIn) continue;
+      if (peer == nullptr || !peer->is_etcd() || peer->leaving == Leaving::kScaleIn) continue;
+      if (peer->address != each.address || peer->membership->record.generation != view_.state->generation) continue;
       // A successor at the address of a dead manager would make the dead one look alive.
       const bool has_predecessor = policy_.one_manager_an_address && addresses.contains(peer->address);
       if (each.promoted || !each.ready || has_predecessor) continue;
@@ -141,7 +184,7 @@ class SwarmLeader {
     state.orphans.clear();
     for (const SwarmPeer& each : view_.peers) {
       const bool is_known = view_.missing.contains(each.instance) || view_.state->orphans.contains(each.instance);
-      if (is_known && lacks_entry(view_, each)) state.orphans.insert(each.instance);
+      if (is_known && index_.lacks_entry(each)) state.orphans.insert(each.instance);
     }
     SwarmStep step;
     step.kind = state == *view_.state ? Kind::kReconcile : Kind::kWrite;
@@ -153,12 +196,18 @@ class SwarmLeader {
   const SwarmPolicy& policy_;
   const SwarmView& view_;
   const Engine& engine_;
+  const SwarmIndex index_;
 };
 
 }  // namespace
 
 SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view) {
   return SwarmLeader(policy, view).decide_as_leader();
+}
+
+std::optional<SwarmStep> demote_stranger(const SwarmPolicy& policy, const SwarmView& view) {
+  if (!view.engine.has_leader) return std::nullopt;
+  return SwarmLeader(policy, view).demote_stranger();
 }
 
 }  // namespace terrace::node

@@ -76,6 +76,8 @@ class FakeServices final : public Network, public Processes {
     Json response = Json::object();
     if (request.url.ends_with("/deleterange")) {
       etcd.erase(bytes(body, "key"));
+    } else if (request.url.ends_with("/put")) {
+      etcd[bytes(body, "key")].text = bytes(body, "value");
     } else if (request.url.ends_with("/range")) {
       for (const auto& [key, value] : etcd) {
         if (!key.starts_with(bytes(body, "key"))) continue;
@@ -112,6 +114,9 @@ class FakeServices final : public Network, public Processes {
     if (request.method == "GET")
       return bucket.contains(key) ? HttpResponse{200, {{"ETag", etag_of(bucket[key])}}, bucket[key]}
                                   : missing("NoSuchKey");
+    const std::string* expected = find_header(request.headers, "If-Match");
+    if (expected != nullptr && *expected != etag_of(bucket[key]))
+      return HttpResponse{412, {}, "<Error><Code>PreconditionFailed</Code></Error>"};
     ++bucket_writes;
     bucket[key] = request.body;
     if (request.method == "DELETE") bucket.erase(key);
@@ -188,7 +193,11 @@ class AppsController : public testing::Test {
   Activity activity_{loop_};
   AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
   DesiredState desired_{store_, client_, clock_, activity_, "harbor", log_};
-  ObservedState observed_{docker_, etcd_, "etcd:2379", clock_, log_};
+  bool has_old_agents_ = true;
+  RecordStore record_store() {
+    return {store_, etcd_, "etcd:2379", [this] { return has_old_agents_; }, log_};
+  }
+  ObservedState observed_{docker_, record_store(), clock_};
   Deployer deployer_{loop_, client_, {files_, client_, store_, docker_, settings_, root_}, desired_, observed_, log_};
 };
 
@@ -292,6 +301,39 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
   EXPECT_EQ(fake_.etcd.begin()->second.text, "theirs");
+}
+
+TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
+  request("shop", "v1");
+  fake_.etcd[std::string(kAppRecords) + "shop"] = {"damaged", 7};
+  deploy_pass();
+  const AppRecord deployed = stored_record("shop");
+  has_old_agents_ = false;
+  refresh_after(seconds(2));
+  AppRecord forged = deployed;
+  forged.target = {"v0", {{"web", 0}}};
+  for (const std::string& text : {to_text(forged), std::string("damaged"), std::string()}) {
+    fake_.etcd[std::string(kAppRecords) + "shop"].text = text;
+    if (text.empty()) fake_.etcd.clear();
+    observed_.reset();  // as on a new leader
+    refresh_after(seconds(2));
+    EXPECT_EQ(observed_.records(), (RecordStore::Records{{"shop", deployed}}));
+  }
+}
+
+TEST_F(AppsController, AFormerLeaderCannotOverwriteTheRecordsInTheBucket) {
+  has_old_agents_ = false;
+  RecordStore former = record_store();
+  ASSERT_TRUE(loop_.run(former.refresh()).ok());
+  request("shop", "v1");
+  deploy_pass();
+  EXPECT_EQ(stored_record("shop"), *observed_.record("shop")) << "etcd has a copy";
+  EXPECT_FALSE(loop_.run(former.write("shop", AppRecord{})).ok());
+  ASSERT_TRUE(loop_.run(former.refresh()).ok());
+  EXPECT_EQ(former.records(), observed_.records());
+  EXPECT_TRUE(loop_.run(former.write("shop", std::nullopt)).ok());
+  EXPECT_THAT(former.records(), IsEmpty());
+  EXPECT_THAT(fake_.etcd, IsEmpty());
 }
 
 TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {

@@ -4,6 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "node/exporter.h"
+#include "node/swarm/departures.h"
+#include "node/swarm/docker_swarm.h"
+#include "node/swarm/machines.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
@@ -17,7 +21,12 @@ constexpr Duration kMinute = std::chrono::seconds(60);
 
 SwarmPeer peer(int number, const std::string& role, bool manager) {
   const std::string id = std::to_string(number);
-  return SwarmPeer{{SwarmMembership{{"s", 3}, "n" + id, manager}, Leaving::kNo}, "i-" + id, "10.0.0." + id, role, "a"};
+  return SwarmPeer{{SwarmMembership{{"s", 3}, "n" + id, manager}, Leaving::kNo},
+                   "i-" + id,
+                   "10.0.0." + id,
+                   role,
+                   "a",
+                   Contact::kDirect};
 }
 
 SwarmEntry entry(int number, bool manager) {
@@ -37,7 +46,7 @@ SwarmView settled() {
   SwarmView view;
   view.me = "i-1";
   view.address = "10.0.0.1";
-  view.is_etcd = view.docker_responds = view.etcd_responds = true;
+  view.is_etcd = view.docker_responds = view.etcd_responds = view.is_confirmed = true;
   view.record = SwarmRecord{"s", 3};
   view.state = SwarmState{"s", 3, "", "token", {{"i-1", "10.0.0.1"}, {"i-2", "10.0.0.2"}, {"i-3", "10.0.0.3"}}, {}};
   view.engine.state = Engine::State::kActive;
@@ -59,6 +68,7 @@ SwarmView worker() {
   view.me = "i-4";
   view.address = "10.0.0.4";
   view.is_etcd = false;
+  view.peers.clear();
   view.engine = Engine{Engine::State::kActive, "n4", false, {"10.0.0.1"}, false, "", "", {}};
   return view;
 }
@@ -99,7 +109,7 @@ TEST(Swarm, OneNodeOfEtcdFormsIt) {
   SwarmView view;
   view.me = "i-1";
   view.address = "10.0.0.1";
-  view.docker_responds = view.etcd_responds = true;
+  view.docker_responds = view.etcd_responds = view.is_confirmed = true;
   view.without_managers = kMinute;
   EXPECT_EQ(step(view), Kind::kWait) << "a worker";
   view.is_etcd = true;
@@ -201,11 +211,12 @@ TEST(Swarm, NoNewSwarmIsFormedWhileAWorkerReportsOne) {
   SwarmView view = settled();
   leave_swarm(&view);
   view.state.reset();
-  view.peers = {peer(4, "worker", false)};
+  view.reported_generation = 3;
+  view.peers[1].membership.reset();
   view.without_managers = kMinute;
   EXPECT_EQ(step(view), Kind::kWait) << "its managers may still come";
   view.without_managers = 3 * kMinute;
-  EXPECT_EQ(step(view), Kind::kWrite);
+  EXPECT_EQ(decide(SwarmPolicy{}, view).state.generation, 4U);
 }
 
 TEST(Swarm, TheLastManagerIsKeptWhenEtcdKnowsOnlyOlderOnes) {
@@ -221,6 +232,44 @@ TEST(Swarm, TheLastManagerIsKeptWhenEtcdKnowsOnlyOlderOnes) {
   EXPECT_EQ(again.kind, Kind::kWrite);
   EXPECT_EQ(again.state.forming, "") << "whether the others can return is counted first";
   EXPECT_EQ(again.state.managers, settled().state->managers);
+}
+
+TEST(Swarm, AKnownLossIsWaitedForOnlyBriefly) {
+  SwarmView view = without_leader();
+  view.quorum_lost = std::chrono::seconds(20);
+  view.peers[1].membership = SwarmMembership{};
+  view.peers.erase(view.peers.begin() + 2);
+  view.gone = {"i-3"};
+  EXPECT_EQ(step(view), Kind::kWait) << "i-3 is only missing from the listing";
+  view.terminated = {"i-3"};
+  EXPECT_EQ(step(view), Kind::kWrite);
+  view.peers[1].contact = Contact::kOldAgent;
+  EXPECT_EQ(step(view), Kind::kWait) << "the status of i-2 comes from etcd";
+}
+
+TEST(Swarm, OnlyDrainingNeedsNoConfirmation) {
+  SwarmView view = worker();
+  view.is_confirmed = false;
+  view.state->id = "another";
+  EXPECT_EQ(step(view), Kind::kWait);
+  EXPECT_TRUE(decide(SwarmPolicy{}, view).needs_confirmation);
+  view = settled();
+  view.is_confirmed = false;
+  view.peers[3].leaving = Leaving::kSpot;
+  view.peers.push_back(peer(5, "worker", false));
+  view.engine.entries.push_back(entry(5, false));
+  view.engine.entries[4].drained = true;
+  EXPECT_THAT(decide(SwarmPolicy{}, view).changed, ElementsAre(testing::Field(&SwarmEntry::id, "n4")));
+}
+
+TEST(Swarm, AWorkerNeverFormsOrLeadsASwarm) {
+  SwarmView view = worker();
+  view.state_in_etcd = true;
+  view.state = SwarmState{"", 4, "i-4", "", {}, {}};
+  EXPECT_EQ(step(view), Kind::kWait);
+  view = settled();
+  view.is_etcd = false;
+  EXPECT_EQ(step(view), Kind::kWait);
 }
 
 // ---- Timers ----
@@ -285,16 +334,57 @@ TEST(SwarmLeader, NewNodesAreLabeledAndActivated) {
   SwarmView view = settled();
   view.engine.entries[3].labels.clear();
   view.engine.entries[3].drained = true;
+  view.peers[3].membership.reset();
   const SwarmStep step = decide(SwarmPolicy{}, view);
-  EXPECT_EQ(step.kind, Kind::kChange);
-  EXPECT_EQ(step.entry.labels, entry(4, false).labels);
-  EXPECT_FALSE(step.entry.drained);
+  ASSERT_EQ(step.changed.size(), 1U);
+  EXPECT_EQ(step.changed[0].labels, entry(4, false).labels);
+  EXPECT_FALSE(step.changed[0].drained);
+  view.engine.entries[3].address = "10.9.9.9";
+  EXPECT_EQ(decide(SwarmPolicy{}, view).kind, Kind::kReconcile) << "AWS lists no instance there";
+}
+
+TEST(SwarmLeader, AnEtcdNodeIsPromotedOnlyAtItsOwnAddress) {
+  for (const Contact contact : {Contact::kDirect, Contact::kOldAgent}) {
+    SwarmView view = settled();
+    view.peers.push_back(peer(5, "etcd", false));
+    view.peers.back().contact = contact;
+    view.peers.back().membership->node = "n6";
+    view.engine.entries.push_back(entry(6, false));
+    view.engine.entries.back().labels = entry(5, true).labels;
+    view.engine.entries.back().drained = true;
+    EXPECT_EQ(step(view), Kind::kReconcile);
+    view.engine.entries.back().address = "10.0.0.5";
+    EXPECT_EQ(step(view), Kind::kWrite);
+  }
+}
+
+TEST(SwarmLeader, AWorkerThatWasPromotedIsDemotedAndRelabeled) {
+  SwarmView view = settled();
+  view.engine.entries[3] = entry(4, true);
+  for (const size_t leader : {0U, 3U}) {
+    for (size_t i = 0; i < 4; ++i) view.engine.entries[i].leader = i == leader;
+    const SwarmStep demote = decide(SwarmPolicy{}, view);
+    EXPECT_EQ(demote.entry.id, "n4");
+    EXPECT_FALSE(demote.entry.promoted);
+  }
+  view = settled();
+  view.engine.entries[3].labels["role"] = "admiral";
+  EXPECT_EQ(decide(SwarmPolicy{}, view).changed.at(0).labels.at("role"), "worker");
+}
+
+TEST(SwarmLeader, TerminatingWorkersAreReleasedByTheirEntries) {
+  SwarmView view = settled();
+  view.peers[2].leaving = view.peers[3].leaving = Leaving::kScaleIn;
+  view.peers[3].membership.reset();
+  const std::vector<Departure> departures = departures_in(view);
+  ASSERT_EQ(departures.size(), 1U) << "etcd nodes release themselves";
+  EXPECT_THAT(departures[0].entries, ElementsAre("n4"));
 }
 
 TEST(SwarmLeader, LeavingNodesAreDrained) {
   SwarmView view = settled();
   view.peers[3].leaving = Leaving::kSpot;
-  EXPECT_TRUE(decide(SwarmPolicy{}, view).entry.drained);
+  EXPECT_TRUE(decide(SwarmPolicy{}, view).changed.at(0).drained);
   view.engine.entries[3].drained = true;
   EXPECT_EQ(step(view), Kind::kReconcile);
   view.peers[2].leaving = Leaving::kScaleIn;
@@ -308,7 +398,7 @@ TEST(SwarmLeader, LeavingNodesAreDrained) {
 TEST(SwarmLeader, EntriesOfTerminatedNodesAreRemoved) {
   SwarmView view = settled();
   view.dead = {"n4"};
-  EXPECT_EQ(decide(SwarmPolicy{}, view).kind, Kind::kRemove);
+  EXPECT_THAT(decide(SwarmPolicy{}, view).removed, ElementsAre("n4"));
   view.dead = {"n3"};
   const SwarmStep demote = decide(SwarmPolicy{}, view);
   EXPECT_EQ(demote.kind, Kind::kChange) << "a manager is demoted first";
@@ -342,6 +432,23 @@ TEST(SwarmLeader, ANodeWhoseEntryIsMissingIsOrphaned) {
   EXPECT_THAT(decide(SwarmPolicy{}, view).state.orphans, ElementsAre("i-4"));
 }
 
+// ---- Size ----
+
+TEST(SwarmSize, NetworksGrowWithThePool) {
+  EXPECT_EQ(subnet_bits("10.240.0.0/20"), 24);
+  EXPECT_EQ(subnet_bits("10.240.0.0/16"), 24);
+  EXPECT_EQ(subnet_bits("10.240.0.0/13"), 21);
+  EXPECT_EQ(subnet_bits("100.64.0.0/10"), 20);
+}
+
+TEST(SwarmSize, TheWorkersTogetherReadALinearNumberOfEntries) {
+  for (const size_t nodes : {10U, 100U, 1000U, 3000U}) {
+    const double seconds = std::chrono::duration<double>(targets_interval("worker", nodes)).count();
+    EXPECT_LE(static_cast<double>(nodes * nodes) / seconds, 2.0 * static_cast<double>(nodes));
+  }
+  EXPECT_EQ(targets_interval("admiral", 1000), targets_interval("worker", 3));
+}
+
 // ---- Documents ------------------------------------------------------------------------------------------------------
 
 TEST(SwarmDocuments, AreReadAsTheyWereWritten) {
@@ -352,6 +459,14 @@ TEST(SwarmDocuments, AreReadAsTheyWereWritten) {
   EXPECT_FALSE(parse_swarm_state("[]").ok());
   EXPECT_FALSE(parse_swarm_state(R"({"generation": "many"})").ok());
   EXPECT_FALSE(parse_swarm_record(R"({"id": "s"})").ok());
+}
+
+TEST(SwarmDocuments, OnlyListedMachinesArePublishedWithTheirTrueRole) {
+  const GroupListing listing{{}, {{"worker", GroupView{1, {{"i-1", "10.0.0.1", "InService", "a"}}}}}};
+  const std::vector<Machine> forged = {{"i-1", "10.0.0.7", {{"role", "etcd"}}},
+                                       {"i-2", "10.0.0.2", {{"role", "etcd"}}}};
+  EXPECT_THAT(listed_machines(forged, listing),
+              ElementsAre(Machine{"i-1", "10.0.0.1", {{"role", "worker"}, {"zone", "a"}}}));
 }
 
 }  // namespace

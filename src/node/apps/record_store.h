@@ -1,0 +1,59 @@
+// The applications' records. A record says which version runs and at which scale, so they are kept where workers cannot
+// write: in one object of the bucket, which the swarm's leader caches. etcd gets a copy for old agents. While an etcd
+// node runs one, that copy counts.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "node/apps/documents.h"
+#include "node/etcd/etcd_client.h"
+#include "node/runtime/store.h"
+#include "node/runtime/warn_once.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kAppRecordsObject = "etcd/apps/records.json";
+
+class RecordStore {
+ public:
+  using Records = std::map<std::string, AppRecord>;  // by application
+
+  RecordStore(DurableStore& bucket, EtcdClient& etcd, std::string endpoint, std::function<bool()> has_old_agents,
+              Log& log)
+      : bucket_(bucket),
+        etcd_(etcd),
+        endpoint_(std::move(endpoint)),
+        has_old_agents_(std::move(has_old_agents)),
+        warnings_(log) {}
+
+  // Reads the records, unless they are cached. After an error the previous ones stay.
+  Task<Status<std::string>> refresh();
+  // Discards the cache.
+  void reset() { etag_.reset(); }
+  const Records& records() const { return records_; }
+
+  // Replaces a record, or deletes it. Fails if another node has written since the records were read, which means that
+  // it has become the leader.
+  Task<Status<std::string>> write(std::string app, std::optional<AppRecord> record);
+
+ private:
+  Task<Status<std::string>> read_keys();
+  Task<Result<bool, std::string>> read_object();
+  Task<Status<std::string>> write_key(std::string app, std::optional<AppRecord> record);
+  Task<Status<std::string>> write_object(std::string app, std::optional<AppRecord> record);
+
+  DurableStore& bucket_;
+  EtcdClient& etcd_;
+  std::string endpoint_;
+  std::function<bool()> has_old_agents_;
+  WarnOnce warnings_;
+  Records records_;
+  bool in_etcd_ = false;                       // as of the last refresh
+  std::map<std::string, uint64_t> revisions_;  // of the keys
+  std::optional<std::string> etag_;            // of the object; nullopt if it must be read
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,63 @@
+#include "node/swarm/etcd_swarm_registry.h"
+
+#include <fmt/format.h>
+
+#include "node/swarm/swarm_documents.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr const char* kNoEtcdEndpoint = "etcd is not known yet";
+constexpr Duration kStatusConnectTimeout = std::chrono::seconds(1);
+constexpr Duration kStatusTimeout = std::chrono::seconds(3);
+
+}  // namespace
+
+Task<Result<SwarmRegistry::Key, std::string>> EtcdSwarmRegistry::read_key() {
+  std::string error = kNoEtcdEndpoint;
+  const std::vector<std::string> endpoints = endpoints_();
+  const std::string key = kSwarmKey;
+  for (const std::string& endpoint : endpoints) {
+    const Result<std::optional<KeyValue>, std::string> stored = co_await etcd_.get(endpoint, key);
+    if (stored.ok()) co_return *stored ? Key{(*stored)->value, (*stored)->mod_revision} : Key{};
+    error = stored.error();
+  }
+  co_return Failure{error};
+}
+
+Task<Result<bool, std::string>> EtcdSwarmRegistry::write_key(std::string text, uint64_t revision) {
+  const std::vector<std::string> endpoints = endpoints_();
+  if (endpoints.empty()) co_return Failure{std::string(kNoEtcdEndpoint)};
+  const std::string key = kSwarmKey;
+  co_return co_await etcd_.put_if(endpoints.front(), key, std::move(text), 0, revision);
+}
+
+Task<Result<std::vector<SwarmPeer>, std::string>> EtcdSwarmRegistry::nodes() {
+  const std::vector<std::string> endpoints = endpoints_();
+  if (endpoints.empty()) co_return Failure{std::string(kNoEtcdEndpoint)};
+  Result<std::vector<Machine>, std::string> machines = co_await registered_machines(etcd_, endpoints.front());
+  if (!machines.ok()) co_return Failure{machines.error()};
+  std::vector<SwarmPeer> peers;
+  for (Machine& each : *machines)
+    peers.push_back(SwarmPeer{each.swarm, each.id, each.address, each.metadata["role"], each.metadata["zone"]});
+  co_return peers;
+}
+
+Task<SwarmRegistry::Response> EtcdSwarmRegistry::ask(std::string instance, std::string address) {
+  HttpRequest request;
+  request.url = fmt::format("http://{}:{}{}", address, kExporterPort, kSwarmStatusPath);
+  request.connect_timeout = kStatusConnectTimeout;
+  request.timeout = kStatusTimeout;
+  request.use_proxy = false;
+  request.max_body_bytes = kMaxMachineBytes;
+  const HttpResult response = co_await network_.send(std::move(request));
+  if (response.ok() && response->status == 404) co_return Response{Contact::kOldAgent, {}};
+  if (!response.ok() || response->status != 200) co_return Response{};
+  const Result<Machine, std::string> machine = parse_machine(response->body);
+  // Another instance may have taken over the address.
+  if (!machine.ok() || machine->id != instance) co_return Response{};
+  co_return Response{Contact::kDirect, machine->swarm};
+}
+
+}  // namespace terrace::node
