@@ -13,7 +13,8 @@ import sys
 import time
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
 swarm = importlib.import_module("swarm")
 
 SETTLE_SECONDS = 150  # nodes stay active for two minutes
