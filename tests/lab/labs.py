@@ -11,8 +11,10 @@ import subprocess
 import time
 
 import lab
+from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401
 from lab import note
+from machine_labs import CommandsWithSystemd, Machines, TheHubPlaysAws  # noqa: F401
 from repair_labs import Repairing  # noqa: F401
 from selftest_labs import Selftest  # noqa: F401
 from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F401
