@@ -8,11 +8,6 @@ variable "os" {
     condition     = contains(["flatcar", "fedora-coreos"], var.os)
     error_message = "os must be flatcar or fedora-coreos."
   }
-
-  validation {
-    condition     = var.os != "fedora-coreos" || var.flannel_network == null
-    error_message = "flannel_network works only with Flatcar: set os to flatcar, or flannel_network to null."
-  }
 }
 
 variable "update_channel" {

@@ -204,7 +204,6 @@ class RefusedValuesTest(Folder):
         self.assert_refused("etcd", "update_channel must be stable, beta, alpha or lts with Flatcar", update_channel="edge")
         self.assert_refused("etcd", "and stable, testing or next with Fedora CoreOS", os="fedora-coreos", update_channel="lts")
         self.assert_refused("etcd", "os must be flatcar or fedora-coreos", os="windows")
-        self.assert_refused("worker", "flannel_network works only with Flatcar", os="fedora-coreos", flannel_network="10.1.0.0/16")
         self.assert_refused("worker", "worker_size must have 0 <= min <= desired <= max", worker_size="{ min = 3 }")
         self.assert_refused("worker", "can't be automatic without container_network", worker_size="{ automatic = true }")
 

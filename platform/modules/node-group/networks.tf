@@ -27,7 +27,7 @@ locals {
 }
 
 data "aws_s3_object" "applied" {
-  count = length(local.overlapping) > 0 ? length(data.aws_launch_template.made) : 0
+  count = length(local.overlapping) > 0 || local.flannel_unsupported ? length(data.aws_launch_template.made) : 0
 
   bucket = var.cloudinit_bucket
   key    = local.config_key

@@ -206,6 +206,27 @@ class ExistingValues(unittest.TestCase):
         said = made.terrace("plan", "-json", "-detailed-exitcode", "etcd", expect=2)
         self.assertIn("a quarter of the internet", said)
 
+    def test_flannel_with_fedora_coreos_is_refused_unless_the_cluster_has_both(self) -> None:
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        values = 'os = "fedora-coreos"\nflannel_network = "10.1.0.0/16"\nbuckets_force_destroy = true\n'
+        made = cluster.Cluster(moto.endpoint, values, ("vpc", "s3", "iam", "etcd"))
+        self.addCleanup(made.close)
+        message = "flannel_network works only with Flatcar"
+        for command in ["validate"], ["plan", "all"]:
+            self.assertIn(message, made.terrace(*command, expect=1))
+
+        # An earlier release had no such condition.
+        file = made.directory / "modules/node-group/flannel.tf"
+        text = file.read_text()
+        file.write_text(text.replace("= local.flannel_already", "= true || local.flannel_already"))
+        made.terrace("up", "-auto-approve", "all")
+        file.write_text(text)
+
+        self.assertIn(message, made.terrace("plan", "-json", "-detailed-exitcode", "etcd"))
+        for stack in "etcd", "all":
+            made.terrace("down", "-auto-approve", "-allow-data-loss", stack)
+
 
 if __name__ == "__main__":
     unittest.main()
