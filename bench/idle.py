@@ -77,9 +77,10 @@ def main() -> None:
         prepare(lab, options.size)
         time.sleep(SETTLE_SECONDS)
         count(lab, options.minutes * 60)
-        began = time.monotonic()
-        lab.run("exec", "terrace", "apps", "logs", "web")
-        print(f"terrace apps logs on the idle cluster: {time.monotonic() - began:.1f} s")
+        for state in ("idle", "active"):
+            began = time.monotonic()
+            lab.run("exec", "terrace", "apps", "logs", "web")
+            print(f"terrace apps logs on the {state} cluster: {time.monotonic() - began:.1f} s")
     finally:
         lab.close()
 
