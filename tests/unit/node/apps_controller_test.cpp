@@ -233,6 +233,7 @@ TEST_F(AppsController, AMissingBucketIsAnErrorAndNotAnEmptyState) {
 TEST_F(AppsController, DesiredStateFollowsTheSecretsInUse) {
   AppRecord record;
   record.secrets["password"] = "old";
+  ASSERT_TRUE(loop_.run(observed_.refresh()).ok());
   ASSERT_TRUE(loop_.run(observed_.write_record("shop", record)).ok());
   refresh_after(seconds(0));
   ASSERT_NE(desired_.secret_versions("shop"), nullptr);
