@@ -36,7 +36,8 @@ class Booting(lab.LabCase):
         for name, node in one.all_nodes().items():
             self.assertIn("Ignition finished successfully", one.console(name))
             self.assertEqual(one.sh(name, "hostname"), f"lab-{node['role']}-{node['address'].replace('.', '-')}\n")
-            self.assertEqual(one.sh(name, "cd /etc/systemd/system; systemd-analyze verify --man=no ./*.{service,mount}"), "")
+            verify = "systemd-analyze verify --man=no /etc/systemd/system/*.{service,mount}"
+            self.assertEqual(one.sh(name, verify), "")
         self.units_run_on_their_disks(one)
         self.images_come_from_the_lab(one)
         one.etcdctl("put", "kept", "yes")
