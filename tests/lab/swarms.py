@@ -27,6 +27,7 @@ class SwarmCase(lab.LabCase):
     def setUp(self):
         self.swarm.until_joined(3)
         self.before = self.swarm.identity()
+        self.restored = None  # when the operator ran `terrace etcd restore`
         self.swarm.ask()
 
     def manager(self, number=0):
@@ -57,6 +58,8 @@ class SwarmCase(lab.LabCase):
         self.swarm.load_image(1)
         self.swarm.until_answers(1)
         lab.note(case, None, time.monotonic() - began)
+        if self.restored:
+            lab.note("the same, since the restore", None, time.monotonic() - self.restored)
         answered, failed = self.swarm.answers(hurt)
         self.assertGreater(answered, 10 if set(self.swarm.nodes("worker")) - set(hurt) else 0)
         self.assertEqual(failed, [])
@@ -76,6 +79,7 @@ class SwarmCase(lab.LabCase):
             ),
             200,
         )
+        self.restored = time.monotonic()
         self.swarm.run("exec", "terrace", "etcd", "restore", "-auto-approve")
 
 

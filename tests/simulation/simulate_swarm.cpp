@@ -46,7 +46,7 @@ const Mutation kMutations[] = {
     {"a worker's role comes from the registry", [](SwarmPolicy& policy) { policy.roles_from_aws = false; }, only_forger,
      1},
     {"the status of etcd nodes comes from the registry", [](SwarmPolicy& policy) { policy.ask_members = false; },
-     only_forger, 1},
+     only_forger, 2},
     {"the status of workers comes from the registry", [](SwarmPolicy& policy) { policy.ask_workers = false; },
      only_forger, 1},
     {"the key is carried over to the bucket", [](SwarmPolicy& policy) { policy.distrust_old_key = false; },
@@ -55,14 +55,14 @@ const Mutation kMutations[] = {
        chaos.managers = 1;
        chaos.old_agents = true;
      },
-     1},
+     5},
     {"the state moves to the bucket while old agents remain",
      [](SwarmPolicy& policy) { policy.follow_old_agents = false; },
      [](SwarmChaos& chaos) {
        only_forger(chaos);
        chaos.old_agents = true;
      },
-     1},
+     8},
     {"a loss that is not certain is not waited for", [](SwarmPolicy& policy) { policy.hurry_only_if_certain = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
@@ -70,9 +70,15 @@ const Mutation kMutations[] = {
      },
      1},
     {"a manager continues alone although the others can return",
-     [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 5},
+     [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 11},
     {"the generation stays when a manager continues alone",
-     [](SwarmPolicy& policy) { policy.raise_generation_first = false; }, lost_managers, 479},
+     [](SwarmPolicy& policy) { policy.raise_generation_first = false; },
+     [](SwarmChaos& chaos) {
+       only_replacements(chaos);
+       chaos.managers = 5;
+       chaos.disasters = chaos.power_cuts = true;
+     },
+     1},
     {"etcd forgets which manager continues alone before the force",
      [](SwarmPolicy& policy) { policy.form_until_forced = false; },
      [](SwarmChaos& chaos) {
@@ -80,7 +86,7 @@ const Mutation kMutations[] = {
        chaos.disasters = chaos.agent_crashes = true;
        chaos.crash_chance = 0.01;
      },
-     48},
+     95},
     {"an entry is removed at once when it has no owner", [](SwarmPolicy& policy) { policy.wait_for_owners = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
@@ -89,26 +95,30 @@ const Mutation kMutations[] = {
        chaos.crash_chance = 0.01;
        chaos.calm = std::chrono::minutes(5);  // given more time, a removed node rejoins
      },
-     1},
+     9},
     {"an orphaned node is not notified", [](SwarmPolicy& policy) { policy.notify_orphans = false; },
-     [](SwarmChaos& chaos) { chaos.power_cuts = chaos.freezes = true; }, 58},
-    {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 4},
+     [](SwarmChaos& chaos) {
+       chaos = SwarmChaos{};
+       chaos.removed_entries = true;
+     },
+     1},
+    {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 6},
     {"the quorum is not checked before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
      [](SwarmChaos& chaos) {
        lost_managers(chaos);
        chaos.departures = true;
      },
-     14},
+     17},
     {"a node is promoted at the address of a dead manager",
      [](SwarmPolicy& policy) { policy.one_manager_an_address = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
        chaos.managers = 5;
-       chaos.same_addresses = true;
+       chaos.same_addresses = chaos.slow_terminations = true;
      },
      1},
     {"a node whose managers are all gone waits for them", [](SwarmPolicy& policy) { policy.leave_when_lost = false; },
-     lost_managers, 1},
+     lost_managers, 21},
 };
 
 int run_seeds(uint64_t count, uint64_t first) {

@@ -391,6 +391,11 @@ void SwarmWorld::inject_fault() {
       }
       break;
     case 14:
+      if (chaos.removed_entries && victim->role != "etcd" && victim->data && victim->data->raft != nullptr) {
+        say("an operator removes the entry of " + victim->id);
+        victim->data->raft->entries.erase(victim->data->node);
+        break;
+      }
       if (!chaos.aws_outages) return;
       aws_down_until_ = now() + draw_duration(5, 120);
       say("AWS is unreachable");

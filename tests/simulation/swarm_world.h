@@ -99,6 +99,7 @@ struct SwarmChaos {
   bool downgrade = false;          // after that, one etcd node runs an old agent again for a while
   bool forger = false;             // a worker writes to etcd
   bool guarded = false;            // there is no other fault, so no task may be disturbed
+  bool removed_entries = false;    // an operator removes a running worker from Docker's list
   double pace = 1;                 // relative fault rate
   double crash_chance = 0.002;
   Duration calm = std::chrono::minutes(25);  // time allowed for recovery

@@ -180,7 +180,10 @@ Task<void> SwarmPeers::ask_workers(SwarmView* view) {
       workers.push_back(&each);
   }
   co_await ask_all(workers);
-  for (SwarmPeer* each : workers) each->may_be_leaving = each->may_be_leaving && each->contact == Contact::kNone;
+  for (SwarmPeer* each : workers) {
+    if (each->contact == Contact::kDirect) each->may_be_leaving = false;
+    if (each->contact == Contact::kOldAgent) each->may_be_leaving = registered(each->instance) == nullptr;
+  }
 }
 
 // A node that has just joined may be newer than the listing. One that AWS never lists must not cause requests for ever.

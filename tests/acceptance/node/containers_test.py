@@ -43,7 +43,7 @@ class Containers(lab.LabCase):
         one.until_answers(1)
 
     def no_token_shows(self, one):
-        """Checks that the workers' join token is only in etcd and on the nodes' own disks."""
+        """Checks that the workers' join token is in no log."""
         token = one.docker(one.leader(), "swarm", "join-token", "-q", "worker").strip()
         for path in one.directory.glob("nodes/*/*log"):
             self.assertNotIn(token, path.read_text(errors="replace"), path)

@@ -60,8 +60,8 @@ class ForgedKeys(unittest.TestCase):
         self.etcd.put("terrace/swarm", json.dumps(dict(json.loads(state), id="another", generation=9)))
         self.until_repaired(state)
 
-        for number in range(13):  # more than the agent reads in one response
-            self.etcd.put(f"terrace/nodes/junk-{number}", "x" * 1_000_000)
+        for huge in ("terrace/swarm", "terrace/nodes/" + self.worker):
+            self.etcd.put(huge, "[" * 100_000)
         self.until_repaired(state)
 
         self.etcd.call("kv/deleterange", key=encoded(b"\0"), range_end=encoded(b"\0"))
