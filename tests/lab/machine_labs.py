@@ -6,6 +6,7 @@ import tempfile
 import time
 
 import lab
+import lab_booted
 import swarm
 from lab_booted import BootedLab
 from polling import until
@@ -156,4 +157,4 @@ class TheHubPlaysAws(lab.LabCase):
 
 
 if __name__ == "__main__":
-    lab.main()
+    lab_booted.main()
