@@ -85,7 +85,8 @@ class Repairing(lab.LabCase):
         self.assertIn(
             "db_rows", self.terrace(*problems["node_not_replaced"]["command"].split()[1:3], "-auto-approve", with_data)
         )
-        self.lab.until_well(1, 3, 600)
+        self.lab.until("all nodes work", lambda now: [each["state"] for each in now["nodes"]] == ["well"] * 4, 600)
+        self.assertEqual(len({each["id"] for each in self.lab.all_nodes().values()} - set(self.ids.values())), 2)
 
     def test_nodes_without_their_disks_are_replaced_one_at_a_time(self) -> None:
         self.start("-size=3", "-workers=2")

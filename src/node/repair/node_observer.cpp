@@ -17,6 +17,7 @@
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/node_condition.h"
 #include "node/swarm/machines.h"
+#include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
 
@@ -169,7 +170,7 @@ Task<void> NodeObserver::probe(RepairNode* node) {
   }
   (*connected)->abort();
   // The kernel also accepts connections for an agent that hangs.
-  const std::string url = fmt::format("http://{}:{}/swarm", node->address, parts_.agent_port);
+  const std::string url = fmt::format("http://{}:{}{}", node->address, parts_.agent_port, kSwarmStatusPath);
   const TlsFiles plain;
   const HttpResult response = co_await get(url, plain, kMaxAgentResponse);
   if (!response.ok()) co_return;
