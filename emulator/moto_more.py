@@ -19,12 +19,21 @@ from moto.efs.models import FileSystem
 from moto.efs.responses import EFSResponse
 from moto.moto_api._internal import mock_random
 from moto.rds import models as rds
-from moto.s3.models import FakeDeleteMarker
+from moto.s3.models import FakeDeleteMarker, S3Backend
 
+from .patching import around
 from .tuning import REGION
 
 # With versioning suspended, moto calls dispose() on every version of a deleted key. A delete marker lacks that method.
 FakeDeleteMarker.dispose = lambda _: None
+
+
+@around(S3Backend, "list_objects")
+def without_deleted_folders(list_objects, backend, bucket, *arguments, **named):
+    """S3 does not list a common prefix that has only delete markers."""
+    keys, folders, *paging = list_objects(backend, bucket, *arguments, **named)
+    current = [name for name, key in bucket.keys.items() if not isinstance(key, FakeDeleteMarker)] if folders else []
+    return keys, [folder for folder in folders if any(name.startswith(folder) for name in current)], *paging
 
 
 class PlacementGroup(TaggedEC2Resource):
