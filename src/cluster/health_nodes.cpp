@@ -58,6 +58,10 @@ struct HoldText {
   const char* command = "terrace nodes -console {}";
 };
 
+std::string with_period(const std::string& sentence) {
+  return sentence.ends_with('.') ? sentence : sentence + ".";
+}
+
 std::string minutes_text(Duration duration) {
   return count_text(whole_seconds(duration) / 60, "minute");
 }
@@ -188,8 +192,8 @@ void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
 void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) {
   std::vector<const node::NodeReplacement*> recent;
   const auto cause = [&](const node::NodeReplacement& each) {
-    return fmt::format("{} was marked unhealthy {} ago. {}.", each.instance, age_text(each.time_s, facts.now_s),
-                       each.reason);
+    return fmt::format("{} was marked unhealthy {} ago. {}", each.instance, age_text(each.time_s, facts.now_s),
+                       with_period(each.reason));
   };
   for (const node::NodeReplacement& each : facts.repairs->replacements) {
     if (each.state == ReplacementState::kPending) {
@@ -270,7 +274,7 @@ std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_work
         Problem& problem = found[text];
         if (problem.nodes.empty()) {
           problem.area = is_etcd ? HealthArea::kEtcdUpkeep : HealthArea::kUpkeep;
-          problem.cause = each.message.ends_with('.') ? each.message : each.message + ".";
+          problem.cause = with_period(each.message);
         } else if (problem.nodes.back() == node.id) {
           continue;
         }

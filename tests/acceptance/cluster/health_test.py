@@ -134,7 +134,11 @@ class Health(unittest.TestCase):
         self.assertIn("is damaged", self.terrace("autorepair", "resume", expect=1))
 
     def test_a_member_that_the_quorum_needs_is_not_replaced_by_hand(self) -> None:
-        for state, why in (({}, "healthy member"), ({"healthy": 1}, "may need"), ({"healthy": 2, "age": 600}, "may need")):
+        for state, why in (
+            ({}, "healthy member"),
+            ({"healthy": 1}, "may need"),
+            ({"healthy": 2, "age": 600}, "may need"),
+        ):
             self.report(**state)
             self.assertIn(why, self.terrace("autorepair", "replace", "-auto-approve", self.etcd[2], expect=1))
         self.assertEqual(self.nodes("etcd"), self.etcd)
