@@ -333,6 +333,10 @@ class ReleasedNodes(BootCase):
                 for node in MEMBER, WORKER:
                     self.assertIn("daemon.json", self.until_problem(node, "reboot_pending"))
 
+        # The client does not survive a reboot of its node.
+        self.nothing_is_lost(one)
+        stored = one.stored()
+
         # At a boot, and together with a mistyped image.
         good = self.etcd_image()
         one.sh(MEMBER, "rm /var/lib/terrace/etcd-image.env")
@@ -345,7 +349,7 @@ class ReleasedNodes(BootCase):
         one.until_well(1)
         self.assertEqual(self.etcd_image(), good)
         self.task()
-        self.nothing_is_lost(one)
+        self.assertGreaterEqual(one.stored(), stored)
 
 
 if __name__ == "__main__":
