@@ -7,6 +7,7 @@ a service for every ten workers and two tasks for each worker. TERRACED names th
 
 import argparse
 import collections
+import importlib
 import json
 import os
 import pathlib
@@ -16,10 +17,10 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "harness"), str(ROOT)]
-import apps_engine  # noqa: E402
-import nodes  # noqa: E402
-import world  # noqa: E402
-from polling import until  # noqa: E402
+apps_engine = importlib.import_module("apps_engine")
+nodes = importlib.import_module("nodes")
+world = importlib.import_module("world")
+until = importlib.import_module("polling").until
 
 PASSES = 10
 
