@@ -101,7 +101,7 @@ const Mutation kMutations[] = {
        chaos = SwarmChaos{};
        chaos.removed_entries = true;
      },
-     1},
+     6},
     {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 6},
     {"the quorum is not checked before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
      [](SwarmChaos& chaos) {
