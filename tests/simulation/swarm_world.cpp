@@ -213,10 +213,10 @@ bool SwarmWorld::is_terminated(const std::string& instance) const {
   return !chaos.slow_terminations && found != by_id_.end() && !found->second->alive;
 }
 
-// Counts the managers that still have their data, reachable or not.
+// Counts the managers that still have their data, reachable or not. One that its group is terminating will not return.
 size_t SwarmWorld::count_returning(const Raft& raft) const {
   return static_cast<size_t>(std::count_if(machines_.begin(), machines_.end(), [&](const SwarmMachine& each) {
-    return each.alive && each.data && each.data->manager && each.data->raft.get() == &raft &&
+    return each.alive && !each.is_departing && each.data && each.data->manager && each.data->raft.get() == &raft &&
            raft.members.contains(each.data->node);
   }));
 }

@@ -19,9 +19,10 @@ bool Engine::leads() const {
   return has_leader && mine != nullptr && mine->leader;
 }
 
+// The state names a manager by its address if its instance was unknown (managers_of).
 const SwarmPeer* SwarmView::find(const std::string& instance) const {
   for (const SwarmPeer& each : peers)
-    if (each.instance == instance) return &each;
+    if (each.instance == instance || each.address == instance) return &each;
   return nullptr;
 }
 
@@ -103,13 +104,16 @@ bool is_quorum_lost(const SwarmPolicy& policy, const SwarmView& view) {
   return !policy.wait_for_managers || 2 * count_returning_managers(view) <= view.state->managers.size();
 }
 
+bool is_another_manager_up(const SwarmView& view) {
+  return std::any_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
+    return each.is_etcd() && each.instance != view.me && is_manager_of(each, view.state->id);
+  });
+}
+
 // Returns whether no other node can lead the swarm, whether the state lists it or not. After a restore, etcd's list of
 // managers may be outdated.
 bool has_no_other_manager(const SwarmView& view) {
-  if (!view.state || view.state->id.empty() || count_returning_managers(view) > 0) return false;
-  return std::none_of(view.peers.begin(), view.peers.end(), [&](const SwarmPeer& each) {
-    return each.is_etcd() && each.instance != view.me && is_manager_of(each, view.state->id);
-  });
+  return view.state && !view.state->id.empty() && count_returning_managers(view) == 0 && !is_another_manager_up(view);
 }
 
 // Returns whether all managers that can return are up and still have no leader. After a restore etcd may list too few
@@ -126,7 +130,8 @@ bool is_stuck(const SwarmView& view) {
 bool is_lost(const SwarmView& view) {
   const Engine& engine = view.engine;
   const bool is_listed = view.state && view.state->managers.contains(view.me);
-  if (engine.manager) return view.state && !is_listed && !engine.has_leader && !has_no_other_manager(view);
+  // A manager keeps its data while the others are silent: they may be lost.
+  if (engine.manager) return view.state && !is_listed && !engine.has_leader && is_another_manager_up(view);
   if (view.state && view.state->forming == view.me) return engine.in_swarm();
   if (engine.state != Engine::State::kActive) return engine.in_swarm();
   if (!view.state || view.state->managers.empty()) return false;

@@ -310,6 +310,15 @@ TEST(SwarmTimers, AnUnreachableManagerCanReturn) {
   EXPECT_TRUE(is_quorum_lost()) << "the third reports that it is not a manager";
 }
 
+TEST(SwarmTimers, AManagerThatIsListedByItsAddressIsLostWithIt) {
+  SwarmView view = without_leader();
+  view.state->managers = {{"i-1", "10.0.0.1"}, {"10.0.0.2", "10.0.0.2"}};
+  view.peers[1].membership = SwarmMembership{};  // a successor
+  SwarmTimers timers;
+  for (const int second : {0, 10}) timers.observe(SwarmPolicy{}, std::chrono::seconds(second), &view);
+  EXPECT_EQ(view.quorum_lost, std::chrono::seconds(10));
+}
+
 TEST(SwarmTimers, OneThatEtcdDoesNotListMayBeTheLastManager) {
   const auto observed = [](const std::string& me) {
     SwarmView view = without_leader();
