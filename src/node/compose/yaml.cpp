@@ -21,7 +21,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kMaxDepth = 50;
-constexpr size_t kMaxValues = 100000;  // nested aliases can expand a few lines exponentially
+constexpr size_t kMaxValues = 100000;        // nested aliases can expand a few lines exponentially
+constexpr ptrdiff_t kMaxFlowMarks = 200000;  // yaml-cpp holds 250 bytes for each before it reports the first value
 constexpr size_t kMaxKeyBytes = 1024;
 constexpr size_t kDocumentBytes = 4096;  // what a document costs besides its values
 
@@ -202,6 +203,8 @@ Result<std::vector<Json>, std::string> parse_documents(const std::string& text, 
   if (text.size() > kMaxYamlBytes)
     return Failure{fmt::format("the file has {} bytes, and the limit is {}", text.size(), kMaxYamlBytes)};
   budget.spend(text.size());
+  if (std::count_if(text.begin(), text.end(), [](char c) { return c == '[' || c == '{' || c == ','; }) > kMaxFlowMarks)
+    return Failure{fmt::format("the file has more than the limit of {} brackets and commas", kMaxFlowMarks)};
   const bool is_wide = text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF");  // UTF-16, which the parser reads
   if (!is_wide && to_utf8(text) != text)
     return Failure{std::string("the file is not in UTF-8. Save it with that encoding")};

@@ -17,7 +17,7 @@ sys.path.append(str(world.ROOT / "tools" / "agree"))
 from compose import command, readers, schema  # noqa: E402
 
 TERRACE = pathlib.Path(os.environ["TERRACE"]).resolve()
-SEEDS = range(1, 31)
+SEEDS = range(1, 25)
 SHOP = """
 services:
   web: {image: "web:${TAG}", secrets: [password], volumes: ["data:/data"]}

@@ -83,6 +83,7 @@ TEST(AppsYaml, RejectsUnboundedExpansion) {
   }
   EXPECT_THAT(read_yaml(bomb).error(), HasSubstr("with its aliases written out"));
   EXPECT_THAT(read_yaml(std::string(60, '[') + std::string(60, ']')).error(), HasSubstr("50 levels deep"));
+  EXPECT_THAT(read_yaml(std::string(1000000, '[')).error(), HasSubstr("200000 brackets and commas"));
 }
 
 TEST(AppsVariables, KeepTheirReleasedForms) {
