@@ -225,7 +225,7 @@ class ExistingValues(unittest.TestCase):
 
         self.assertIn(message, made.terrace("plan", "-json", "-detailed-exitcode", "etcd"))
         for stack in "etcd", "all":
-            made.terrace("down", "-auto-approve", "-allow-data-loss", stack)
+            made.terrace("down", "-auto-approve", stack)
 
 
 if __name__ == "__main__":
