@@ -142,7 +142,9 @@ class EtcdUpgrade(cluster.AppliedCase):
     def test_an_image_that_cannot_be_pulled_is_rolled_back(self) -> None:
         before = self.get("ignition.json"), (self.cluster.directory / FILE).read_text()
         self.pull_error = "manifest unknown"
-        self.assertIn("manifest unknown", self.refused("etcd", "upgrade", "-auto-approve", "-to=3.6.999"))
+        said = self.refused("etcd", "upgrade", "-auto-approve", "-to=3.6.999", "-timeout=1s")
+        self.assertRegex(said, "will try again: manifest unknown .*cannot use .*Rolled back")
+        self.assertNotIn("terrace roll", said)
         self.assertEqual((self.get("ignition.json"), (self.cluster.directory / FILE).read_text()), before)
         self.assertIsNone(self.get("upgrade.json"))
 

@@ -25,6 +25,7 @@ namespace terrace::cli {
 namespace {
 
 constexpr const char* kUpgradeLockReason = "terrace etcd upgrade in ";
+constexpr Duration kMemberRetryTime = std::chrono::minutes(5);  // a slow registry takes several tries
 
 struct EtcdUpgradeOptions {
   bool json = false;
@@ -253,9 +254,8 @@ class EtcdUpgrade {
                            fmt::format("Set ETCD_IMAGE={} in {}.", image, cluster::kEtcdImageFile));
   }
 
-  // Writes the image to the file, and does what `terrace config push -now etcd` does.
-  bool configure(const std::string& image) {
-    if (!write_image_file(image)) return false;
+  // Unlike apply_stacks(), this does not advise a roll.
+  bool apply_configuration(const std::string& image) {
     RunFlags flags;
     flags.only = true;
     flags.targets = {kEtcdConfigurationAddress};
@@ -263,7 +263,21 @@ class EtcdUpgrade {
     flags.auto_approve = true;
     flags.json = options_.json;
     flags.unchanged = fmt::format("The configuration already names {}.\n", image);
-    if (apply_stacks(context_, flags, {"etcd"}, Listing::kCompact) != 0) return false;
+    Signals signals(context_);
+    ClusterAccess access(context_);
+    ClusterRun run(context_, access, flags);
+    if (!choose_stacks(context_, access, run, flags, {"etcd"})) return false;
+    run.plan("OperationTypeApply");
+    int code = run.show_plans(Listing::kCompact);
+    if (code == 0 && run.has_changes()) code = run.apply(signals);
+    run.close();
+    return code == 0 && !signals.interrupt.requested;
+  }
+
+  // Writes the image to the file, and does what `terrace config push -now etcd` does.
+  bool configure(const std::string& image) {
+    if (!write_image_file(image)) return false;
+    if (!apply_configuration(image)) return false;
     const auto stored = context_.loop.run(store_->get(cluster::kEtcdConfiguration));
     if (!stored.ok()) return succeeded("Reading the configuration of etcd", Failure{stored.error()});
     if (!stored->has_value() || cluster::etcd_image_in((*stored)->body) != image)
@@ -298,8 +312,9 @@ class EtcdUpgrade {
       if (reason != last_reason) print_event({{"type", "wait"}, {"why", reason}}, "  waiting: " + reason);
       last_reason = reason;
       doing.update("Waiting: " + reason);
-      if (!check_members()) return false;
-      if (context_.clock.monotonic() - progress > options_.timeout)
+      const bool is_timed_out = context_.clock.monotonic() - progress > options_.timeout;
+      if (!check_members(is_timed_out)) return false;
+      if (is_timed_out)
         return context_.refuse(
             "The upgrade of etcd timed out",
             fmt::format("After {}, {}. No other member is restarted. Check the members with \"terrace etcd status\", "
@@ -331,8 +346,8 @@ class EtcdUpgrade {
     return {};
   }
 
-  // Returns false after printing an error if a member cannot pull the image, or its etcd does not start.
-  bool check_members() {
+  // Returns false after printing an error if a member keeps failing to pull the image, or to start its etcd.
+  bool check_members(bool is_timed_out) {
     std::vector<std::string> names;
     for (const node::MemberReport& each : report_.members) names.push_back(each.member.name);
     const auto conditions = context_.loop.run(node::read_member_problems(*store_, names));
@@ -342,6 +357,11 @@ class EtcdUpgrade {
         const bool is_image = problem.code == node::problem_code::kEtcdImage;
         if (condition.configuration != configuration_) continue;
         if (!is_image && problem.code != node::problem_code::kEtcdStart) continue;
+        const auto [since, is_new] = failing_since_.try_emplace(name + problem.code, context_.clock.monotonic());
+        if (is_new)
+          print_event({{"type", "problem"}, {"member", name}, {"message", problem.message}},
+                      fmt::format("  {} will try again: {}", name, visible(problem.message)));
+        if (!is_timed_out && context_.clock.monotonic() - since->second < kMemberRetryTime) continue;
         // A new node would have no earlier image to fall back on.
         must_roll_back_ = is_image && pending().size() == names.size() && !request_.previous_image.empty();
         return context_.refuse(
@@ -365,7 +385,8 @@ class EtcdUpgrade {
   node::ClusterReport report_;  // the last one in which all members were healthy
   node::EtcdVersion target_;
   node::UpgradeRequest request_;
-  std::string configuration_;  // the version that the members were told to apply
+  std::string configuration_;                      // the version that the members were told to apply
+  std::map<std::string, Duration> failing_since_;  // by member and problem
   std::size_t restarted_ = 0;
   bool must_roll_back_ = false;
 };
