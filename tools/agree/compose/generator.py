@@ -184,7 +184,9 @@ class Generator:
         self.files[path] = ""
         inner = posixpath.dirname(path)
         second = self.service(inner) | {"extends": self.one("first", {"service": "first"})}
-        self.write(path, {"services": {"first": self.service(inner) | {"image": "base:1"}, "second": second}})
+        # Compose loses a list's entry that equals one which is already overridden: docs/differences.md.
+        first = {key: each for key, each in self.service(inner).items() if key != "volumes" or key not in second}
+        self.write(path, {"services": {"first": first | {"image": "base:1"}, "second": second}})
         return {"file": name, "service": "second"}
 
     def include(self, directory: str) -> Any:
