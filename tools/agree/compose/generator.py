@@ -185,7 +185,7 @@ class Generator:
         inner = posixpath.dirname(path)
         second = self.service(inner) | {"extends": self.one("first", {"service": "first"})}
         # Compose loses a list's entry that equals one which is already overridden: docs/differences.md.
-        first = {key: each for key, each in self.service(inner).items() if key != "volumes" or key not in second}
+        first = {key: each for key, each in self.service(inner).items() if key not in second}
         self.write(path, {"services": {"first": first | {"image": "base:1"}, "second": second}})
         return {"file": name, "service": "second"}
 
