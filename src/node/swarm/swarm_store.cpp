@@ -89,6 +89,8 @@ void SwarmStore::fill(SwarmView* view) {
   view->revision = changes_;
   // The key is not carried over to the bucket. The state is missing there, so a manager writes it from its engine.
   view->state = in_etcd || (!object_->state && !policy_.distrust_old_key) ? key_state_ : object_->state;
+  // Another etcd node may be storing a state that equals the key, so no change of the key would announce it.
+  if (is_etcd_ && !in_etcd && !object_->state && etcd_responds_ && view->docker_responds) is_stale_ = true;
   if (!object_->state && !etcd_responds_) view->store_error = "etcd does not answer";
 }
 
