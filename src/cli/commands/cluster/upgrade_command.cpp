@@ -188,9 +188,8 @@ class Upgrade {
       const std::string unit = unit_of(path);
       const bool was_removed = base || (!unit.empty() && knows(old_, unit) && !context_.files.exists(unit));
       if (incoming && !was_removed) add_new(target, *incoming);
-    } else if (path == cluster::kEtcdImageFile && incoming && keeps_etcd_version(*own, *incoming)) {
-      return true;
-    } else if (incoming == own.value() || incoming == base || (!base && is_carried_over(*own, *incoming))) {
+    } else if ((path == cluster::kEtcdImageFile && incoming && keeps_etcd_version(*own, *incoming)) ||
+               incoming == own.value() || incoming == base || (!base && is_carried_over(*own, *incoming))) {
       return true;
     } else if (!incoming) {
       if (*own == *base)
