@@ -11,7 +11,7 @@ import cluster
 import world
 
 ZONES = ["us-west-2a", "us-west-2b", "us-west-2c"]
-TIERS = {"etcd": 1, "admiral": 2, "elb": 3, "rds": 4, "worker": 5}
+TIERS = {"etcd": 1, "admiral": 2, "elb": 3, "rds": 4}
 AGENT = b"the agent's archive"
 SSH = "198.51.100.7/32"  # as cluster.Cluster makes it
 
@@ -52,6 +52,7 @@ class ClusterTest(unittest.TestCase):
         found = {tags(s)["Name"]: (s["CidrBlock"], s["AvailabilityZone"], s["MapPublicIpOnLaunch"]) for s in subnets}
         expected = {f"harbor-{tier}-{zone}": (f"10.10.{number}.{64 * index}/26", zone, tier != "rds")
                     for tier, number in TIERS.items() for index, zone in enumerate(ZONES)}
+        expected |= {f"harbor-worker-{zone}": (f"10.10.{32 + 8 * index}.0/21", zone, True) for index, zone in enumerate(ZONES)}
         self.assertEqual(found, expected)
 
     def test_databases_have_no_way_to_the_internet(self):

@@ -121,7 +121,7 @@ class Services(unittest.TestCase):
         self.assertIn("are up to date", self.terrace("upgrade"))
         self.assertNotIn('"local"', "".join(path.read_text() for path in self.cluster.directory.glob("stacks/*/*.tf")))
         self.terrace("plan", "-detailed-exitcode", "-var=rds_postgres_version=99", "-only", "rds")
-        applied = self.terrace("up", "-auto-approve", "-only", "vpc", "iam", "etcd", "admiral")
+        applied = self.terrace("up", "-auto-approve", "-only", "vpc", "s3", "iam", "etcd", "admiral")
         self.assertNotIn("Destroying", applied)
         self.terrace("plan", "-detailed-exitcode", "admiral", "rds")
 
