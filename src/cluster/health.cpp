@@ -369,12 +369,21 @@ class Judge {
 
   void judge_applications(const node::AppsReport& report) {
     int64_t running = 0;
+    std::set<std::string> judged;  // of the report's problems
     for (const node::AppReport& app : report.applications) {
       const std::optional<Problem> problem = problem_of(app);
       running += app.running() >= app.desired() && app.state != "failed" && app.state != "removing" ? 1 : 0;
       if (problem) add(*problem);
+      for (const node::ServiceView& each : app.services) {
+        if (each.volume_loss.empty()) continue;
+        judged.insert(each.volume_loss);
+        add({Level::kWarning, HealthArea::kApplications, "app_volume_empty",
+             fmt::format("The application {} has started without its data", app.name),
+             each.volume_loss +
+                 " Restore it. The next deploy, rollback or scale of the application clears this warning.",
+             "terrace apps status " + app.name});
+      }
     }
-    std::set<std::string> judged;
     for (const Group& group : facts_.groups) {
       for (const Node& node : group.nodes)
         judged.insert({node::node_down_text(node.id, false), node::node_down_text(node.id, true)});

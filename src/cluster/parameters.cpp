@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -29,8 +31,8 @@ Task<Result<std::optional<std::string>, aws::ApiError>> read_parameter(aws::Back
   co_return value;
 }
 
-Task<Result<bool, aws::ApiError>> write_parameter(aws::Backend& backend, std::string name, std::string value,
-                                                  std::string description, std::string cluster, bool exists) {
+Task<Result<uint64_t, aws::ApiError>> write_parameter(aws::Backend& backend, std::string name, std::string value,
+                                                      std::string description, std::string cluster, bool exists) {
   Json params = named(std::move(name));
   params["Type"] = "SecureString";
   params["Value"] = std::move(value);
@@ -44,7 +46,7 @@ Task<Result<bool, aws::ApiError>> write_parameter(aws::Backend& backend, std::st
   }
   aws::ApiResult answer = co_await backend.client().call("ssm", "PutParameter", std::move(params));
   if (!answer) co_return Failure<aws::ApiError>{answer.error()};
-  co_return true;
+  co_return number_at(*answer, "Version");
 }
 
 Task<Result<bool, aws::ApiError>> remove_parameter(aws::Backend& backend, std::string name) {

@@ -102,8 +102,8 @@ Task<Status<aws::ApiError>> write_state_bucket_name(aws::Backend& backend, std::
   if (!before) co_return Failure<aws::ApiError>{before.error()};
   std::string name = bucket_parameter(cluster);
   std::string description = "The bucket with the states of cluster " + cluster;
-  Result<bool, aws::ApiError> written = co_await write_parameter(backend, std::move(name), std::move(bucket),
-                                                                 std::move(description), cluster, before->has_value());
+  Result<uint64_t, aws::ApiError> written = co_await write_parameter(
+      backend, std::move(name), std::move(bucket), std::move(description), cluster, before->has_value());
   if (!written) co_return Failure<aws::ApiError>{written.error()};
   co_return Status<aws::ApiError>{};
 }

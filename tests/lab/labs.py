@@ -12,6 +12,7 @@ import time
 
 import lab
 from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
+from data_labs import KeepingData, KeepingVersions  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401
 from lab import note
 from machine_labs import CommandsWithSystemd, Machines, TheHubPlaysAws  # noqa: F401

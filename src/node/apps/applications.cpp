@@ -13,12 +13,16 @@ Applications::Applications(const Parts& parts)
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
                   platform_variables(parts.settings.cluster, parts.settings.account, parts.settings.region)),
-      deployer_(parts.loop, parts.client,
-                {parts.files, parts.client, parts.store, parts.docker, parts.settings,
-                 join_path(parts.root, "run/terrace/apps")},
-                desired_, observed_, parts.log),
+      volumes_(parts.store, *parts.groups, parts.docker, observed_, parts.log),
+      deployer_(parts.loop,
+                {parts.files, parts.client, parts.store, parts.docker, parts.settings, observed_, volumes_.ledger(),
+                 parts.log, join_path(parts.root, "run/terrace/apps")},
+                desired_, observed_),
+      logins_(parts.client, parts.docker, observed_, parts.settings.cluster, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
-      workers_(parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker", parts.log),
+      workers_(
+          parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
+          [this] { return volumes_.read_all_volumes(); }, parts.log),
       publisher_(parts.store, parts.clock, *parts.activity),
       logs_(parts.loop, parts.store, parts.docker, observed_, parts.log),
       warnings_(parts.log) {}
@@ -34,19 +38,28 @@ Task<void> Applications::reconcile(bool became_leader) {
     desired_.reset();
     observed_.reset();
     repository_.reset();
+    volumes_.reset();
     publisher_.reset();
   }
   const Result<bool, std::string> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
-  if (reloaded.ok() && *reloaded) logs_.start();  // a log request also changes the notification
+  if (reloaded.ok() && *reloaded) {  // a log request and a login also change the notification
+    logs_.start();
+    logins_.reset();
+  }
   if (has_repository_) co_await run_stage("the applications of the repository", repository_.reconcile());
   const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
   if (!is_observed) co_return;
   rebalancer_.observe_nodes();
-  if (!desired_.is_loaded()) co_return;
+  co_await run_stage("recording the volumes", volumes_.observe());
+  if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
   co_await run_stage("the applications", deployer_.reconcile());
-  if (!deployer_.is_busy()) co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
-  co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker()));
+  if (!deployer_.is_busy()) {
+    co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
+    co_await run_stage("updating registry logins", logins_.reconcile());
+    co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
+  }
+  co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
   co_await run_stage("publishing the applications' state", publish());
 }
 
@@ -56,7 +69,7 @@ Task<Status<std::string>> Applications::publish() {
 }
 
 AppsReport Applications::report() const {
-  AppsReport report = build_report(desired_, observed_);
+  AppsReport report = build_report(desired_, observed_, volumes_.ledger());
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
   if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());
   return report;

@@ -1,5 +1,5 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// deploys, rebalances, scales the workers and publishes the status.
+// deploys, keeps tasks with their volumes, rebalances, scales the workers and publishes the status.
 #pragma once
 
 #include <functional>
@@ -7,9 +7,11 @@
 
 #include "node/apps/deployer.h"
 #include "node/apps/log_responder.h"
+#include "node/apps/login_updater.h"
 #include "node/apps/publisher.h"
 #include "node/apps/rebalancer.h"
 #include "node/apps/repository_sync.h"
+#include "node/apps/volume_keeper.h"
 #include "node/apps/workers.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/runtime/activity.h"
@@ -49,7 +51,9 @@ class Applications {
   ObservedState observed_;
   bool has_repository_;
   RepositorySync repository_;
+  VolumeKeeper volumes_;
   Deployer deployer_;
+  LoginUpdater logins_;
   Rebalancer rebalancer_;
   WorkerGroup workers_;
   StatusPublisher publisher_;

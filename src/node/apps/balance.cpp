@@ -2,11 +2,10 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/repair/volume_watch.h"
 
 namespace terrace::node {
 
@@ -23,11 +22,13 @@ bool is_quiet(const Json& service) {
          text_at(labels, kOptOut) != "false" && object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
 }
 
-// Returns the service's spec with a forced update. New tasks start first, unless they need a host port.
+// Returns the service's spec with a forced update. New tasks start first, unless the Compose file has an
+// update_config, or a node has room for only one.
 Json rescheduled(const Json& service) {
   Json spec = service["Spec"];
   spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
-  if (!has_host_ports(service)) spec["UpdateConfig"]["Order"] = "start-first";
+  if (!spec.contains("UpdateConfig") && max_tasks_per_node(service) > 1)
+    spec["UpdateConfig"] = {{"Order", "start-first"}, {"Parallelism", 1}};
   return spec;
 }
 
@@ -35,7 +36,8 @@ Json rescheduled(const Json& service) {
 
 std::optional<BalanceStep> next_balance_step(
     const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
-    const std::function<bool(const std::string& service, const std::string& node)>& was_tried) {
+    const std::function<bool(const std::string& service, const std::string& node)>& was_tried,
+    const VolumePolicy& policy) {
   std::map<std::string, std::vector<std::string>> places;  // the node of each running task, by service
   for (const Json& task : docker.tasks) {
     if (text_at(task, "DesiredState") == "running")
@@ -44,6 +46,8 @@ std::optional<BalanceStep> next_balance_step(
   for (const Json& service : docker.services) {
     const std::string id = text_at(service, "ID");
     if (!is_quiet(service) || places[id].size() < 2) continue;
+    if (policy.keep_on_rebalance && !data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")).empty())
+      continue;
     std::map<std::string, uint64_t> load;  // tasks by node
     for (const Json& node : docker.nodes) {
       if (is_schedulable(node) && allows(service, node)) load[text_at(node, "ID")] = 0;
@@ -63,9 +67,7 @@ std::optional<BalanceStep> next_balance_step(
     if (!is_crowded && !is_alone) continue;
     for (const auto& [node, count] : load) {
       if (count > 0 || !is_settled(node) || was_tried(id, node)) continue;
-      const uint64_t version = number_at(object_at(service, "Version"), "Index");
-      return BalanceStep{id, text_at(object_at(service, "Spec"), "Name"), node,
-                         fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", id, version),
+      return BalanceStep{id, text_at(object_at(service, "Spec"), "Name"), node, update_path(service),
                          rescheduled(service)};
     }
   }

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/tasks.h"
+#include "node/apps/volumes.h"
 
 namespace terrace::node {
 
@@ -19,9 +19,11 @@ struct BalanceStep {
 };
 
 // Returns the next service to reschedule, if any. `is_settled` returns whether a node has been schedulable for long
-// enough. `was_tried` returns whether the service was already rescheduled for that node.
+// enough. `was_tried` returns whether the service was already rescheduled for that node. A service with
+// local volumes is never chosen.
 std::optional<BalanceStep> next_balance_step(
     const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
-    const std::function<bool(const std::string& service, const std::string& node)>& was_tried);
+    const std::function<bool(const std::string& service, const std::string& node)>& was_tried,
+    const VolumePolicy& policy = {});
 
 }  // namespace terrace::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -24,10 +25,13 @@ bool is_worker(const Json& node) {
 
 // Returns a node like the next one that the group would launch.
 Json next_worker(const DockerView& docker) {
-  for (const Json& node : docker.nodes) {
-    if (is_worker(node)) return node;
-  }
-  return Json{{"Spec", {{"Role", "worker"}, {"Labels", {{"role", "worker"}}}}}};
+  const auto found = std::find_if(docker.nodes.begin(), docker.nodes.end(), is_worker);
+  Json node = found != docker.nodes.end()
+                  ? *found
+                  : Json{{"Spec", {{"Role", "worker"}, {"Labels", {{"role", "worker"}}}}},
+                         {"Description", {{"Platform", {{"OS", "linux"}, {"Architecture", "x86_64"}}}}}};
+  node["ID"] = node["Description"]["Hostname"] = node["Spec"]["Labels"]["instance"] = "";
+  return node;
 }
 
 // Finds the service of a task.
@@ -48,8 +52,8 @@ class ServicesById {
 struct Worker {
   std::string instance;
   Resources free;
-  std::vector<const Json*> services;  // one for each task that can move; global tasks cannot
-  std::set<std::string> ports;        // services that hold host ports
+  std::vector<const Json*> services;      // one for each task that can move; global tasks cannot
+  std::map<const Json*, uint64_t> tasks;  // by service
 };
 
 std::map<std::string, Worker> workers_of(const DockerView& docker) {
@@ -64,8 +68,8 @@ std::map<std::string, Worker> workers_of(const DockerView& docker) {
     const Json* service = services.of(task);
     if (place == workers.end() || service == nullptr || !should_run(task)) continue;
     place->second.free -= reserved_by(*service);
-    if (has_host_ports(*service)) place->second.ports.insert(text_at(*service, "ID"));
-    if (!object_at(object_at(*service, "Spec"), "Mode").contains("Global")) place->second.services.push_back(service);
+    ++place->second.tasks[service];
+    if (!is_global(*service)) place->second.services.push_back(service);
   }
   return workers;
 }
@@ -77,16 +81,15 @@ bool is_spare(const DockerView& docker, std::map<std::string, Worker> others, co
   for (const Json* service : services) {
     const Resources needed = reserved_by(*service);
     if (needed.cpu == 0 && needed.memory == 0) return false;  // the task reserves nothing, so its needs are unknown
-    const std::string id = text_at(*service, "ID");
     const auto place = std::find_if(docker.nodes.begin(), docker.nodes.end(), [&](const Json& node) {
       const auto other = others.find(text_at(node, "ID"));
       return other != others.end() && allows(*service, node) && other->second.free.holds(needed) &&
-             !(has_host_ports(*service) && other->second.ports.contains(id));
+             other->second.tasks[service] < max_tasks_per_node(*service);
     });
     if (place == docker.nodes.end()) return false;
     Worker& taker = others.at(text_at(*place, "ID"));
     taker.free -= needed;
-    if (has_host_ports(*service)) taker.ports.insert(id);
+    ++taker.tasks[service];
   }
   return true;
 }
@@ -108,7 +111,8 @@ WorkerShortage missing_workers(const DockerView& docker, Duration now) {
   const Json worker = next_worker(docker);
   const Resources size = size_of(worker);
   WorkerShortage shortage;
-  Resources left;  // free on the last additional worker
+  Resources left;                          // free on the last additional worker
+  std::map<const Json*, uint64_t> placed;  // on that worker, by service
   const ServicesById services(docker);
   for (const Json& task : docker.tasks) {
     const Json& status = object_at(task, "Status");
@@ -118,26 +122,33 @@ WorkerShortage missing_workers(const DockerView& docker, Duration now) {
     // Docker rewrites the status at each scheduling attempt, so the wait counts from the task's creation.
     const Duration since = aws::parse_timestamp(text_at(task, "CreatedAt")).value_or(now);
     if (!is_waiting || service == nullptr || now - since < kPendingGracePeriod || !allows(*service, worker)) continue;
+    if (number_at(object_at(object_at(*service, "Spec"), "Labels"), kHeldLabel) > 0) continue;  // waits for its volumes
     const Resources needed = reserved_by(*service);
     const bool is_known = size.memory > 0;
     if (is_known && !size.holds(needed)) continue;  // the task is too large for this instance type
-    if (shortage.workers == 0 || (is_known && (!left.holds(needed) || has_host_ports(*service)))) {
+    if (shortage.workers == 0 ||
+        (is_known && (!left.holds(needed) || placed[service] >= max_tasks_per_node(*service)))) {
       ++shortage.workers;
       left = size;
+      placed.clear();
     }
+    ++placed[service];
     left -= needed;
     shortage.why = fmt::format("{} has no place: {}", text_at(object_at(*service, "Spec"), "Name"), error);
   }
   return shortage;
 }
 
-std::optional<std::string> spare_worker(const DockerView& docker) {
+std::optional<std::string> spare_worker(const DockerView& docker, const NodeVolumes& volumes,
+                                        const VolumePolicy& policy) {
   const std::map<std::string, Worker> workers = workers_of(docker);
-  const auto least = std::min_element(workers.begin(), workers.end(), [](const auto& a, const auto& b) {
-    return a.second.services.size() < b.second.services.size();
-  });
+  const auto must_stay = [&](const Worker& worker) {
+    return worker.instance.empty() || (policy.keep_on_scale_in && volumes.contains(worker.instance));
+  };
+  const auto least = std::ranges::min_element(
+      workers, {}, [&](const auto& each) { return std::pair(must_stay(each.second), each.second.services.size()); });
   const size_t fewest = has_copies(workers) ? 2 : 1;
-  if (workers.size() <= fewest || least->second.instance.empty()) return std::nullopt;
+  if (workers.size() <= fewest || must_stay(least->second)) return std::nullopt;
   if (!is_spare(docker, workers, least->first)) return std::nullopt;
   return least->second.instance;
 }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/tasks.h"
+#include "node/apps/volumes.h"
 
 namespace terrace::node {
 
@@ -17,7 +17,8 @@ struct WorkerShortage {
 };
 WorkerShortage missing_workers(const DockerView& docker, Duration now);
 
-// Returns the instance of the least loaded worker, if the other workers have capacity for all of its tasks.
-std::optional<std::string> spare_worker(const DockerView& docker);
+// Returns the instance of the least loaded worker without `volumes`, if the others have capacity for all of its tasks.
+std::optional<std::string> spare_worker(const DockerView& docker, const NodeVolumes& volumes,
+                                        const VolumePolicy& policy = {});
 
 }  // namespace terrace::node

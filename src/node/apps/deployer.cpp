@@ -7,6 +7,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/cleanup.h"
 #include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
@@ -44,13 +45,26 @@ Task<std::string> Deployer::firing_alarm(std::string app) {
   co_return std::string();
 }
 
+Task<void> Deployer::keep_running_images(std::string app) {
+  const AppRecord* record = observed_.record(app);
+  if (record == nullptr || !has_ended(record->phase) || record->request != desired_.apps().at(app).request) co_return;
+  const std::string version = record->target.version;
+  if (pinned_[app] == version || std::ranges::count(observed_.services(app), version, &ServiceView::version) == 0)
+    co_return;
+  const Status<std::string> kept = co_await deployment_.keep_running_images(app, version);
+  warnings_.check("recording the images of " + app, kept);
+  if (kept.ok()) pinned_[app] = version;
+}
+
 Task<Status<std::string>> Deployer::reconcile() {
   if (is_busy_) co_return Status<std::string>();
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
   for (const std::string& app : names) {
+    co_await keep_running_images(app);
     AppView view;
+    view.error = errors_[app];
     view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);
     view.now = now();
@@ -70,19 +84,20 @@ Task<Status<std::string>> Deployer::reconcile() {
 Task<Status<std::string>> Deployer::start(std::string app, AppStep step) {
   const AppRecord record = step.next;
   const AppRecord* previous = observed_.record(app);
-  if (previous == nullptr || *previous != record) {
+  if (step.move != AppMove::kLookUp && (previous == nullptr || *previous != record)) {
     const std::string reason = record.why.empty() ? "" : ": " + record.why;
     log_.write(LogLevel::kInfo,
                fmt::format("{} {}: {}{}", app, record.target.version, to_string(record.phase), reason));
     const Status<std::string> written = co_await observed_.write_record(app, record);
     if (!written.ok()) co_return written;
   }
-  if (step.move == AppMove::kWriteRecord && record.phase != AppPhase::kRunning) co_return Status<std::string>();
+  if (step.move == AppMove::kWriteRecord) co_return Status<std::string>();
   is_busy_ = true;
   last_app_ = app;
   Task<void> work;
   if (step.move == AppMove::kDeploy) work = deploy(app, record);
-  if (step.move == AppMove::kWriteRecord) work = prune(app, record);
+  if (step.move == AppMove::kLookUp) work = look_up(app, desired_.apps().at(app));
+  if (step.move == AppMove::kPrune) work = prune(app, record);
   if (step.move == AppMove::kRemove) work = remove(app);
   if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
   loop_.spawn(run_in_background(std::move(work)));
@@ -94,9 +109,23 @@ Task<void> Deployer::run_in_background(Task<void> work) {
   is_busy_ = false;
 }
 
+// A version that cannot be read is left to the deploy, which reports that.
+Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
+  const Result<std::string, DeploymentError> found = co_await deployment_.look_up(app, desired);
+  if (!found.ok() && found.error().is_retryable) {
+    warnings_.warn("deploying " + app, found.error().why + "; retrying");
+    co_return;
+  }
+  const std::string version = found.ok() ? *found : desired.version;
+  const Status<std::string> written = co_await desired_.set_version(app, desired.request, version);
+  warnings_.check("deploying " + app, written);
+}
+
 Task<void> Deployer::deploy(std::string app, AppRecord record) {
   const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, record);
+  errors_.erase(app);
   if (!deployed.ok() && deployed.error().is_retryable) {
+    errors_[app] = deployed.error().why;
     warnings_.warn("deploying " + app, deployed.error().why + "; retrying");
     co_return;
   }
@@ -107,20 +136,22 @@ Task<void> Deployer::deploy(std::string app, AppRecord record) {
 }
 
 Task<void> Deployer::prune(std::string app, AppRecord record) {
-  const Status<std::string> objects = co_await deployment_.prune(app);
+  const Status<std::string> objects = co_await prune_stack(docker_, app, record.services);
   warnings_.check("removing what " + app + " used before", objects);
-  const Status<std::string> versions = co_await deployment_.prune_versions(app, std::move(record));
+  std::set<std::string> kept = {record.target.version, record.good.version};
+  if (desired_.apps().contains(app)) kept.insert(desired_.apps().at(app).version);
+  const Status<std::string> versions = co_await prune_versions(client_, store_, app, std::move(kept));
   warnings_.check("removing old versions of " + app, versions);
 }
 
 Task<void> Deployer::remove(std::string app) {
-  const Status<std::string> removed = co_await deployment_.remove(app);
+  const Status<std::string> removed = co_await remove_stack(docker_, app);
   warnings_.check("removing " + app, removed);
 }
 
 // Removes the networks and the record, once the services are gone. The versions stay in the bucket for a rollback.
 Task<void> Deployer::finish_removal(std::string app) {
-  const Status<std::string> networks = co_await deployment_.remove(app);
+  const Status<std::string> networks = co_await remove_stack(docker_, app);
   warnings_.check("removing " + app, networks);
   if (!networks.ok()) co_return;
   const Status<std::string> deleted = co_await observed_.delete_record(app);

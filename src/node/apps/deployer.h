@@ -1,6 +1,7 @@
 // Performs the steps that node/apps/step.h decides: rollouts, rollbacks and removals, for one application at a time.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "base/loop.h"
@@ -13,9 +14,15 @@ namespace terrace::node {
 
 class Deployer {
  public:
-  Deployer(Loop& loop, aws::Client& client, const AppDeployment::Parts& deployment, DesiredState& desired,
-           ObservedState& observed, Log& log)
-      : loop_(loop), client_(client), deployment_(deployment), desired_(desired), observed_(observed), log_(log) {}
+  Deployer(Loop& loop, const AppDeployment::Parts& parts, DesiredState& desired, ObservedState& observed)
+      : loop_(loop),
+        client_(parts.client),
+        store_(parts.store),
+        docker_(parts.docker),
+        deployment_(parts),
+        desired_(desired),
+        observed_(observed),
+        log_(parts.log) {}
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
   Task<Status<std::string>> reconcile();
@@ -25,6 +32,8 @@ class Deployer {
   Task<std::string> firing_alarm(std::string app);
   Task<Status<std::string>> start(std::string app, AppStep step);
   Task<void> run_in_background(Task<void> work);
+  Task<void> keep_running_images(std::string app);
+  Task<void> look_up(std::string app, DesiredApp desired);
   Task<void> deploy(std::string app, AppRecord record);
   Task<void> prune(std::string app, AppRecord record);
   Task<void> remove(std::string app);
@@ -33,12 +42,16 @@ class Deployer {
 
   Loop& loop_;
   aws::Client& client_;
+  BucketStore& store_;
+  DockerEngine& docker_;
   AppDeployment deployment_;
   DesiredState& desired_;
   ObservedState& observed_;
   Log& log_;
   WarnOnce warnings_{log_};
-  std::string last_app_;  // applications take turns: the next pass starts after this one
+  std::map<std::string, std::string> errors_;  // of the attempts that are repeated, by application
+  std::map<std::string, std::string> pinned_;  // the version that is known to have its images, by application
+  std::string last_app_;                       // applications take turns: the next pass starts after this one
   bool is_busy_ = false;
 };
 

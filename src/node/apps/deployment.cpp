@@ -7,9 +7,12 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "node/apps/changes.h"
+#include "node/apps/images.h"
 #include "node/apps/parameters.h"
+#include "node/apps/placement.h"
 #include "node/apps/selinux.h"
-#include "node/runtime/api_error.h"
+#include "node/repair/volume_watch.h"
 
 namespace terrace::node {
 
@@ -17,9 +20,8 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kDeployTimeout = std::chrono::minutes(5);  // Docker queries each image's registry
-constexpr Duration kRemoveTimeout = std::chrono::minutes(1);
-constexpr size_t kVersionsKept = 10;
+constexpr Duration kDeployTimeout = std::chrono::minutes(5);
+constexpr Duration kHelpTimeout = std::chrono::minutes(1);
 
 DeploymentError retryable(std::string why) {
   return {std::move(why), true};
@@ -43,21 +45,22 @@ bool is_transient(const DockerError& error) {
                      [&](const char* text) { return error.message.find(text) != std::string::npos; });
 }
 
-std::string last_line(const std::string& text) {
-  const std::string whole(terrace::trim(text));
-  const size_t line = whole.rfind('\n');
-  return line == std::string::npos ? whole : whole.substr(line + 1);
+DeploymentError from_docker(const DockerError& error) {
+  return {error.last_line(), is_transient(error)};
 }
 
-// Returns the ids of Docker objects by name.
-std::map<std::string, std::string> names_in(const Json& objects) {
-  std::map<std::string, std::string> names;
-  for (const Json& each : objects) names[text_at(object_at(each, "Spec"), "Name")] = text_at(each, "ID");
-  return names;
-}
-
-std::string list_path(const char* kind, const std::string& app) {
-  return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
+// Returns whether a task of a removed service still has one of the volumes open.
+bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
+  std::set<std::string> ids;  // of the services, and of the nodes that report their tasks
+  for (const Json& service : docker.services) ids.insert(text_at(service, "ID"));
+  for (const Json& node : docker.nodes) {
+    if (text_at(object_at(node, "Status"), "State") == "ready") ids.insert(text_at(node, "ID"));
+  }
+  return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
+    return !ids.contains(text_at(task, "ServiceID")) && ids.contains(text_at(task, "NodeID")) &&
+           text_at(object_at(task, "Status"), "State") == "running" &&
+           overlap(data_mounts(object_at(task, "Spec")), volumes);
+  });
 }
 
 }  // namespace
@@ -66,166 +69,268 @@ Variables platform_variables(const std::string& cluster, const std::string& acco
   return {{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
 }
 
-Task<Result<Composition, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
-  const std::string key = version_key(app, version);
-  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{retryable(object.error())};
-  if (!*object) co_return Failure{DeploymentError{"version " + version + " is not in the bucket any more"}};
-  const Result<AppVersion, std::string> stored = parse_app_version((*object)->body);
-  if (!stored.ok()) co_return Failure{DeploymentError{stored.error()}};
-  const AppFiles& files = stored->files;
-  const FileReader reader = [&files](const std::string& path) {
-    const auto found = files.find(clean_path(path));
-    return found == files.end() ? std::optional<std::string>() : found->second;
-  };
+Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::string app, std::string version) {
+  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
+  if (!stored.ok()) co_return Failure{retryable(stored.error())};
+  if (!*stored) co_return Failure{DeploymentError{"version " + version + " is missing or damaged in the bucket"}};
   const Settings& settings = parts_.settings;
-  Result<Composition, AppProblem> composition =
-      read_composition(app, reader, platform_variables(settings.cluster, settings.account, settings.region));
+  Result<Composition, AppProblem> composition = read_composition(
+      app, (*stored)->version.files, platform_variables(settings.cluster, settings.account, settings.region));
   if (!composition.ok()) co_return Failure{permanent(composition.error())};
-  co_return std::move(*composition);
+  std::set<std::string> registries = registries_of(*composition);
+  Result<Logins, std::string> logins = co_await read_logins(parts_.client, settings.cluster, std::move(registries));
+  if (!logins.ok()) co_return Failure{retryable(logins.error())};
+  co_return Loaded{std::move(**stored), std::move(*composition), std::move(*logins)};
+}
+
+Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string app, DesiredApp desired) {
+  Result<Loaded, DeploymentError> loaded = co_await load(app, desired.version);
+  if (!loaded.ok()) co_return Failure{loaded.error()};
+  AppVersion version = std::move(loaded->stored.version);
+  version.images = co_await look_up_images(parts_.docker, loaded->composition, loaded->logins, parts_.log);
+  version.who = desired.who;
+  version.time = desired.time;
+  Result<std::string, std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
+  if (!name.ok()) co_return Failure{retryable(name.error())};
+  co_return std::move(*name);
+}
+
+Task<Status<std::string>> AppDeployment::keep_running_images(std::string app, std::string version) {
+  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!*stored || (*stored)->version.images) co_return Status<std::string>();
+  (*stored)->version.images = images_in_use(parts_.observed.docker().services, app, version);
+  co_return co_await complete_version(parts_.store, app, version, std::move(**stored));
+}
+
+Task<Status<DeploymentError>> AppDeployment::check_against_running(std::string app, std::string version,
+                                                                   Composition next) {
+  std::set<std::string> running;
+  for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
+  running.erase(version);
+  for (const std::string& name : running) {
+    const Result<Loaded, DeploymentError> other = co_await load(app, name);
+    if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
+    if (!other.ok()) continue;
+    const Status<AppProblem> checked = check_change(app, other->composition, next);
+    if (!checked.ok()) co_return Failure{permanent(checked.error())};
+  }
+  co_return Status<DeploymentError>();
 }
 
 Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std::vector<NewSecret> secrets) {
-  const std::string path = list_path("/secrets", app);
+  std::string path = stack_path("/secrets", app);
   const DockerEngine::Response existing = co_await parts_.docker.get(path);
   if (!existing.ok()) co_return Failure{retryable(existing.error().message)};
-  const std::map<std::string, std::string> names = names_in(*existing);
+  std::set<std::string> names;
+  for (const Json& each : *existing) names.insert(text_at(object_at(each, "Spec"), "Name"));
   for (const NewSecret& each : secrets) {
     if (names.contains(each.name)) continue;
     const std::string parameter = secret_parameter(parts_.settings.cluster, app, each.parameter);
-    const Result<std::optional<std::string>, std::string> value = co_await read_secret(parts_.client, parameter);
-    if (!value.ok()) co_return Failure{retryable(value.error())};
-    if (!*value) co_return Failure{DeploymentError{app + " has no secret " + each.parameter + " any more"}};
-    Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode(**value)}};
+    const Result<std::optional<SecretValue>, std::string> secret =
+        co_await read_secret(parts_.client, parameter, each.version);
+    if (!secret.ok()) co_return Failure{retryable(secret.error())};
+    if (!*secret || (*secret)->version != each.version)
+      co_return Failure{DeploymentError{"this version's value of the secret " + each.parameter + " was removed"}};
+    Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode((*secret)->value)}};
     if (!each.template_driver.empty()) body["Templating"] = Json{{"Name", each.template_driver}};
-    const std::string create = "/secrets/create";
-    const DockerEngine::Response created = co_await parts_.docker.post(create, std::move(body));
-    if (!created.ok()) co_return Failure{DeploymentError{created.error().message, is_transient(created.error())}};
+    path = "/secrets/create";
+    const DockerEngine::Response created = co_await parts_.docker.post(path, std::move(body));
+    if (!created.ok()) co_return Failure{from_docker(created.error())};
   }
   co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentError>> AppDeployment::write_files(std::string folder, Rendering rendering) {
-  const std::string parameter = registries_parameter(parts_.settings.cluster);
-  const Result<std::optional<std::string>, std::string> logins = co_await read_secret(parts_.client, parameter);
-  if (!logins.ok()) co_return Failure{retryable(logins.error())};
-  AppFiles files = std::move(rendering.configs);
-  files["compose.json"] = std::move(rendering.compose);
-  files["config.json"] = logins->value_or("{}");
-  Status<FileError> done = parts_.files.make_directories(folder, 0700);
-  for (const auto& [name, text] : files) {
-    if (done.ok()) done = parts_.files.write_atomic(join_path(folder, name), text, 0600);
+std::vector<Json> AppDeployment::retiring_services(const std::string& app, const std::vector<std::string>& kept) const {
+  std::vector<Json> services;
+  for (const Json& service : parts_.observed.docker().services) {
+    const bool is_own = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel) == app;
+    if (is_own && std::ranges::count(kept, name_in_stack(service)) == 0) services.push_back(service);
   }
-  if (!done.ok()) co_return Failure{retryable(done.error().message)};
+  return services;
+}
+
+Task<Status<DeploymentError>> AppDeployment::remove_service(Json service, std::string reason) {
+  parts_.log.write(LogLevel::kInfo, "removing " + text_at(object_at(service, "Spec"), "Name") + " first: " + reason);
+  const std::string path = "/services/" + text_at(service, "ID");
+  const DockerEngine::Response removed = co_await parts_.docker.erase(path);
+  if (!removed.ok()) co_return Failure{retryable(removed.error().message)};
   co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::string folder) {
+// A renamed database must not start while its predecessor has the files open.
+Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Composition next) {
+  const std::vector<ServiceView> running = parts_.observed.services(app);
+  std::vector<std::string> kept;
+  std::set<std::string> needed;
+  for (const auto& [name, service] : object_at(next.document, "services").items()) {
+    kept.push_back(name);
+    if (std::ranges::count(running, name, &ServiceView::name) == 0)
+      needed.merge(data_mounts_in(app, next.document, service));
+  }
+  bool is_open = is_still_open(parts_.observed.docker(), needed);
+  const std::vector<Json> retiring = retiring_services(app, kept);
+  for (const Json& service : retiring) {
+    if (!overlap(data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")), needed)) continue;
+    const std::string reason = "a new service has its volume";
+    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    if (!removed.ok()) co_return removed;
+    is_open = true;
+  }
+  if (is_open) co_return Failure{retryable("a removed service still has a volume open")};
+  co_return Status<DeploymentError>();
+}
+
+Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::string folder,
+                                                        std::vector<std::string> services) {
   if (!detaches_) {
     std::vector<std::string> help_arguments = {"stack", "deploy", "--help"};
-    const Result<std::string, DockerError> help = co_await parts_.docker.run(std::move(help_arguments), kRemoveTimeout);
+    const Result<std::string, DockerError> help = co_await parts_.docker.run(std::move(help_arguments), kHelpTimeout);
     if (!help.ok()) co_return Failure{retryable(help.error().message)};
     detaches_ = help->find("--detach") != std::string::npos;
   }
-  std::vector<std::string> arguments = {"--config", folder, "stack", "deploy", "--prune", "--with-registry-auth"};
+  std::vector<std::string> arguments = {"--config", folder, "stack", "deploy", "--resolve-image=never"};
+  arguments.emplace_back("--with-registry-auth");
   if (*detaches_) arguments.emplace_back("--detach=true");
   arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
-  const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kDeployTimeout);
-  if (ran.ok()) co_return co_await disable_selinux_labels(app);
-  co_return Failure{DeploymentError{last_line(ran.error().message), is_transient(ran.error())}};
+  std::vector<Json> retiring = retiring_services(app, services);
+  while (true) {
+    const Result<std::string, DockerError> ran = co_await parts_.docker.run(arguments, kDeployTimeout);
+    if (ran.ok()) co_return Status<DeploymentError>();
+    // Docker has accepted the file by now, and names the service that has a port.
+    const auto owner = std::ranges::find_if(retiring, [&](const Json& service) {
+      const std::string words = "already in use by service '" + text_at(object_at(service, "Spec"), "Name") + "'";
+      return ran.error().message.find(words) != std::string::npos;
+    });
+    if (owner == retiring.end()) co_return Failure{from_docker(ran.error())};
+    const std::string reason = "a new service has its port";
+    const Status<DeploymentError> removed = co_await remove_service(*owner, reason);
+    if (!removed.ok()) co_return removed;
+    retiring.erase(owner);
+  }
 }
 
-Task<Status<DeploymentError>> AppDeployment::disable_selinux_labels(std::string app) {
-  const std::string list = list_path("/services", app);
-  const DockerEngine::Response services = co_await parts_.docker.get(list);
-  if (!services.ok()) co_return Failure{retryable(services.error().message)};
-  for (const Json& service : *services) {
-    std::optional<Json> spec = unlabeled_spec(service);
-    if (!spec) continue;
-    const std::string path = "/services/" + text_at(service, "ID") +
-                             "/update?version=" + std::to_string(number_at(object_at(service, "Version"), "Index"));
-    const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(*spec));
-    if (!updated.ok()) co_return Failure{DeploymentError{updated.error().message, is_transient(updated.error())}};
+// Returns the TaskTemplate of each service whose task Docker has given up, by the service's name.
+std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& app) const {
+  std::map<std::string, Json> tasks;
+  for (const ServiceView& view : parts_.observed.services(app)) {
+    if (view.phase != ServicePhase::kFailed || !view.has_ended_tasks) continue;
+    for (const Json& service : parts_.observed.docker().services) {
+      const Json& spec = object_at(service, "Spec");
+      if (text_at(spec, "Name") == app + "_" + view.name && object_at(spec, "Mode").contains("Replicated"))
+        tasks[view.name] = object_at(spec, "TaskTemplate");
+    }
+  }
+  return tasks;
+}
+
+// Does what `docker stack deploy` cannot: turns SELinux labels off, starts an abandoned task that has not changed, and
+// frees the host ports that new tasks wait for.
+Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, std::vector<std::string> services,
+                                                             std::map<std::string, Json> abandoned) {
+  std::string path = stack_path("/services", app);
+  const DockerEngine::Response all = co_await parts_.docker.get(path);
+  if (!all.ok()) co_return Failure{retryable(all.error().message)};
+  std::set<std::string> ports;
+  std::vector<Json> retiring;
+  for (const Json& service : *all) {
+    if (std::ranges::count(services, name_in_stack(service)) == 0) {
+      retiring.push_back(service);
+      continue;
+    }
+    ports.merge(host_ports(service));
+    Json spec = unlabeled_spec(service).value_or(object_at(service, "Spec"));
+    Json& task = spec["TaskTemplate"];
+    if (task == abandoned[name_in_stack(service)]) task["ForceUpdate"] = number_at(task, "ForceUpdate") + 1;
+    if (spec == object_at(service, "Spec")) continue;
+    path = update_path(service);
+    const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));
+    if (!updated.ok()) co_return Failure{from_docker(updated.error())};
+  }
+  for (const Json& service : retiring) {
+    if (!overlap(host_ports(service), ports)) continue;
+    const std::string reason = "a new service has its port";
+    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    if (!removed.ok()) co_return removed;
   }
   co_return Status<DeploymentError>();
 }
 
+Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering rendering, Logins logins) {
+  const std::string folder = join_path(parts_.folder, app);
+  AppFiles files = std::move(rendering.configs);
+  files["compose.json"] = std::move(rendering.compose);
+  files["config.json"] = docker_config(logins);
+  Status<FileError> written = parts_.files.make_directories(folder, 0700);
+  for (const auto& [name, text] : files) {
+    if (written.ok()) written = parts_.files.write_atomic(join_path(folder, name), text, 0600);
+  }
+  std::map<std::string, Json> abandoned = abandoned_tasks(app);
+  Status<DeploymentError> done;
+  if (written.ok()) done = co_await run_docker(app, folder, rendering.services);
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  if (!written.ok()) co_return Failure{retryable(written.error().message)};
+  if (!done.ok()) co_return done;
+  co_return co_await adjust_services(app, rendering.services, std::move(abandoned));
+}
+
+ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
+  const Json& document = loaded.composition.document;
+  const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
+  ServiceAdditions all;
+  for (const auto& [name, service] : object_at(document, "services").items()) {
+    ServiceAddition& addition = all[name];
+    if (images.contains(name)) addition.image = images.at(name);
+    const std::string login = login_for(loaded.logins, text_at(service, "image")).id;
+    if (!login.empty()) addition.labels[kLoginLabel] = login;
+    const Json& deploy = object_at(service, "deploy");
+    if (text_at(deploy, "mode").starts_with("global")) continue;
+    const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
+    addition.constraints = holds_for(
+        {app, name, data_mounts_in(app, document, service), scales.contains(name) ? scales.at(name) : replicas,
+         list_at(object_at(deploy, "placement"), "constraints")},
+        parts_.volumes, parts_.observed.docker().nodes);
+    if (!addition.constraints.empty()) addition.labels[kHeldLabel] = std::to_string(addition.constraints.size());
+  }
+  return all;
+}
+
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {
-  Result<Composition, DeploymentError> composition = co_await read(app, record.target.version);
-  if (!composition.ok()) co_return Failure{composition.error()};
+  const std::string name = record.target.version;
+  Result<Loaded, DeploymentError> loaded = co_await load(app, name);
+  if (!loaded.ok()) co_return Failure{loaded.error()};
+  const Composition& composition = loaded->composition;
+  Status<DeploymentError> done;
+  if (record.phase != AppPhase::kRollingBack) done = co_await check_against_running(app, name, composition);
+  if (!done.ok()) co_return Failure{done.error()};
+  AppVersion& version = loaded->stored.version;
+  if (!version.images) {  // an older command has stored it
+    version.images = co_await look_up_images(parts_.docker, composition, loaded->logins, parts_.log);
+    const Status<std::string> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
+    if (!stored.ok()) co_return Failure{retryable(stored.error())};
+  }
   std::set<std::string> keys;
-  for (const auto& [key, secret] : composition->secrets) keys.insert(secret.parameter);
-  Result<SecretVersions, std::string> secret_versions =
+  for (const auto& [key, secret] : composition.secrets) {
+    if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
+  }
+  Result<SecretVersions, std::string> current =
       co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
-  if (!secret_versions.ok()) co_return Failure{retryable(secret_versions.error())};
+  if (!current.ok()) co_return Failure{retryable(current.error())};
+  SecretVersions secrets = version.secrets;
+  secrets.insert(current->begin(), current->end());
+  const Scales& scales = record.target.scales;
   Result<Rendering, AppProblem> rendering =
-      render(app, record.target.version, std::move(*composition), record.target.scales, *secret_versions);
+      render(app, name, composition, scales, secrets, additions(app, *loaded, scales));
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   record.deploy = rendering->deploy;
   record.services = rendering->services;
-  record.secrets = std::move(*secret_versions);
-  std::vector<NewSecret> secrets = rendering->secrets;
-  Status<DeploymentError> done = co_await create_secrets(app, std::move(secrets));
-  const std::string folder = join_path(parts_.folder, app);
-  if (done.ok()) {
-    done = co_await write_files(folder, std::move(*rendering));
-    if (done.ok()) done = co_await run_docker(app, folder);
-    std::error_code error;
-    std::filesystem::remove_all(folder, error);
-  }
+  record.secrets = std::move(*current);
+  done = co_await create_secrets(app, rendering->secrets);
+  if (done.ok()) done = co_await free_volumes(app, composition);
+  if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins);
   if (!done.ok()) co_return Failure{done.error()};
   co_return record;
-}
-
-Task<Status<std::string>> AppDeployment::remove(std::string app) {
-  std::vector<std::string> arguments = {"stack", "rm", app};
-  const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kRemoveTimeout);
-  if (!ran.ok()) co_return Failure{last_line(ran.error().message)};
-  co_return Status<std::string>();
-}
-
-Task<Status<std::string>> AppDeployment::prune(std::string app) {
-  const std::string path = list_path("/services", app);
-  const DockerEngine::Response services = co_await parts_.docker.get(path);
-  if (!services.ok()) co_return Failure{services.error().message};
-  std::set<std::string> used;
-  for (const Json& service : *services) {
-    const Json& container = object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "ContainerSpec");
-    for (const Json& each : list_at(container, "Configs")) used.insert(text_at(each, "ConfigName"));
-    for (const Json& each : list_at(container, "Secrets")) used.insert(text_at(each, "SecretName"));
-  }
-  for (const char* kind : {"/configs", "/secrets"}) {
-    const std::string list = list_path(kind, app);
-    const DockerEngine::Response existing = co_await parts_.docker.get(list);
-    if (!existing.ok()) co_return Failure{existing.error().message};
-    const std::map<std::string, std::string> names = names_in(*existing);
-    for (const auto& [name, id] : names) {
-      if (used.contains(name)) continue;
-      const std::string one = std::string(kind) + "/" + id;
-      const DockerEngine::Response removed = co_await parts_.docker.erase(one);
-      if (!removed.ok()) co_return Failure{removed.error().message};
-    }
-  }
-  co_return Status<std::string>();
-}
-
-Task<Status<std::string>> AppDeployment::prune_versions(std::string app, AppRecord record) {
-  Json params{{"Bucket", parts_.settings.bucket}, {"Prefix", kAppVersions + app + "/"}};
-  const std::string service = "s3";
-  const std::string operation = "ListObjectsV2";
-  const aws::ApiResult listed = co_await parts_.client.call_all(service, operation, std::move(params));
-  if (!listed.ok()) co_return Failure{error_message(listed.error())};
-  std::vector<std::pair<std::string, std::string>> versions;  // by time
-  for (const Json& each : list_at(*listed, "Contents"))
-    versions.emplace_back(text_at(each, "LastModified"), text_at(each, "Key"));
-  std::sort(versions.rbegin(), versions.rend());
-  for (size_t i = kVersionsKept; i < versions.size(); ++i) {
-    const std::string key = versions[i].second;
-    if (key == version_key(app, record.target.version) || key == version_key(app, record.good.version)) continue;
-    const Status<std::string> removed = co_await parts_.store.erase(key);
-    if (!removed.ok()) co_return removed;
-  }
-  co_return Status<std::string>();
 }
 
 }  // namespace terrace::node

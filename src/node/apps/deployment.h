@@ -2,14 +2,18 @@
 // `docker stack deploy`.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 
 #include "aws/client.h"
 #include "base/file_system.h"
-#include "node/apps/documents.h"
+#include "node/apps/logins.h"
+#include "node/apps/observed_state.h"
+#include "node/apps/versions.h"
+#include "node/apps/volumes.h"
 #include "node/runtime/bucket_store.h"
 #include "node/runtime/settings.h"
-#include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
 
@@ -26,25 +30,39 @@ class AppDeployment {
     BucketStore& store;
     DockerEngine& docker;
     const Settings& settings;
+    const ObservedState& observed;
+    const VolumeLedger& volumes;
+    Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
   };
-  explicit AppDeployment(const Parts& parts) : parts_(parts) {}
+  explicit AppDeployment(Parts parts) : parts_(std::move(parts)) {}
 
-  // Deploys the record's target. Returns the record, updated with the rendering.
+  // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
+  Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
+  // Adds the digests that Docker runs to a version that an older agent has deployed.
+  Task<Status<std::string>> keep_running_images(std::string app, std::string version);
+  // Deploys the record's target. Returns the record, updated with the rendering. The services of other versions stay,
+  // unless a new service needs their port or volume.
   Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);
-  // Removes the services and networks. Volumes stay.
-  Task<Status<std::string>> remove(std::string app);
-  // Removes configs and secrets of `app` that no service uses.
-  Task<Status<std::string>> prune(std::string app);
-  // Deletes versions from the bucket, except the last ten and those that `record` names.
-  Task<Status<std::string>> prune_versions(std::string app, AppRecord record);
 
  private:
-  Task<Result<Composition, DeploymentError>> read(std::string app, std::string version);
+  struct Loaded {
+    StoredVersion stored;
+    Composition composition;
+    Logins logins;
+  };
+  Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
+  Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
-  Task<Status<DeploymentError>> write_files(std::string folder, Rendering rendering);
-  Task<Status<DeploymentError>> disable_selinux_labels(std::string app);
-  Task<Status<DeploymentError>> run_docker(std::string app, std::string folder);
+  Task<Status<DeploymentError>> free_volumes(std::string app, Composition next);
+  Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins);
+  Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
+  Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services,
+                                                std::map<std::string, nlohmann::json> abandoned);
+  std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
+  Task<Status<DeploymentError>> remove_service(nlohmann::json service, std::string reason);
+  std::vector<nlohmann::json> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
+  ServiceAdditions additions(const std::string& app, const Loaded& loaded, const Scales& scales) const;
 
   Parts parts_;
   std::optional<bool> detaches_;  // whether `docker stack deploy` has the flag --detach

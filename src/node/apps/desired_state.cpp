@@ -10,7 +10,7 @@ constexpr Duration kNotificationInterval = std::chrono::seconds(3);
 constexpr Duration kReloadInterval = std::chrono::minutes(1);
 // While the node sleeps. A released `terrace apps logs`, which cannot wake it, waits for two minutes.
 constexpr Duration kIdleNotificationInterval = std::chrono::seconds(100);
-constexpr Duration kIdleReloadInterval = std::chrono::minutes(30);
+constexpr Duration kIdleReloadInterval = std::chrono::hours(1);
 constexpr Duration kIdleSecretsInterval = std::chrono::minutes(3);  // for each request that reading them takes
 
 // Returns "shop" for "etcd/apps/wanted/shop.json".
@@ -106,6 +106,24 @@ Task<Status<std::string>> DesiredState::write(std::string app, DesiredApp desire
   const Status<std::string> written = co_await store_.put(key, text);
   if (written.ok()) apps_[app] = std::move(desired);
   co_return written;
+}
+
+Task<Status<std::string>> DesiredState::set_version(std::string app, std::string request, std::string version) {
+  const std::string key = desired_app_key(app);
+  const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
+  if (!object.ok()) co_return Failure{object.error()};
+  Result<DesiredApp, std::string> desired = parse_desired_app(*object ? (*object)->body : "");
+  if (!desired.ok()) co_return Failure{desired.error()};
+  if (desired->request == request && desired->looks_up) {
+    desired->version = std::move(version);
+    desired->looks_up = false;
+    const std::string text = to_text(*desired);
+    const Result<bool, std::string> written = co_await store_.put_if_match(key, text, (*object)->etag);
+    if (!written.ok()) co_return Failure{written.error()};
+    if (!*written) co_return Status<std::string>();  // the next pass finds the new request
+  }
+  apps_[app] = std::move(*desired);
+  co_return Status<std::string>();
 }
 
 const SecretVersions* DesiredState::secret_versions(const std::string& app) const {

@@ -36,6 +36,8 @@ class DesiredState {
   const std::map<std::string, DesiredApp>& apps() const { return apps_; }
   // Writes an application's desired state to the bucket and the cache.
   Task<Status<std::string>> write(std::string app, DesiredApp desired);
+  // Completes the look-up of a request with its version, unless another request has replaced it.
+  Task<Status<std::string>> set_version(std::string app, std::string request, std::string version);
 
   // Returns the current versions of an application's secrets, or null if they are unknown.
   const SecretVersions* secret_versions(const std::string& app) const;

@@ -49,6 +49,8 @@ std::string to_text(const AppVersion& version) {
   for (const auto& [path, text] : version.files) files[path] = base64_encode(text);
   Json document{{"who", version.who}, {"time", version.time}, {"files", std::move(files)}};
   if (!version.sources.empty()) document["sources"] = version.sources;
+  if (!version.secrets.empty()) document["secrets"] = version.secrets;
+  if (version.images) document["images"] = *version.images;
   return json_text(document, 2) + "\n";
 }
 
@@ -61,6 +63,8 @@ Result<AppVersion, std::string> parse_app_version(const std::string& text) {
       version.files[path] = *bytes;
     }
     for (const Json& each : list_at(document, "sources")) version.sources.push_back(each.get<std::string>());
+    version.secrets = object_at(document, "secrets").get<SecretVersions>();
+    if (document.contains("images")) version.images = object_at(document, "images").get<PinnedImages>();
     return version;
   });
 }
@@ -73,15 +77,16 @@ std::string to_text(const DesiredApp& desired) {
                 {"time", desired.time}};
   if (desired.is_removed) document["removed"] = true;
   if (!desired.repository.empty()) document["repository"] = desired.repository;
+  if (desired.looks_up) document["look_up"] = true;
   return json_text(document, 2) + "\n";
 }
 
 Result<DesiredApp, std::string> parse_desired_app(const std::string& text) {
   return parse_as<DesiredApp>(text, "the desired state", [](const Json& document) {
     return DesiredApp{
-        need_text(document, "request"), need_text(document, "version"), object_at(document, "scales").get<Scales>(),
-        flag_at(document, "removed"),   text_at(document, "who"),       text_at(document, "time"),
-        text_at(document, "repository")};
+        need_text(document, "request"),  need_text(document, "version"), object_at(document, "scales").get<Scales>(),
+        flag_at(document, "removed"),    text_at(document, "who"),       text_at(document, "time"),
+        text_at(document, "repository"), flag_at(document, "look_up")};
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,12 +29,17 @@ inline std::string desired_app_key(const std::string& app) {
   return kDesiredApps + app + ".json";
 }
 
-// One immutable version of an application.
+// Images with their digests, by service.
+using PinnedImages = std::map<std::string, std::string>;
+
+// One version of an application. What it holds never changes, but older commands left out `secrets` and `images`.
 struct AppVersion {
   AppFiles files;
   std::string who;
-  std::string time;                       // RFC 3339
-  std::vector<std::string> sources = {};  // names of the files that an operator built it from
+  std::string time;                         // RFC 3339
+  std::vector<std::string> sources = {};    // names of the files that an operator built it from
+  SecretVersions secrets = {};              // of those that came with the deploy; the others follow their parameters
+  std::optional<PinnedImages> images = {};  // nullopt until the swarm leader has looked them up
 };
 std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);
@@ -47,6 +53,7 @@ struct DesiredApp {
   std::string who;
   std::string time;
   std::string repository;  // the repository's version, if the application comes from there
+  bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
   bool operator==(const DesiredApp&) const = default;
 };
 std::string to_text(const DesiredApp& desired);
@@ -54,6 +61,9 @@ Result<DesiredApp, std::string> parse_desired_app(const std::string& text);
 
 enum class AppPhase : uint8_t { kDeploying, kRollingBack, kRunning, kRolledBack, kFailed, kRemoving };
 std::string to_string(AppPhase phase);  // "rolled back"
+inline bool has_ended(AppPhase phase) {
+  return phase == AppPhase::kRunning || phase == AppPhase::kRolledBack || phase == AppPhase::kFailed;
+}
 
 // The target of a rollout: a version and its replica counts.
 struct AppTarget {
@@ -69,7 +79,7 @@ struct AppRecord {
   AppTarget target;                   // last submitted to Docker
   std::string deploy;                 // id of its rendering; empty until Docker accepts it
   std::vector<std::string> services;  // names of the rendered services
-  SecretVersions secrets;             // used for the rendering
+  SecretVersions secrets;             // used for the rendering, without those that the version holds
   int64_t since = 0;                  // start of the phase, in seconds since 1970
   AppTarget good;                     // the last target that ran; its version is empty if none did
   std::string failed;                 // the version that failed; `why` has the reason

@@ -99,8 +99,9 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
       response.error = short_name + ": " + read.error().message;
       continue;
     }
-    const std::vector<LogLine> lines = log_lines(*read, short_name, task_names(tasks, short_name, id));
-    response.lines.insert(response.lines.end(), lines.begin(), lines.end());
+    const LogResponse own = log_lines(*read, short_name, task_names(tasks, short_name, id));
+    response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
+    if (!own.error.empty()) response.error = short_name + ": " + own.error;
   }
   if (!is_found)
     response.error = request.service.empty() ? "it has no services" : "it has no service " + request.service;

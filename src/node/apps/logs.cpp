@@ -5,6 +5,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 
 namespace terrace::node {
 
@@ -14,17 +15,19 @@ using Json = nlohmann::json;
 
 constexpr size_t kMaxLogBytes = 1U << 20U;
 constexpr size_t kFrameHead = 8;  // stream, three zeros, length (Docker's API, "Attach to a container")
+constexpr char kErrorStream = 3;
 
-// Removes the frame headers that multiplex stdout and stderr. The output of a terminal has none.
-std::string without_frames(const std::string& bytes) {
+// Removes the frame headers that multiplex stdout and stderr. The output of a terminal has none. Docker's own
+// errors go to `error`.
+std::string without_frames(const std::string& bytes, std::string& error) {
   std::string text;
   size_t at = 0;
   while (at + kFrameHead <= bytes.size()) {
     const std::string_view head(bytes.data() + at, kFrameHead);
-    if (static_cast<unsigned char>(head[0]) > 2 || head.substr(1, 3) != std::string_view("\0\0\0", 3)) break;
+    if (static_cast<unsigned char>(head[0]) > kErrorStream || head.substr(1, 3) != std::string_view("\0\0\0", 3)) break;
     size_t length = 0;
     for (const char c : head.substr(4)) length = length << 8U | static_cast<unsigned char>(c);
-    text.append(bytes, at + kFrameHead, length);
+    (head[0] == kErrorStream ? error : text).append(bytes, at + kFrameHead, length);
     at += kFrameHead + length;
   }
   return at == 0 ? bytes : text;
@@ -87,17 +90,20 @@ Result<LogResponse, std::string> parse_log_response(const std::string& text) {
   }
 }
 
-std::vector<LogLine> log_lines(const std::string& bytes, const std::string& service,
-                               const std::map<std::string, std::string>& tasks) {
+LogResponse log_lines(const std::string& bytes, const std::string& service,
+                      const std::map<std::string, std::string>& tasks) {
   std::vector<LogLine> lines;
-  const std::string text = without_frames(bytes);
+  std::string error;
+  const std::string text = without_frames(bytes, error);
   size_t at = 0;
   while (at < text.size()) {
     const size_t end = std::min(text.find('\n', at), text.size());
     if (end > at) lines.push_back(line_of(std::string_view(text).substr(at, end - at), service, tasks));
     at = end + 1;
   }
-  return lines;
+  error = to_utf8(std::string(trim(error)));
+  if (error.ends_with('.')) error.pop_back();
+  return {std::move(lines), std::move(error)};
 }
 
 void sort_and_truncate(std::vector<LogLine>* lines) {

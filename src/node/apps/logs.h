@@ -34,9 +34,9 @@ std::string to_text(const LogResponse& response);
 Result<LogResponse, std::string> parse_log_response(const std::string& text);
 
 // Parses the response to GET /services/ID/logs with timestamps and details. `tasks` maps task ids to names; lines of
-// other tasks get the name `service`.
-std::vector<LogLine> log_lines(const std::string& bytes, const std::string& service,
-                               const std::map<std::string, std::string>& tasks);
+// other tasks get the name `service`. The error is Docker's, for example about a node that is down.
+LogResponse log_lines(const std::string& bytes, const std::string& service,
+                      const std::map<std::string, std::string>& tasks);
 
 // Sorts lines by time, and drops the oldest until at most 1 MiB is left.
 void sort_and_truncate(std::vector<LogLine>* lines);

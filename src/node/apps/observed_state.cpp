@@ -1,6 +1,14 @@
 #include "node/apps/observed_state.h"
 
+#include <algorithm>
+
+#include "base/json_fields.h"
+
 namespace terrace::node {
+
+std::string stack_path(const std::string& kind, const std::string& app) {
+  return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
+}
 
 Task<Status<std::string>> ObservedState::refresh() {
   DockerView docker;
@@ -22,6 +30,21 @@ Task<Status<std::string>> ObservedState::refresh() {
 std::vector<ServiceView> ObservedState::services(const std::string& app) const {
   const auto found = services_.find(app);
   return found == services_.end() ? std::vector<ServiceView>() : found->second;
+}
+
+std::vector<nlohmann::json> ObservedState::updatable_services() const {
+  std::vector<nlohmann::json> found;
+  for (const nlohmann::json& service : docker_.services) {
+    const std::string app = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel);
+    const auto views = services_.find(app);
+    if (views == services_.end() || record(app) == nullptr || !has_ended(record(app)->phase)) continue;
+    const auto view = std::ranges::find(views->second, name_in_stack(service), &ServiceView::name);
+    // An update also makes Docker forget that it has given up the one before.
+    const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
+    if (view != views->second.end() && !view->has_ended_tasks && (update.empty() || update == "completed"))
+      found.push_back(service);
+  }
+  return found;
 }
 
 const AppRecord* ObservedState::record(const std::string& app) const {

@@ -9,12 +9,17 @@ namespace terrace::node {
 
 using Json = nlohmann::json;
 
-std::string secret_parameter(const std::string& cluster, const std::string& app, const std::string& key) {
-  return fmt::format("/{}/apps/secrets/{}/{}", cluster, app, key);
+namespace {
+
+// SSM's version number restarts when a parameter is deleted and created again, so the date is included.
+std::string parameter_version(const Json& parameter) {
+  return fmt::format("{} {}", number_at(parameter, "Version"), text_at(parameter, "LastModifiedDate"));
 }
 
-std::string registries_parameter(const std::string& cluster) {
-  return fmt::format("/{}/apps/registries", cluster);
+}  // namespace
+
+std::string secret_parameter(const std::string& cluster, const std::string& app, const std::string& key) {
+  return fmt::format("/{}/apps/secrets/{}/{}", cluster, app, key);
 }
 
 Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& client, std::set<std::string> names) {
@@ -27,11 +32,7 @@ Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& c
     const std::string operation = "GetParameters";
     const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
     if (!response.ok()) co_return Failure{error_message(response.error())};
-    for (const Json& each : list_at(*response, "Parameters")) {
-      // SSM's version number restarts when a parameter is deleted and created again, so the date is included.
-      versions[text_at(each, "Name")] =
-          fmt::format("{} {}", number_at(each, "Version"), text_at(each, "LastModifiedDate"));
-    }
+    for (const Json& each : list_at(*response, "Parameters")) versions[text_at(each, "Name")] = parameter_version(each);
   }
   co_return versions;
 }
@@ -48,15 +49,21 @@ Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& clie
   co_return secret_versions;
 }
 
-Task<Result<std::optional<std::string>, std::string>> read_secret(aws::Client& client, std::string parameter) {
-  using Response = Result<std::optional<std::string>, std::string>;
+Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter,
+                                                                  std::string version) {
+  if (!version.empty()) parameter += ":" + version.substr(0, version.find(' '));
   Json params{{"Name", std::move(parameter)}, {"WithDecryption", true}};
   const std::string service = "ssm";
   const std::string operation = "GetParameter";
   const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
-  if (response.ok()) co_return Response(text_at(object_at(*response, "Parameter"), "Value"));
-  if (response.error().code == "ParameterNotFound") co_return Response(std::optional<std::string>());
-  co_return Response(Failure{error_message(response.error())});
+  std::optional<SecretValue> secret;
+  if (response.ok()) {
+    const Json& found = object_at(*response, "Parameter");
+    secret = SecretValue{text_at(found, "Value"), parameter_version(found)};
+  } else if (response.error().code != "ParameterNotFound" && response.error().code != "ParameterVersionNotFound") {
+    co_return Failure{error_message(response.error())};
+  }
+  co_return secret;
 }
 
 }  // namespace terrace::node

@@ -1,5 +1,4 @@
-// The secrets of applications in SSM Parameter Store. `terrace apps secret` and `terrace apps login` write them, and
-// the swarm leader reads them.
+// The secrets of applications in SSM Parameter Store. `terrace apps` writes them, and the swarm leader reads them.
 #pragma once
 
 #include <optional>
@@ -12,8 +11,6 @@
 namespace terrace::node {
 
 std::string secret_parameter(const std::string& cluster, const std::string& app, const std::string& key);
-// Returns the name of the parameter with the credentials of private registries, in the format of Docker's config.json.
-std::string registries_parameter(const std::string& cluster);
 
 inline constexpr size_t kMaxParameterNames = 10;  // SSM's limit for one request
 
@@ -23,7 +20,16 @@ Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& c
 Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
                                                                std::string app, std::set<std::string> keys);
 
-// Returns the decrypted value, or nullopt if the parameter does not exist.
-Task<Result<std::optional<std::string>, std::string>> read_secret(aws::Client& client, std::string parameter);
+struct SecretValue {
+  std::string value;
+  std::string version;  // as in SecretVersions
+};
+// Returns the decrypted value, or nullopt if it does not exist. An empty `version` stands for the current one. If the
+// parameter was deleted and created again, the result has another version.
+Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter,
+                                                                  std::string version);
+inline Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter) {
+  return read_secret(client, std::move(parameter), "");
+}
 
 }  // namespace terrace::node

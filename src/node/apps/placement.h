@@ -2,18 +2,25 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include <nlohmann/json.hpp>
 
 namespace terrace::node {
 
-// Returns whether the service's constraints allow its tasks on the node. An unknown constraint allows nothing.
+// Returns whether the node meets all constraints of a list. An unknown constraint is never met.
+bool satisfies(const nlohmann::json& node, const nlohmann::json& constraints);
+// Returns whether the service's constraints allow its tasks on the node.
 bool allows(const nlohmann::json& service, const nlohmann::json& node);
+
+// Returns whether the service has one task on each node, also as a job.
+bool is_global(const nlohmann::json& service);
 
 // Returns whether the node is active and ready.
 bool is_schedulable(const nlohmann::json& node);
 
-// Returns whether the task's desired state is "running" or "ready".
+// Returns whether the task runs or is about to.
 bool should_run(const nlohmann::json& task);
 
 struct Resources {
@@ -31,6 +38,9 @@ struct Resources {
 Resources reserved_by(const nlohmann::json& service);
 Resources size_of(const nlohmann::json& node);
 
-bool has_host_ports(const nlohmann::json& service);
+// Returns the ports that the service's tasks bind on their nodes, such as "8080/tcp".
+std::set<std::string> host_ports(const nlohmann::json& service);
+// Returns how many tasks of the service fit on one node, whatever its size.
+uint64_t max_tasks_per_node(const nlohmann::json& service);
 
 }  // namespace terrace::node

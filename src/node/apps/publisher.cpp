@@ -1,6 +1,12 @@
 #include "node/apps/publisher.h"
 
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "base/json_fields.h"
+#include "node/apps/placement.h"
 
 namespace terrace::node {
 
@@ -19,16 +25,42 @@ std::vector<std::string> unreachable_nodes(const nlohmann::json& nodes) {
   return sentences;
 }
 
+// Adds what the ledger knows: that a service has lost its data, or waits for the node that has it.
+void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<std::string>& schedulable) {
+  for (const VolumeHome& home : ledger) {
+    const auto service = std::ranges::find(app.services, home.service, &ServiceView::name);
+    if (home.app != app.name || service == app.services.end()) continue;
+    if (!home.loss.empty()) service->volume_loss = home.loss;
+    if (service->phase != ServicePhase::kStarting || service->running >= service->desired) continue;
+    for (const std::string& instance : home.instances) {
+      if (home.gone.empty() && !schedulable.contains(instance))
+        service->why = fmt::format(
+            "it waits for {0}, which has {1}. To start without that data, run \"terrace autorepair replace {0}\"",
+            instance, fmt::join(home.volumes, ", "));
+    }
+  }
+}
+
 }  // namespace
 
-AppsReport build_report(const DesiredState& desired, const ObservedState& observed) {
+AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger) {
   AppsReport report;
-  for (const auto& [name, app] : desired.apps()) {
-    if (const AppRecord* record = observed.record(name))
-      report.applications.push_back(report_of(name, app, *record, observed.services(name)));
-  }
   report.instances = instances_with_tasks(observed.docker());
+  report.volumes = volumes_by_instance(ledger, observed.docker());
   report.problems = unreachable_nodes(observed.docker().nodes);
+  std::set<std::string> schedulable;
+  for (const nlohmann::json& node : observed.docker().nodes) {
+    if (is_schedulable(node)) schedulable.insert(instance_of_node(node));
+  }
+  for (const auto& [name, app] : desired.apps()) {
+    const AppRecord* record = observed.record(name);
+    if (record == nullptr) continue;
+    AppReport& added = report.applications.emplace_back(report_of(name, app, *record, observed.services(name)));
+    explain_volumes(added, ledger, schedulable);
+    for (const ServiceView& service : added.services) {
+      if (!service.volume_loss.empty()) report.problems.push_back(service.volume_loss);
+    }
+  }
   return report;
 }
 

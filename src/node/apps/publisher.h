@@ -7,12 +7,13 @@
 #include "node/apps/desired_state.h"
 #include "node/apps/observed_state.h"
 #include "node/apps/report.h"
+#include "node/apps/volumes.h"
 #include "node/runtime/activity.h"
 
 namespace terrace::node {
 
-// Returns the status of every application that has a record, and the unreachable nodes as problems.
-AppsReport build_report(const DesiredState& desired, const ObservedState& observed);
+// Returns the status of every application that has a record, with unreachable nodes and lost data as problems.
+AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger);
 
 class StatusPublisher {
  public:

@@ -13,10 +13,7 @@ namespace {
 constexpr Duration kNodeSettleTime = std::chrono::minutes(1);
 
 bool has_changes_in_progress(const ObservedState& observed) {
-  const auto is_changing = [](const auto& each) {
-    const AppPhase phase = each.second.phase;
-    return phase == AppPhase::kDeploying || phase == AppPhase::kRollingBack || phase == AppPhase::kRemoving;
-  };
+  const auto is_changing = [](const auto& each) { return !has_ended(each.second.phase); };
   const auto is_updating = [](const nlohmann::json& service) {
     return text_at(object_at(service, "UpdateStatus"), "State") == "updating";
   };

@@ -53,10 +53,19 @@ void scale(const std::string& app, Json& services, const Scales& scales) {
   for (const auto& [name, count] : scales) {
     if (!services.contains(name)) continue;  // a later version may have removed the service
     Json& deploy = services[name]["deploy"];
-    if (text_at(deploy, "mode") == "global")
+    if (text_at(deploy, "mode").starts_with("global"))
       throw AppProblem{fmt::format("{} of {} can't be scaled", name, app),
-                       "It has mode: global, which runs one task on each node."};
+                       fmt::format("It has mode: {}, which runs one task on each node.", text_at(deploy, "mode"))};
     deploy["replicas"] = count;
+  }
+}
+
+void add_to_services(Json& services, const ServiceAdditions& additions) {
+  for (const auto& [name, addition] : additions) {
+    Json& service = services.at(name);
+    if (!addition.image.empty()) service["image"] = addition.image;
+    for (const std::string& each : addition.constraints) service["deploy"]["placement"]["constraints"].push_back(each);
+    for (const auto& [label, value] : addition.labels) service["deploy"]["labels"][label] = value;
   }
 }
 
@@ -65,11 +74,12 @@ void label(Json& services, const char* label, const std::string& value) {
 }
 
 Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
-                   const SecretVersions& secret_versions) {
+                   const SecretVersions& secret_versions, const ServiceAdditions& additions) {
   Rendering rendering;
   Json& document = composition.document;
   Json& services = document["services"];
   scale(app, services, scales);
+  add_to_services(services, additions);
   for (Json& service : services) mark_unlabeled(service);
   for (const auto& [name, service] : services.items()) rendering.services.push_back(name);
   for (const auto& [key, text] : composition.configs) {
@@ -86,7 +96,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
                        fmt::format("Set it with \"terrace apps secret set {} {}\".", app, secret.parameter)};
     const std::string name = name_in_docker(app, key, secret_version->second);
     document["secrets"][key] = Json{{"external", true}, {"name", name}};
-    rendering.secrets.push_back({name, secret.parameter, secret.template_driver});
+    rendering.secrets.push_back({name, secret.parameter, secret_version->second, secret.template_driver});
   }
   document["version"] = format_of(services);
   escape(document);
@@ -100,9 +110,10 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
 }  // namespace
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const SecretVersions& secret_versions) {
+                                     const Scales& scales, const SecretVersions& secret_versions,
+                                     const ServiceAdditions& additions) {
   try {
-    return rendered(app, version, std::move(composition), scales, secret_versions);
+    return rendered(app, version, std::move(composition), scales, secret_versions, additions);
   } catch (const AppProblem& problem) {
     return Failure{problem};
   } catch (const Json::exception& error) {

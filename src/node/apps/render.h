@@ -24,8 +24,17 @@ using SecretVersions = std::map<std::string, std::string>;
 struct NewSecret {
   std::string name;  // in Docker
   std::string parameter;
+  std::string version;
   std::string template_driver;
 };
+
+// What the swarm leader adds to a service of the Compose file.
+struct ServiceAddition {
+  std::string image;  // with its digest; empty keeps the file's
+  std::vector<std::string> constraints;
+  std::map<std::string, std::string> labels;
+};
+using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
 
 struct Rendering {
   std::string compose;             // JSON, which is valid YAML
@@ -36,6 +45,7 @@ struct Rendering {
 };
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
-                                     const Scales& scales, const SecretVersions& secret_versions);
+                                     const Scales& scales, const SecretVersions& secret_versions,
+                                     const ServiceAdditions& additions = {});
 
 }  // namespace terrace::node

@@ -1,5 +1,7 @@
 #include "node/apps/report.h"
 
+#include <algorithm>
+
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
@@ -26,6 +28,8 @@ Json to_json(const ServiceView& service) {
                 {"state", to_string(service.phase)},
                 {"faults", service.errors}};
   if (!service.why.empty()) document["why"] = service.why;
+  if (service.digest) document["digest"] = *service.digest;
+  if (!service.volume_loss.empty()) document["volume_loss"] = service.volume_loss;
   return document;
 }
 
@@ -42,6 +46,8 @@ ServiceView service_in(const Json& document) {
   }
   service.errors = list_at(document, "faults").get<std::vector<std::string>>();
   service.why = text_at(document, "why");
+  if (document.contains("digest")) service.digest = text_at(document, "digest");
+  service.volume_loss = text_at(document, "volume_loss");
   return service;
 }
 
@@ -111,6 +117,9 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.why = record.why;
   report.scales = record.target.scales;
   report.services = std::move(services);
+  // Services of the previous version stay until this one runs.
+  const auto is_retiring = [&](const ServiceView& each) { return std::ranges::count(record.services, each.name) == 0; };
+  if (!record.deploy.empty()) std::erase_if(report.services, is_retiring);
   // Until Docker accepts the new version, the services still belong to the previous one.
   const bool is_in_progress = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kRollingBack;
   for (ServiceView& each : report.services) {
@@ -119,20 +128,19 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
     each.why.clear();
   }
   report.state = state_of(report, record.phase);
-  report.is_ended =
-      record.phase == AppPhase::kRunning || record.phase == AppPhase::kRolledBack || record.phase == AppPhase::kFailed;
+  report.is_ended = has_ended(record.phase);
   return report;
 }
 
 std::string to_text(const AppsReport& report) {
   Json applications = Json::array();
   for (const AppReport& each : report.applications) applications.push_back(to_json(each));
-  return json_text(Json{{"time", report.time},
-                        {"applications", std::move(applications)},
-                        {"problems", report.problems},
-                        {"instances", report.instances}},
-                   2) +
-         "\n";
+  Json document{{"time", report.time},
+                {"applications", std::move(applications)},
+                {"problems", report.problems},
+                {"instances", report.instances}};
+  if (report.volumes) document["volumes"] = *report.volumes;
+  return json_text(document, 2) + "\n";
 }
 
 Result<AppsReport, std::string> parse_apps_report(const std::string& text) {
@@ -143,6 +151,7 @@ Result<AppsReport, std::string> parse_apps_report(const std::string& text) {
     for (const Json& each : list_at(document, "applications")) report.applications.push_back(app_in(each));
     report.problems = list_at(document, "problems").get<std::vector<std::string>>();
     report.instances = list_at(document, "instances").get<std::vector<std::string>>();
+    if (document.contains("volumes")) report.volumes = object_at(document, "volumes").get<NodeVolumes>();
     return report;
   } catch (const std::exception& error) {
     return Failure{std::string("the state of the applications can't be read: ") + error.what()};

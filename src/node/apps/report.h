@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/apps/documents.h"
 #include "node/apps/tasks.h"
+#include "node/repair/repair_record.h"
 
 namespace terrace::node {
 
@@ -32,6 +34,7 @@ struct AppsReport {
   std::vector<AppReport> applications;
   std::vector<std::string> problems;        // whole sentences about unreachable nodes and invalid input
   std::vector<std::string> instances = {};  // that run tasks
+  std::optional<NodeVolumes> volumes = {};  // nullopt in the reports of older agents
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "node/apps/repository.h"
+#include "node/apps/versions.h"
 
 namespace terrace::node {
 
@@ -35,10 +36,11 @@ Task<Status<std::string>> RepositorySync::reconcile() {
     DesiredApp app = each.desired;
     app.time = rfc3339(clock_.wall());
     if (!each.files.empty()) {
-      const std::string key = version_key(each.name, app.version);
-      const std::string text = to_text(AppVersion{each.files, app.who, app.time});
-      const Status<std::string> stored = co_await store_.put(key, text);
-      if (!stored.ok()) co_return stored;
+      AppVersion version{each.files, app.who, app.time};
+      const Result<std::string, std::string> name =
+          co_await add_version(store_, each.name, app.version, std::move(version));
+      if (!name.ok()) co_return Failure{name.error()};
+      app.version = *name;
     }
     const Status<std::string> written = co_await desired_.write(each.name, std::move(app));
     if (!written.ok()) co_return written;

@@ -36,18 +36,24 @@ bool is_in_docker(const AppRecord& record, const std::vector<ServiceView>& servi
   });
 }
 
+bool is_rendered(const AppRecord& record, const ServiceView& service) {
+  return std::ranges::count(record.services, service.name) > 0;
+}
+
 bool runs(const ServiceView& service) {
   return service.phase == ServicePhase::kRunning || service.phase == ServicePhase::kDone;
 }
 
 AppStep succeeded(AppRecord record, int64_t now) {
   const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
-  if (is_rolled_back || record.phase == AppPhase::kRollingBack)
-    return set_record_phase(std::move(record), AppPhase::kRolledBack, now);
-  record.good = record.target;
-  record.failed.clear();
-  record.why.clear();
-  return set_record_phase(std::move(record), AppPhase::kRunning, now);
+  AppPhase phase = AppPhase::kRolledBack;
+  if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
+    phase = AppPhase::kRunning;
+    record.good = record.target;
+    record.failed.clear();
+    record.why.clear();
+  }
+  return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
 }
 
 AppStep watch(const AppView& view) {
@@ -58,6 +64,7 @@ AppStep watch(const AppView& view) {
   std::string waiting;
   bool is_watched = false;
   for (const ServiceView& each : view.services) {
+    if (!is_rendered(record, each)) continue;
     if (each.phase == ServicePhase::kFailed)
       return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now);
     if (!each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch) is_watched = true;
@@ -73,8 +80,9 @@ AppStep watch(const AppView& view) {
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
 bool runs_after_all(const AppView& view) {
   return is_in_docker(*view.record, view.services) &&
-         std::all_of(view.services.begin(), view.services.end(),
-                     [](const ServiceView& each) { return runs(each) && each.alarm.empty(); });
+         std::all_of(view.services.begin(), view.services.end(), [&](const ServiceView& each) {
+           return !is_rendered(*view.record, each) || (runs(each) && each.alarm.empty());
+         });
 }
 
 }  // namespace
@@ -104,6 +112,7 @@ AppStep next_step(const AppView& view) {
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
   if (!view.record || view.record->request != desired.request) {
+    if (desired.looks_up) return {AppMove::kLookUp, {}};
     AppRecord record = view.record.value_or(AppRecord{});
     record.request = desired.request;
     record.failed.clear();
@@ -111,22 +120,26 @@ AppStep next_step(const AppView& view) {
     return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;
+  const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
   if (is_in_progress(record.phase)) {
     // The agent stopped between two steps, or Docker did not respond.
     if (record.deploy.empty()) {
       if (view.now - record.since >= kRolloutTimeoutSeconds)
-        return step_after_failure(record, "Docker did not accept it within 10 minutes", view.now);
+        return step_after_failure(
+            record, "Docker did not accept it within 10 minutes" + (view.error.empty() ? "" : ": " + view.error),
+            view.now);
       return {AppMove::kDeploy, record};
     }
     // A newly formed swarm has no services. A service that Docker rolled back has failed, whatever its labels are.
-    if (view.services.empty()) return deploy(record, record.target, record.phase, view.now);
+    if (std::ranges::none_of(view.services, is_current)) return deploy(record, record.target, record.phase, view.now);
     return watch(view);
   }
   if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
   // A failed version is not retried, unless it ran before and the swarm is new.
   if (record.phase == AppPhase::kFailed && (record.good != record.target || !view.services.empty())) return {};
   const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
-  if (is_in_docker(record, view.services) && !has_new_secret) return {};
+  if (is_in_docker(record, view.services) && !has_new_secret)
+    return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
   const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
   return deploy(record, record.target, phase, view.now);
 }

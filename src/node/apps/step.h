@@ -18,13 +18,16 @@ struct AppView {
   std::vector<ServiceView> services;
   SecretVersions secrets;  // current versions of the record's secrets, without deleted ones
   std::string alarm;       // a service's alarm that is firing; may be empty
+  std::string error;       // why the last attempt to deploy must be repeated; may be empty
   int64_t now = 0;         // seconds since 1970
 };
 
 enum class AppMove : uint8_t {
   kNothing,
+  kLookUp,        // look up the tags of a new request; `next` is not used
   kDeploy,        // submit `next.target` to Docker
   kWriteRecord,   // only write `next`
+  kPrune,         // write `next`, then remove what its target does not use
   kRemove,        // remove the services
   kDeleteRecord,  // the services are gone: delete the record
 };

@@ -72,8 +72,14 @@ struct TaskIndex {
 // The tasks of one service, the newest first.
 class Tasks {
  public:
-  Tasks(const std::string& service, const TaskIndex& index, Duration now) : now_(now), nodes_(index.node_names) {
-    if (const auto found = index.by_service.find(service); found != index.by_service.end()) tasks_ = found->second;
+  Tasks(const Json& service, const TaskIndex& index, Duration now)
+      : is_global_(is_global(service)), now_(now), nodes_(index.node_names) {
+    const auto found = index.by_service.find(text_at(service, "ID"));
+    if (found != index.by_service.end()) tasks_ = found->second;
+    // Each update of a job is a new iteration.
+    const uint64_t iteration = number_at(object_at(object_at(service, "JobStatus"), "JobIteration"), "Index");
+    std::erase_if(tasks_,
+                  [&](const Json* task) { return number_at(object_at(*task, "JobIteration"), "Index") != iteration; });
     std::sort(tasks_.begin(), tasks_.end(),
               [](const Json* a, const Json* b) { return text_at(*a, "CreatedAt") > text_at(*b, "CreatedAt"); });
   }
@@ -87,9 +93,14 @@ class Tasks {
     return found;
   }
   static bool is_running(const Json& task) {
-    return text_at(task, "DesiredState") == "running" && text_at(object_at(task, "Status"), "State") == "running";
+    return should_run(task) && text_at(object_at(task, "Status"), "State") == "running";
   }
   static bool is_complete(const Json& task) { return text_at(object_at(task, "Status"), "State") == "complete"; }
+
+  uint64_t failures() const {
+    return static_cast<uint64_t>(std::ranges::count_if(
+        tasks_, [](const Json* task) { return text_at(object_at(*task, "Status"), "State") == "failed"; }));
+  }
 
   std::vector<std::string> errors(const std::string& service) const {
     std::vector<std::string> found;
@@ -116,76 +127,105 @@ class Tasks {
   }
 
  private:
-  static std::string place(const Json& task) {
+  std::string place(const Json& task) const {
     const uint64_t slot = number_at(task, "Slot");
-    return slot == 0 ? text_at(task, "NodeID") : fmt::format("{:08}", slot);
+    return is_global_ ? text_at(task, "NodeID") : fmt::format("{:08}", slot);
   }
+  bool is_global_;
   Duration now_;
   std::vector<const Json*> tasks_;
   const std::map<std::string, std::string>& nodes_;  // names by id
 };
 
+// The newest tasks of a service, counted by their states.
+struct TaskCounts {
+  uint64_t live = 0;    // running or about to
+  uint64_t steady = 0;  // running for the monitor's time
+  uint64_t done = 0;
+  uint64_t failed = 0;  // without a successor
+};
+
+TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
+  TaskCounts counts;
+  for (const Json* each : tasks.newest()) {
+    const Json& status = object_at(*each, "Status");
+    const std::string state = text_at(status, "State");
+    counts.live += should_run(*each) ? 1 : 0;
+    counts.steady += Tasks::is_running(*each) && timestamp_at(status, "Timestamp") <= running_since ? 1 : 0;
+    if (should_run(*each)) continue;
+    counts.done += state == "complete" ? 1 : 0;
+    counts.failed += text_at(*each, "DesiredState") == "shutdown" && (state == "failed" || state == "rejected") ? 1 : 0;
+  }
+  return counts;
+}
+
 void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Duration now) {
   const Json& spec = object_at(service, "Spec");
   const Json& update = object_at(service, "UpdateStatus");
+  const Json& policy = object_at(object_at(spec, "TaskTemplate"), "RestartPolicy");
   const std::string state = text_at(update, "State");
-  const std::string restart = text_at(object_at(object_at(spec, "TaskTemplate"), "RestartPolicy"), "Condition");
+  const std::string restart = text_at(policy, "Condition");
   const uint64_t monitored = number_at(object_at(spec, "UpdateConfig"), "Monitor");
   const Duration monitor =
       monitored == 0 ? kMonitor : std::chrono::duration_cast<Duration>(std::chrono::nanoseconds(monitored));
-  const bool ends_by_design = restart == "none" || restart == "on-failure";
-  uint64_t steady = 0, done = 0, lost = 0;
-  for (const Json* each : tasks.newest()) {
-    const bool is_steady =
-        Tasks::is_running(*each) && timestamp_at(object_at(*each, "Status"), "Timestamp") + monitor <= now;
-    steady += is_steady ? 1 : 0;
-    if (!ends_by_design || should_run(*each)) continue;
-    done += Tasks::is_complete(*each) ? 1 : 0;
-    const std::string end = text_at(object_at(*each, "Status"), "State");
-    lost += end == "failed" || end == "rejected" ? 1 : 0;
-  }
+  const bool is_job =
+      object_at(spec, "Mode").contains("ReplicatedJob") || object_at(spec, "Mode").contains("GlobalJob");
+  TaskCounts counts = count_tasks(tasks, now - monitor);
+  if (!is_job && restart != "none" && restart != "on-failure") counts.done = 0;
+  // Docker may start a job's failed task again in spite of its policy.
+  if (is_job && counts.done < view.desired && tasks.failures() > number_at(policy, "MaxAttempts") * view.desired)
+    ++counts.failed;
+  view.has_ended_tasks = is_job || counts.done > 0 || (restart == "none" && counts.live < view.desired);
   const std::string error = tasks.newest_error(object_at(spec, "TaskTemplate"));
-  if (state == "paused" || state.starts_with("rollback")) {
-    view.phase = ServicePhase::kFailed;
-    view.why = error.empty() ? text_at(update, "Message") : error;
-    return;
-  }
-  if (restart == "none" && lost > 0) {
-    view.phase = ServicePhase::kFailed;
-    view.why = error;
-    return;
-  }
   // Docker starts an update shortly after accepting it.
-  const bool is_settled = state != "updating" && timestamp_at(service, "UpdatedAt") + monitor <= now;
-  if (is_settled && steady + done >= view.desired) {
-    view.phase = done > 0 && done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
+  const Duration age = now - timestamp_at(service, "UpdatedAt");
+  const bool is_settled = state != "updating" && age >= monitor;
+  const auto fail = [&](const std::string& otherwise) {
+    view.phase = ServicePhase::kFailed;
+    view.why = error.empty() ? otherwise : error;
+  };
+  if (state == "paused" || state.starts_with("rollback")) return fail(text_at(update, "Message"));
+  if (is_settled && counts.failed > 0 && (restart == "none" || number_at(policy, "MaxAttempts") > 0))
+    return fail("its task failed");
+  if (restart == "none" && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
+      counts.live + counts.done < view.desired)
+    return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
+  if (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired) {
+    view.phase = counts.done > 0 && counts.done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
+  } else if (view.is_global && tasks.newest().empty() && is_settled) {
+    view.why = "no node meets its constraints";
   } else {
     view.why = error;
   }
 }
 
-ServiceView view_of(const std::string& app, const Json& service, const TaskIndex& index, Duration now) {
+ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   const Json& spec = object_at(service, "Spec");
   const Json& labels = object_at(spec, "Labels");
-  const Json& replicated = object_at(object_at(spec, "Mode"), "Replicated");
-  const Tasks tasks(text_at(service, "ID"), index, now);
+  const Json& mode = object_at(spec, "Mode");
+  const Tasks tasks(service, index, now);
   ServiceView view;
-  view.name = text_at(spec, "Name");
-  if (view.name.starts_with(app + "_")) view.name.erase(0, app.size() + 1);
-  const std::string image = text_at(object_at(object_at(spec, "TaskTemplate"), "ContainerSpec"), "Image");
-  view.image = image.substr(0, image.find('@'));
+  view.name = name_in_stack(service);
+  const std::string image = image_of(service);
+  const size_t at = std::min(image.find('@'), image.size());
+  view.image = image.substr(0, at);
+  view.digest = image.substr(std::min(at + 1, image.size()));
   for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) view.ports.push_back(ports_text(port));
   view.version = text_at(labels, kVersionLabel);
   view.deploy = text_at(labels, kDeployLabel);
   view.alarm = text_at(labels, "terrace.alarm");
   const Result<Duration, std::string> watch = parse_duration(text_at(labels, "terrace.watch"));
   view.watch = watch.ok() ? *watch : kWatch;
-  view.is_global = object_at(spec, "Mode").contains("Global");
-  view.desired = number_at(replicated, "Replicas");
+  view.is_global = is_global(service);
+  view.desired = number_at(object_at(mode, "Replicated"), "Replicas") +
+                 number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
   for (const Json* each : tasks.newest()) {
     view.running += Tasks::is_running(*each) ? 1 : 0;
-    if (view.is_global && (should_run(*each) || Tasks::is_complete(*each))) ++view.desired;
+    const bool counts = should_run(*each) || Tasks::is_complete(*each) ||
+                        (mode.contains("GlobalJob") && text_at(object_at(*each, "Status"), "State") == "failed");
+    if (view.is_global && counts) ++view.desired;
   }
+  if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);
   view.errors = tasks.errors(view.name);
   set_phase(view, service, tasks, now);
   return view;
@@ -205,7 +245,7 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
     const Json& labels = object_at(object_at(service, "Spec"), "Labels");
     const std::string app = text_at(labels, kStackLabel);
     // Stacks that were deployed by hand are not managed.
-    if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(app, service, index, now));
+    if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(service, index, now));
   }
   for (auto& [app, services] : found) {
     std::sort(services.begin(), services.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -224,6 +264,21 @@ std::vector<std::string> instances_with_tasks(const DockerView& docker) {
     if (!instance.empty() && busy.contains(text_at(node, "ID"))) instances.insert(instance);
   }
   return {instances.begin(), instances.end()};
+}
+
+std::string name_in_stack(const Json& service) {
+  const std::string name = text_at(object_at(service, "Spec"), "Name");
+  const std::string prefix = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel) + "_";
+  return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
+}
+
+std::string image_of(const Json& service) {
+  return text_at(object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "ContainerSpec"), "Image");
+}
+
+std::string update_path(const Json& service) {
+  return fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", text_at(service, "ID"),
+                     number_at(object_at(service, "Version"), "Index"));
 }
 
 std::string instance_of_node(const Json& node) {

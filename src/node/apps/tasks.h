@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,25 +16,28 @@ namespace terrace::node {
 enum class ServicePhase : uint8_t {
   kStarting,
   kRunning,
-  kDone,    // a one-off service has completed
-  kFailed,  // Docker aborted the update, or a one-off task failed
+  kDone,    // a job or a one-off service has completed
+  kFailed,  // Docker aborted the update, or will not start a task again
 };
 std::string to_string(ServicePhase phase);
 
 struct ServiceView {
   std::string name;  // as in the Compose file
   std::string image;
-  std::vector<std::string> ports;  // "5080 -> 5000/tcp"
-  std::string version;             // of the application
-  std::string deploy;              // id of the rendering that created it
-  std::string alarm;               // CloudWatch alarm that can fail a rollout; may be empty
-  Duration watch{0};               // how long that alarm is watched
+  std::optional<std::string> digest;  // empty if the image is not pinned; nullopt in the reports of older agents
+  std::vector<std::string> ports;     // "5080 -> 5000/tcp"
+  std::string version;                // of the application
+  std::string deploy;                 // id of the rendering that created it
+  std::string alarm;                  // CloudWatch alarm that can fail a rollout; may be empty
+  Duration watch{0};                  // how long that alarm is watched
   bool is_global = false;
-  uint64_t desired = 0;  // tasks
+  bool has_ended_tasks = false;  // by design; any update of the service would run them again
+  uint64_t desired = 0;          // tasks
   uint64_t running = 0;
   ServicePhase phase = ServicePhase::kStarting;
   std::string why;                  // Docker's reason why it is not running
   std::vector<std::string> errors;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
+  std::string volume_loss;          // a sentence, if a task runs without the data that it had
   bool operator==(const ServiceView&) const = default;
 };
 
@@ -43,6 +47,11 @@ struct DockerView {
   nlohmann::json tasks = nlohmann::json::array();
   nlohmann::json nodes = nlohmann::json::array();
 };
+
+// Return the name of a service in its Compose file, its image, and the path of a request that updates it.
+std::string name_in_stack(const nlohmann::json& service);
+std::string image_of(const nlohmann::json& service);
+std::string update_path(const nlohmann::json& service);
 
 // Returns the EC2 instance of a swarm node, or an empty string until the node has its label.
 std::string instance_of_node(const nlohmann::json& node);

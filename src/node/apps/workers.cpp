@@ -55,6 +55,10 @@ Task<Status<std::string>> WorkerGroup::grow(Group group, WorkerShortage shortage
 // The group's lifecycle hook delays the termination until the node is drained.
 Task<Status<std::string>> WorkerGroup::shrink(Group group, std::string instance) {
   if (group.desired <= group.min) co_return Status<std::string>();
+  Result<NodeVolumes, std::string> volumes = co_await read_volumes_();
+  if (!volumes.ok()) co_return Failure{volumes.error()};
+  read_ = std::move(*volumes);
+  if (read_.contains(instance)) co_return Status<std::string>();
   Json params{{"InstanceId", instance}, {"ShouldDecrementDesiredCapacity", true}};
   const std::string service = "autoscaling";
   const std::string operation = "TerminateInstanceInAutoScalingGroup";
@@ -65,12 +69,14 @@ Task<Status<std::string>> WorkerGroup::shrink(Group group, std::string instance)
   co_return Status<std::string>();
 }
 
-Task<Status<std::string>> WorkerGroup::reconcile(const DockerView& docker) {
+Task<Status<std::string>> WorkerGroup::reconcile(const DockerView& docker, const VolumeLedger& ledger) {
   const Duration now = clock_.monotonic();
   if (polled_ && now - *polled_ < kGroupPollInterval) co_return Status<std::string>();
   polled_ = now;
   WorkerShortage shortage = missing_workers(docker, clock_.wall());
-  std::string spare = shortage.workers > 0 ? "" : spare_worker(docker).value_or("");
+  NodeVolumes volumes = volumes_by_instance(ledger, docker);
+  volumes.insert(read_.begin(), read_.end());
+  std::string spare = shortage.workers > 0 ? "" : spare_worker(docker, volumes).value_or("");
   if (spare != spare_) {
     spare_ = spare;
     spare_since_ = now;

@@ -2,6 +2,7 @@
 // shrinks when a worker is not needed. Runs on the swarm leader.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -15,11 +16,19 @@ namespace terrace::node {
 
 class WorkerGroup {
  public:
-  WorkerGroup(aws::Client& client, ClusterGroups& groups, const Clock& clock, std::string name, Log& log)
-      : client_(client), groups_(groups), clock_(clock), name_(std::move(name)), log_(log) {}
+  // Reads all volumes that are known of, from the bucket.
+  using VolumeReader = std::function<Task<Result<NodeVolumes, std::string>>()>;
+  WorkerGroup(aws::Client& client, ClusterGroups& groups, const Clock& clock, std::string name,
+              VolumeReader read_volumes, Log& log)
+      : client_(client),
+        groups_(groups),
+        clock_(clock),
+        name_(std::move(name)),
+        read_volumes_(std::move(read_volumes)),
+        log_(log) {}
 
-  // Runs one reconcile pass. Changes the group at most once in five minutes.
-  Task<Status<std::string>> reconcile(const DockerView& docker);
+  // Runs one reconcile pass. Changes the group at most once in five minutes. Never terminates a worker with volumes.
+  Task<Status<std::string>> reconcile(const DockerView& docker, const VolumeLedger& ledger);
   // Returns a sentence about the last change and its reason, or an empty string after an hour.
   std::string last_change() const;
 
@@ -39,7 +48,9 @@ class WorkerGroup {
   ClusterGroups& groups_;
   const Clock& clock_;
   std::string name_;
+  VolumeReader read_volumes_;
   Log& log_;
+  NodeVolumes read_;                // as of the last attempt to shrink
   std::optional<Duration> polled_;  // all times are monotonic
   std::optional<Duration> changed_;
   std::string spare_;  // the worker whose tasks fit on the others

@@ -16,9 +16,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Returns whether the data of a volume is on the disk of the node that mounts it.
+// Returns whether a volume has data that matters on the disk of the node that mounts it.
 bool is_local_volume(const Json& volume) {
   const std::string type = text_at(object_at(volume, "driver_opts"), "type");
+  if (text_at(object_at(volume, "labels"), "terrace.disposable") == "true") return false;
   return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
 }
 
@@ -51,7 +52,7 @@ class MountTranslator {
 
   void warn_of_local_data() {
     if (!volumes_.empty())
-      warn(fmt::format("A local volume is lost with its node, and a task that moves starts with an empty one: {}.",
+      warn(fmt::format("A local volume is lost with its node, and its tasks wait while that node is down: {}.",
                        fmt::join(volumes_, ", ")));
     if (!folders_.empty())
       warn(fmt::format("A bind mount must exist on the node, and what is written there is lost with that node: {}.",

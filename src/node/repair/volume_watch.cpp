@@ -1,5 +1,8 @@
 #include "node/repair/volume_watch.h"
 
+#include <algorithm>
+#include <array>
+
 #include "base/json_fields.h"
 
 namespace terrace::node {
@@ -18,8 +21,15 @@ bool is_local_volume(const Json& mount) {
   const std::string name = text_at(driver, "Name");
   const std::string type = text_at(object_at(driver, "Options"), "type");
   const bool is_elsewhere = type == "nfs" || type == "nfs4" || type == "efs" || type == "cifs" || type == "tmpfs";
+  if (text_at(object_at(object_at(mount, "VolumeOptions"), "Labels"), kDisposableLabel) == "true") return false;
   // A plugin may keep its data on the node, too.
   return !(name.empty() || name == "local") || !is_elsewhere;
+}
+
+// Sockets, devices and the kernel's files are not kept on a disk.
+bool is_on_disk(const std::string& path) {
+  return std::ranges::none_of(std::array{"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"},
+                              [&](const char* folder) { return (path + "/").starts_with(folder); });
 }
 
 }  // namespace
@@ -29,8 +39,9 @@ std::set<std::string> data_mounts(const Json& spec) {
   for (const Json& mount : list_at(object_at(spec, "ContainerSpec"), "Mounts")) {
     const std::string type = text_at(mount, "Type");
     const bool is_bind = type.empty() || type == "bind";
-    if (is_bind ? flag_at(mount, "ReadOnly") : type != "volume" || !is_local_volume(mount)) continue;
     const std::string source = text_at(mount, "Source");
+    if (is_bind ? flag_at(mount, "ReadOnly") || !is_on_disk(source) : type != "volume" || !is_local_volume(mount))
+      continue;
     names.insert((source.empty() ? text_at(mount, "Target") : source).substr(0, kMaxVolumeNameBytes));
   }
   return names;

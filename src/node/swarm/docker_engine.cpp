@@ -5,6 +5,7 @@
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 
 namespace terrace::node {
 
@@ -21,6 +22,11 @@ DockerError no_response(std::string message) {
 }
 
 }  // namespace
+
+std::string DockerError::last_line() const {
+  const std::string_view whole = trim(message);
+  return std::string(whole.substr(whole.rfind('\n') + 1));
+}
 
 std::string docker_path(const std::string& path, const std::map<std::string, std::vector<std::string>>& filters) {
   return path + "?filters=" + percent_encode(json_text(Json(filters)));
@@ -47,13 +53,14 @@ Task<Status<DockerError>> DockerEngine::negotiate() {
 }
 
 Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, std::string path, std::string body,
-                                                          size_t limit) {
+                                                          size_t limit, std::string registry_auth) {
   if (!version_prefix_) {
     const Status<DockerError> negotiated = co_await negotiate();
     if (!negotiated.ok()) co_return Failure{negotiated.error()};
   }
   HttpRequest request = request_for(method, version_prefix_.value_or("") + path);
   request.headers.emplace_back("Content-Type", "application/json");
+  if (!registry_auth.empty()) request.headers.emplace_back("X-Registry-Auth", std::move(registry_auth));
   request.body = std::move(body);
   request.max_body_bytes = limit;
   std::string content;
@@ -68,9 +75,11 @@ Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, st
   co_return Failure{DockerError{DockerError::kRejected, std::move(message)}};
 }
 
-Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string path, Json body) {
+Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string path, Json body,
+                                                std::string registry_auth) {
   const std::string text = body.is_null() ? "" : json_text(body);
-  const Result<std::string, DockerError> response = co_await send(std::move(method), path, text, kMaxResponseBytes);
+  const Result<std::string, DockerError> response =
+      co_await send(std::move(method), path, text, kMaxResponseBytes, std::move(registry_auth));
   if (!response.ok()) co_return Response(Failure{response.error()});
   if (response->empty()) co_return Response(Json());
   Json document = checked_json(*response);
@@ -78,20 +87,20 @@ Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string 
   co_return Response(std::move(document));
 }
 
-Task<DockerEngine::Response> DockerEngine::get(std::string path) {
-  return call("GET", std::move(path), Json());
+Task<DockerEngine::Response> DockerEngine::get(std::string path, std::string registry_auth) {
+  return call("GET", std::move(path), Json(), std::move(registry_auth));
 }
 
-Task<DockerEngine::Response> DockerEngine::post(std::string path, Json body) {
-  return call("POST", std::move(path), std::move(body));
+Task<DockerEngine::Response> DockerEngine::post(std::string path, Json body, std::string registry_auth) {
+  return call("POST", std::move(path), std::move(body), std::move(registry_auth));
 }
 
 Task<DockerEngine::Response> DockerEngine::erase(std::string path) {
-  return call("DELETE", std::move(path), Json());
+  return call("DELETE", std::move(path), Json(), "");
 }
 
 Task<Result<std::string, DockerError>> DockerEngine::read(std::string path, size_t limit) {
-  return send("GET", std::move(path), "", limit);
+  return send("GET", std::move(path), "", limit, "");
 }
 
 Task<Result<std::string, DockerError>> DockerEngine::run(std::vector<std::string> arguments, Duration timeout) {

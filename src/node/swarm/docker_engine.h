@@ -24,6 +24,9 @@ struct DockerError {
   };
   Kind kind = kRejected;
   std::string message;  // Docker's own, if it sent one
+
+  // Returns the last line of the message. A command prints its progress before its error.
+  std::string last_line() const;
 };
 
 class DockerEngine {
@@ -36,8 +39,11 @@ class DockerEngine {
       : network_(network), processes_(processes), socket_(std::move(socket)) {}
 
   // A path has no API version, and its query is escaped: see docker_path(). An empty response is returned as null.
-  Task<Response> get(std::string path);
-  Task<Response> post(std::string path, Json body);
+  // `registry_auth` is sent as X-Registry-Auth, unless it is empty.
+  Task<Response> get(std::string path, std::string registry_auth);
+  Task<Response> get(std::string path) { return get(std::move(path), ""); }
+  Task<Response> post(std::string path, Json body, std::string registry_auth);
+  Task<Response> post(std::string path, Json body) { return post(std::move(path), std::move(body), ""); }
   Task<Response> erase(std::string path);
   // Returns the first `limit` bytes of a response that is not JSON, such as logs.
   Task<Result<std::string, DockerError>> read(std::string path, size_t limit);
@@ -49,8 +55,9 @@ class DockerEngine {
  private:
   HttpRequest request_for(const std::string& method, const std::string& path) const;
   Task<Status<DockerError>> negotiate();
-  Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit);
-  Task<Response> call(std::string method, std::string path, Json body);
+  Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit,
+                                              std::string registry_auth);
+  Task<Response> call(std::string method, std::string path, Json body, std::string registry_auth);
 
   Network& network_;
   Processes& processes_;

@@ -137,6 +137,35 @@ class Deploy(InFolder):
             self.assertIn(message, self.deploy("-detach", code=1))
         self.assertEqual(self.stored(), before)
 
+    def version(self):
+        """Returns the name of the desired version, and the number of its secret's version."""
+
+        def read(key):
+            return json.load(self.s3.get_object(Bucket=self.bucket, Key=f"etcd/apps/{key}.json")["Body"])
+
+        name = read("wanted/shop")["version"]
+        return name, read(f"versions/shop/{name}")["secrets"]["password"].split()[0]
+
+    def test_a_version_holds_its_secrets(self):
+        self.deploy("-detach")
+        first = self.version()
+        self.deploy("-detach")
+        self.assertEqual(self.version(), first)
+        self.write({"password.txt": "second-value"})
+        self.deploy("-detach")
+        second = self.version()
+        terrace = self.cluster.terrace
+        words = [terrace.program, "apps", "secret", "set", "shop", "password"]
+        subprocess.run(words, cwd=terrace.directory, env=terrace.environment, input=b"third", check=True, timeout=60)
+        self.assertEqual([first[1], second[1], self.version()[1]], ["1", "2", "3"])
+        terrace("apps", "rollback", "-detach", "shop", first[0])
+        self.assertEqual(self.version(), first)
+
+        self.write({"compose.override.yaml": "networks: {default: {internal: true}}", "password.txt": "fourth"})
+        before = self.stored()
+        self.assertIn("The network shop_default can't be changed", self.deploy("-detach", code=1))
+        self.assertEqual(self.stored(), before)
+
     def test_refuses_the_port_of_another_application(self):
         service = {"name": "web", "state": "running", "ports": ["8080 -> 80/tcp"]}
         report = {"time": "", "applications": [{"name": "blog", "state": "running", "services": [service]}]}

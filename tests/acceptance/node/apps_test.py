@@ -101,14 +101,16 @@ class Applications(unittest.TestCase):
         folder = self.app("shop", SHOP, page__html="<h1>1</h1>", password__txt=PASSWORD, __env="IMAGE=nginx:1\n")
         self.assertIn("terrace apps secret set shop token", self.fails(1, "deploy", folder))
         self.apps("secret", "set", "shop", "token", input="first\n")
-        self.apps("login", "registry.example.com", "ada", input=PASSWORD + "\n")
+        self.apps("login", "docker.io", "ada", input=PASSWORD + "\n")
+        self.engine.digests["nginx:1"] = "good"
         out = self.apps("deploy", folder)
         self.assertIn("web is running, 2 of 2 tasks", out)
         stack = self.engine.stacks["shop"]
         web = stack["services"]["web"]
-        self.assertEqual((web["image"], web["environment"]), ("nginx:1", {"REGION": world.REGION, "COST": "5$"}))
+        self.assertEqual((web["image"], web["environment"]), ("nginx:1@good", {"REGION": world.REGION, "COST": "5$"}))
         self.assertEqual([each["text"] for each in stack["configs"].values()], ["<h1>1</h1>"])
-        self.assertIn("registry.example.com", stack["logins"]["auths"])
+        self.assertIn("https://index.docker.io/v1/", stack["logins"]["auths"])
+        self.assertIn("no digest of job:1", out)
         secrets = {
             each["Spec"]["Name"].split("_")[1]: each["Spec"]["Data"] for each in self.engine.objects["secrets"].values()
         }
@@ -131,12 +133,20 @@ class Applications(unittest.TestCase):
             lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())},
         )
         until("it runs again", lambda: self.state("shop")["state"] == "running")
-        self.app("shop", SHOP, page__html="<h1>2</h1>", __env="IMAGE=bad:2\n")
+        self.engine.digests["nginx:1"] = "bad"
+        self.app("shop", SHOP, page__html="<h1>2</h1>", password__txt="wrong")
         output = self.fails(1, "deploy", folder)
-        self.assertIn("No such image: bad:2", output)
+        self.assertIn("No such image: nginx:1@bad", output)
+        self.assertEqual(self.engine.stacks["shop"]["services"]["web"]["image"], "nginx:1@good")
+        self.assertEqual(self.engine.stacks["shop"]["secrets"]["password"], stack["secrets"]["password"])
         self.assertIn(f"shop is back at version {first}", output)
         self.assertEqual(self.engine.stacks["shop"]["configs"]["page"]["text"], "<h1>1</h1>")
         self.assertEqual((self.state("shop")["state"], self.state("shop")["version"]), ("rolled back", first))
+
+        # Running services get a new login, also one that needs a parameter of its own.
+        self.apps("login", "ghcr.io", "ada", input="a" * 1800)
+        self.apps("login", "docker.io", "ada", input="b" * 1800)
+        until("web has it", lambda: self.engine.logins.get("shop_web", {}).get("password") == "b" * 1800)
 
         # Scales survive deploys, and a rollback restores the previous version.
         self.apps("scale", "-detach", "shop", "web=3")

@@ -121,6 +121,7 @@ std::vector<Fault> health_faults() {
       {"autorepair_paused", 0, [](F& f) { f.repairs = node::RepairRecord(), f.repairs->pauses["i-w1"] = {}; }},
       {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
       {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},
+      {"app_volume_empty", 2, [=](F& f) { app(f).services[0].volume_loss = "It was on i-1."; }},
       {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
       {"ca_missing", 2, [](F& f) { f.is_ca_published = false; }},
       {"snapshot_old", 2, [](F& f) { f.snapshots.clear(); }},

@@ -49,6 +49,15 @@ TEST(AppsBalance, ReschedulesForAnEmptyNodeIfOthersAreCrowded) {
   EXPECT_TRUE(step(docker_with({6, 6, 0})));
 }
 
+TEST(AppsBalance, KeepsAStatedOrderAndLeavesVolumesAlone) {
+  DockerView docker = docker_with({2, 0});
+  Json& spec = docker.services[0]["Spec"];
+  spec["UpdateConfig"]["Order"] = "stop-first";
+  EXPECT_EQ(step(docker)->spec["UpdateConfig"]["Order"], "stop-first");
+  spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0] = {{"Type", "volume"}, {"Source", "shop_data"}};
+  EXPECT_FALSE(step(docker));
+}
+
 TEST(AppsBalance, IgnoresASmallImbalance) {
   EXPECT_FALSE(step(docker_with({1, 0})));
   EXPECT_FALSE(step(docker_with({1, 1, 0})));
@@ -72,7 +81,7 @@ TEST(AppsBalance, RespectsConstraintsAndHostPorts) {
   spec["Labels"]["terrace.rebalance"] = "false";
   EXPECT_FALSE(step(docker));
   spec["Labels"].erase("terrace.rebalance");
-  spec["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}}};
+  spec["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}, {"PublishedPort", 80}}};
   EXPECT_FALSE(step(docker)->spec.contains("UpdateConfig")) << "a host port cannot be bound twice";
   docker.services[0]["UpdateStatus"]["State"] = "updating";
   EXPECT_FALSE(step(docker));

@@ -61,6 +61,8 @@ TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
   EXPECT_EQ(missing_workers(world.docker, kNow).why, "shop_web has no place: no suitable node");
   world.docker.nodes = Json::array();
   EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U) << "nothing is known of their size";
+  world.docker.services[0]["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.platform.os == linux"};
+  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U);
 }
 
 TEST(AppsCapacity, DoesNotGrowWhereThatWouldNotHelp) {
@@ -87,27 +89,27 @@ TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
   world.runs("one", "a");
   world.runs("two", "b");
   world.runs("three", "c");
-  EXPECT_EQ(spare_worker(world.docker), "i-a");
+  EXPECT_EQ(spare_worker(world.docker, {}), "i-a");
   world.service("more", kGiB);
   world.runs("more", "c");
-  EXPECT_EQ(spare_worker(world.docker), std::nullopt) << "2 GiB fit nowhere";
+  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt) << "2 GiB fit nowhere";
 }
 
 TEST(AppsCapacity, KeepsAWorkerWhoseTasksCannotSafelyMove) {
   World world;
   world.worker("a");
   world.worker("b");
-  EXPECT_EQ(spare_worker(world.docker), "i-a");
+  EXPECT_EQ(spare_worker(world.docker, {}), "i-a");
   world.service("web", kGiB);
   world.runs("web", "a");
   world.runs("web", "b");
-  EXPECT_EQ(spare_worker(world.docker), std::nullopt) << "both copies would be on one node";
+  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt) << "both copies would be on one node";
   world.worker("c");
   world.service("free", 0);
   world.runs("free", "c");
-  world.service("ports", kGiB)["Spec"]["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}}};
+  world.service("ports", kGiB)["Spec"]["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}, {"PublishedPort", 80}}};
   for (const char* id : {"a", "b", "c"}) world.runs("ports", id);
-  EXPECT_EQ(spare_worker(world.docker), std::nullopt);
+  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt);
 }
 
 aws::ClientConfig in_region(const char* region) {
@@ -130,7 +132,7 @@ class WorkerGroupTest : public testing::Test {
   }
   void reconcile_after(Duration later) {
     clock_.advance(later);
-    const Status<std::string> done = loop_.run(workers_.reconcile(world_.docker));
+    const Status<std::string> done = loop_.run(workers_.reconcile(world_.docker, {}));
     EXPECT_TRUE(done.ok()) << done.error();
   }
 
@@ -145,7 +147,9 @@ class WorkerGroupTest : public testing::Test {
   Journal log_{clock_, "test"};
   aws::Client client_{loop_, network_, random_, models_, keys_, config_, log_};
   AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
-  WorkerGroup workers_{client_, groups_, clock_, "harbor-worker", log_};
+  Task<Result<NodeVolumes, std::string>> read_volumes() { co_return remembered_; }
+  NodeVolumes remembered_;
+  WorkerGroup workers_{client_, groups_, clock_, "harbor-worker", [this] { return read_volumes(); }, log_};
   World world_;
   std::string group_ =
       "<R><DescribeAutoScalingGroupsResult><AutoScalingGroups><member><MinSize>1</MinSize><MaxSize>3</MaxSize>"
@@ -165,6 +169,24 @@ TEST_F(WorkerGroupTest, TerminatesASpareWorkerAfterTenMinutes) {
   EXPECT_THAT(requests_[0], HasSubstr("TerminateInstanceInAutoScalingGroup"));
   EXPECT_THAT(requests_[0], HasSubstr("InstanceId=i-a"));
   EXPECT_EQ(workers_.last_change(), "The workers shrink from 2 to 1: the others have room for what runs on i-a.");
+}
+
+TEST_F(WorkerGroupTest, KeepsTheVolumesOfARemovedApplication) {
+  remembered_["i-a"] = {"shop_data"};
+  for (int i = 0; i < 4; ++i) reconcile_after(std::chrono::minutes(10));
+  ASSERT_EQ(requests_.size(), 1U);
+  EXPECT_THAT(requests_[0], HasSubstr("InstanceId=i-b"));
+}
+
+TEST_F(WorkerGroupTest, KeepsWorkersWhoseTasksHaveVolumes) {
+  world_.service("db", kGiB);
+  world_.service("logs", kGiB);
+  world_.runs("db", "a");
+  world_.runs("logs", "b");
+  world_.docker.tasks[0]["Spec"]["ContainerSpec"]["Mounts"][0] = {{"Type", "volume"}, {"Source", "shop_data"}};
+  world_.docker.tasks[1]["Spec"]["ContainerSpec"]["Mounts"][0] = {{"Type", "bind"}, {"Source", "/opt/data"}};
+  for (int i = 0; i < 4; ++i) reconcile_after(std::chrono::minutes(10));
+  EXPECT_TRUE(requests_.empty());
 }
 
 TEST_F(WorkerGroupTest, GrowsUpToItsMaximumWithACooldown) {

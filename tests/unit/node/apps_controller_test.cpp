@@ -10,6 +10,8 @@
 #include "base/json_fields.h"
 #include "node/apps/applications.h"
 #include "node/etcd/aws_groups.h"
+#include "node/runtime/journal.h"
+#include "support/memory_file_system.h"
 
 namespace terrace::node {
 namespace controller_test {
@@ -181,7 +183,7 @@ class AppsController : public testing::Test {
   Loop loop_{clock_, &waiter_};
   FakeServices fake_;
   SeededRandom random_{1};
-  NoLog log_;
+  Journal log_{clock_, "test"};
   aws::Models models_;
   aws::StaticCredentials keys_{aws::Credentials{"KEY", "SECRET", "", {}, ""}};
   aws::ClientConfig config_ = client_config();
@@ -198,7 +200,10 @@ class AppsController : public testing::Test {
     return {store_, etcd_, "etcd:2379", [this] { return has_old_agents_; }, log_};
   }
   ObservedState observed_{docker_, record_store(), clock_};
-  Deployer deployer_{loop_, client_, {files_, client_, store_, docker_, settings_, root_}, desired_, observed_, log_};
+  VolumeLedger ledger_;
+  test::MemoryFileSystem memory_;
+  Deployer deployer_{
+      loop_, {memory_, client_, store_, docker_, settings_, observed_, ledger_, log_, root_}, desired_, observed_};
 };
 
 TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
@@ -282,6 +287,34 @@ TEST_F(AppsController, DeployerRetriesATimeoutAndLetsApplicationsTakeTurns) {
   deploy_pass();
   EXPECT_THAT(fake_.deployed, ElementsAre("blog", "shop", "blog"));
   EXPECT_THAT(stored_record("blog").services, ElementsAre("web"));
+}
+
+TEST_F(AppsController, AVersionOfAnOlderAgentKeepsTheImagesThatRun) {
+  request("shop", "v1");
+  run_on_one_of_two_nodes();
+  Json& spec = fake_.docker["/services"][0]["Spec"];
+  spec["Labels"][kVersionLabel] = "v1";
+  spec["TaskTemplate"]["ContainerSpec"]["Image"] = "nginx:latest@sha256:old";
+  const AppTarget target{"v1", {}};
+  fake_.etcd[std::string(kAppRecords) + "shop"].text =
+      to_text(AppRecord{"v1", AppPhase::kRunning, target, "d", {"web"}, {}, 0, target, "", ""});
+  deploy_pass();
+  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images,
+            (PinnedImages{{"web", "nginx:latest@sha256:old"}}));
+  EXPECT_THAT(fake_.deployed, IsEmpty());
+}
+
+TEST_F(AppsController, TheSameFilesWithOtherImagesOrSecretsAreAnotherVersion) {
+  const auto add = [&](const SecretVersions& secrets, const std::optional<PinnedImages>& images) {
+    const AppVersion version{{{"compose.yaml", kCompose}}, "me", "", {}, secrets, images};
+    return loop_.run(add_version(store_, "shop", "v1", version)).value();
+  };
+  const PinnedImages first{{"web", "nginx@1"}}, second{{"web", "nginx@2"}};
+  for (const auto& images : {std::optional<PinnedImages>(), {first}, {}, {first}}) EXPECT_EQ(add({}, images), "v1");
+  const std::set<std::string> names = {"v1", add({}, second), add({}, second), add({{"key", "1"}}, {}),
+                                       add({{"key", "2"}}, {})};
+  EXPECT_EQ(names.size(), 4U);
+  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images, first);
 }
 
 TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {
@@ -369,7 +402,7 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
   StatusPublisher publisher(store_, clock_, activity_);
   const auto writes_after = [&](Duration later) {
     refresh_after(later);
-    EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_))).ok());
+    EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_, ledger_))).ok());
     return fake_.bucket_writes;
   };
   run_on_one_of_two_nodes();

@@ -135,7 +135,7 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 of every address"},
       {web_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 of every address"},
       {web_with("container_name: www"), "Other services reach web by the name web, not by www."},
-      {web_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "starts with an empty one: /b of web, data."},
+      {web_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "while that node is down: /b of web, data."},
       {web_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
       {web_with("volumes: ['/var/run/docker.sock:/s']"), "root on its node"},
       {web_with("tmpfs: '/a:exec'"), "without the tmpfs option exec"},

@@ -175,6 +175,28 @@ TEST(AppsTasks, ACompletedOneOffServiceIsDone) {
   EXPECT_EQ(seen(service(1, "", "any"), {task(1, "complete", "shutdown")}).phase, ServicePhase::kStarting);
 }
 
+TEST(AppsTasks, AJobRunsUntilItHasCompleted) {
+  Json job = service(0, "", "none");
+  job["Spec"]["Mode"] = {{"ReplicatedJob", {{"TotalCompletions", 2}}}};
+  const Json done = task(0, "complete", "complete");
+  EXPECT_EQ(seen(job, {done, task(1, "running", "complete")}).phase, ServicePhase::kStarting);
+  EXPECT_EQ(seen(job, {done, task(1, "complete", "complete")}).phase, ServicePhase::kDone);
+  const ServiceView failed = seen(job, {done, task(1, "failed", "shutdown"), task(1, "new", "complete", 1)});
+  EXPECT_EQ(std::pair(failed.phase, failed.why), std::pair(ServicePhase::kFailed, std::string("exit code 3")));
+  job["JobStatus"]["JobIteration"]["Index"] = 1;
+  EXPECT_EQ(seen(job, {done, task(1, "complete", "complete")}).phase, ServicePhase::kStarting) << "an earlier run";
+}
+
+TEST(AppsTasks, AServiceWithoutATaskDoesNotRun) {
+  for (const char* mode : {"Global", "GlobalJob"}) {
+    Json global = service(0);
+    global["Spec"]["Mode"] = {{mode, Json::object()}};
+    EXPECT_EQ(seen(global, {}).phase, ServicePhase::kStarting);
+    EXPECT_EQ(seen(global, {}).why, "no node meets its constraints");
+  }
+  EXPECT_THAT(seen(service(1, "", "none"), {task(1, "shutdown", "shutdown")}).why, HasSubstr("starts no other"));
+}
+
 TEST(AppsTasks, AnInstanceThatIsDrainedOrIdleHasNoTasks) {
   DockerView docker;
   for (const std::string name : {"busy", "drained", "idle"})
@@ -244,9 +266,27 @@ TEST(AppsStep, ANewVersionThatRunsIsTheGoodOne) {
   AppView view = deploying();
   view.services = {web(ServicePhase::kRunning), web(ServicePhase::kDone)};
   const AppStep step = next_step(view);
-  EXPECT_EQ(step.move, AppMove::kWriteRecord);
+  EXPECT_EQ(step.move, AppMove::kPrune);
   EXPECT_EQ(step.next.phase, AppPhase::kRunning);
   EXPECT_EQ(step.next.good.version, "v1");
+}
+
+TEST(AppsStep, OldServicesGoWhenTheNewOnesRun) {
+  AppView view = deploying();
+  view.services = {web(ServicePhase::kFailed, "d0"), web(ServicePhase::kStarting)};
+  view.services[0].name = "old";
+  EXPECT_EQ(next_step(view).move, AppMove::kNothing);
+  view.services[1].phase = ServicePhase::kRunning;
+  view.record = next_step(view).next;
+  EXPECT_EQ(next_step(view).move, AppMove::kPrune) << "also after a change of the leader";
+}
+
+TEST(AppsStep, OnlyANewDeployLooksTagsUp) {
+  AppView view = running();
+  view.desired->looks_up = true;
+  EXPECT_EQ(next_step(view).move, AppMove::kNothing) << "an older agent has deployed it";
+  view.desired->request = "r2";
+  EXPECT_EQ(next_step(view).move, AppMove::kLookUp);
 }
 
 TEST(AppsStep, AFailedVersionRollsBackAndIsNotRetried) {
@@ -442,15 +482,18 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   const std::string details = "com.docker.swarm.node.id=n1,com.docker.swarm.task.id=t1";
   const std::string bytes = frame(1, "2026-01-01T00:00:00.000000002Z " + details + " hello  world\n") +
                             frame(2, "2026-01-01T00:00:00.000000001Z com.docker.swarm.task.id=t9 \xFF\r\n");
-  std::vector<LogLine> lines = log_lines(bytes, "web", {{"t1", "web.1"}});
+  const LogResponse read =
+      log_lines(bytes + frame(3, "Error grabbing logs: a node is down\n"), "web", {{"t1", "web.1"}});
+  EXPECT_EQ(read.error, "Error grabbing logs: a node is down");
+  std::vector<LogLine> lines = read.lines;
   sort_and_truncate(&lines);
   EXPECT_THAT(lines, ElementsAre(LogLine{"2026-01-01T00:00:00.000000001Z", "web", "\xEF\xBF\xBD"},
                                  LogLine{"2026-01-01T00:00:00.000000002Z", "web.1", "hello  world"}));
   const LogResponse answer{lines, "one is away"};
   EXPECT_EQ(parse_log_response(to_text(answer))->lines, lines);
-  EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}),
+  EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}).lines,
               ElementsAre(LogLine{"2026-01-01T00:00:00Z", "web", "from a terminal"}));
-  EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}), testing::SizeIs(1));
+  EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}).lines, testing::SizeIs(1));
 }
 
 TEST(AppsLogs, DropTheOldestLinesAboveTheLimit) {

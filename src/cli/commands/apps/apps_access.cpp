@@ -1,6 +1,7 @@
 #include "cli/commands/apps/apps_access.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "cli/run/own_process.h"
 #include "cli/run/wake_nodes.h"
 #include "cluster/health_facts.h"
+#include "cluster/parameters.h"
 
 namespace terrace::cli {
 
@@ -76,12 +78,18 @@ int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) cons
   return code;
 }
 
-// Resets a version or scale that was rolled back, so that an unrelated change does not request it again.
-bool AppsAccess::drop_rolled_back(const std::string& app, node::DesiredApp* desired) {
+bool AppsAccess::follow_report(const std::string& app, node::DesiredApp* desired) {
   const std::optional<node::AppsReport> all = report();
   if (!all) return false;
   for (const node::AppReport& each : all->applications) {
-    if (each.name != app || each.request != desired->request || each.state != "rolled back") continue;
+    if (each.name != app || each.request != desired->request) continue;
+    desired->looks_up = false;
+    for (const node::ServiceView& service : each.services) {
+      if (service.volume_loss.empty() || has_warned_) continue;  // the next request clears it
+      context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(service.volume_loss) + "\n");
+    }
+    has_warned_ = true;
+    if (each.state != "rolled back") continue;
     desired->version = each.version;
     desired->scales = each.scales;
   }
@@ -105,7 +113,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
       fail("Reading the desired state", read.error());
       return std::nullopt;
     }
-    if (!drop_rolled_back(app, &desired) || !change(desired)) return std::nullopt;
+    if (!follow_report(app, &desired) || !change(desired)) return std::nullopt;
     desired.request = context_.random.uuid();
     desired.who = user_at_host();
     desired.time = rfc3339(context_.clock.wall());
@@ -142,12 +150,72 @@ std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::
     return std::nullopt;
   }
   std::vector<Version> versions;
+  std::map<std::string, std::string> deployed;  // times by name
   for (const nlohmann::json& each : listed->value("Contents", nlohmann::json::array())) {
     const std::string key = each.value("Key", "");
-    versions.push_back({key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")});
+    Version version{key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")};
+    // An object is written again when its version is completed.
+    std::optional<node::StoredVersion> stored;
+    if (!read_version(app, version.name, &stored)) return std::nullopt;
+    versions.push_back(std::move(version));
+    deployed[versions.back().name] = stored ? stored->version.time : "";
   }
-  std::sort(versions.begin(), versions.end(), [](const Version& a, const Version& b) { return a.time > b.time; });
+  std::ranges::sort(versions, std::greater(), [&](const Version& each) { return deployed[each.name] + each.time; });
   return versions;
+}
+
+bool AppsAccess::read_desired(const std::string& app, node::DesiredApp* desired) {
+  const Result<std::optional<node::StoredObject>, std::string> object =
+      context_.loop.run(store_->get(node::desired_app_key(app)));
+  if (!object.ok()) return refuse("Reading the desired state", object.error());
+  Result<node::DesiredApp, std::string> parsed = node::parse_desired_app(*object ? (*object)->body : "");
+  if (parsed.ok()) *desired = std::move(*parsed);
+  return true;
+}
+
+bool AppsAccess::read_version(const std::string& app, const std::string& name,
+                              std::optional<node::StoredVersion>* version) {
+  if (name.empty()) return true;
+  Result<std::optional<node::StoredVersion>, std::string> read =
+      context_.loop.run(node::read_version(*store_, app, name));
+  if (!read.ok()) return refuse("Reading version " + name, read.error());
+  *version = std::move(*read);
+  return true;
+}
+
+bool AppsAccess::read_parameter(const std::string& parameter, std::optional<node::SecretValue>* secret) {
+  Result<std::optional<node::SecretValue>, std::string> read =
+      context_.loop.run(node::read_secret(cluster_.aws().client(), parameter));
+  if (!read.ok()) return refuse("Reading " + parameter, read.error());
+  *secret = std::move(*read);
+  return true;
+}
+
+std::optional<std::string> AppsAccess::add_version(const std::string& app, const std::string& name,
+                                                   node::AppVersion version) {
+  version.who = user_at_host();
+  version.time = rfc3339(context_.clock.wall());
+  const Result<std::string, std::string> added =
+      context_.loop.run(node::add_version(*store_, app, name, std::move(version)));
+  if (added.ok()) return *added;
+  fail("Sending the application", added.error());
+  return std::nullopt;
+}
+
+std::optional<std::string> AppsAccess::write_parameter(const std::string& parameter, const std::string& value,
+                                                       const std::string& description, bool exists) {
+  const Result<uint64_t, aws::ApiError> number = context_.loop.run(
+      cluster::write_parameter(cluster_.aws(), parameter, value, description, cluster_.values().name, exists));
+  if (!number.ok()) {
+    cluster_.fail("Writing " + parameter, number.error());
+    return std::nullopt;
+  }
+  // By its number, because somebody else may have written the next one.
+  const Result<std::optional<node::SecretValue>, std::string> written =
+      context_.loop.run(node::read_secret(cluster_.aws().client(), parameter, std::to_string(*number)));
+  if (written.ok() && *written) return (*written)->version;
+  fail("Reading " + parameter, written.ok() ? "it was removed meanwhile" : written.error());
+  return std::nullopt;
 }
 
 }  // namespace terrace::cli

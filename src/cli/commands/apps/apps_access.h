@@ -9,7 +9,9 @@
 
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
+#include "node/apps/parameters.h"
 #include "node/apps/report.h"
+#include "node/apps/versions.h"
 #include "node/runtime/bucket_store.h"
 
 namespace terrace::cli {
@@ -35,6 +37,9 @@ class AppsAccess {
   // false to cancel. It is called again after a concurrent write. Prints the error and returns nullopt on failure.
   std::optional<std::string> update_desired(const std::string& app,
                                             const std::function<bool(node::DesiredApp&)>& change);
+  // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
+  // look-up of tags, and a version or scale that was rolled back. Prints the error and returns false on failure.
+  bool follow_report(const std::string& app, node::DesiredApp* desired);
   // Notifies the swarm leader of a change, so that it reconciles at once.
   bool notify_leader();
 
@@ -42,7 +47,19 @@ class AppsAccess {
     std::string name;
     std::string time;  // RFC 3339
   };
+  // Returns the stored versions, the last deployed one first.
   std::optional<std::vector<Version>> versions(const std::string& app);
+
+  // Each of these prints the error and returns false if AWS fails. What is missing or damaged is left empty.
+  bool read_desired(const std::string& app, node::DesiredApp* desired);
+  bool read_version(const std::string& app, const std::string& name, std::optional<node::StoredVersion>* version);
+  bool read_parameter(const std::string& parameter, std::optional<node::SecretValue>* secret);
+
+  // Stores a version as this user's, and returns its name. Prints the error and returns nullopt on failure.
+  std::optional<std::string> add_version(const std::string& app, const std::string& name, node::AppVersion version);
+  // Writes a parameter, and returns its new version. Prints the error and returns nullopt on failure.
+  std::optional<std::string> write_parameter(const std::string& parameter, const std::string& value,
+                                             const std::string& description, bool exists);
 
   int fail(const std::string& what, std::string error) const { return context_.fail_action(what, std::move(error)); }
   int fail(const node::AppProblem& problem) const { return context_.fail(problem.summary, problem.detail); }
@@ -55,13 +72,12 @@ class AppsAccess {
   int64_t now() const;
 
  private:
-  bool drop_rolled_back(const std::string& app, node::DesiredApp* desired);
-
   Context& context_;
   ClusterAccess cluster_;
   std::optional<node::BucketStore> store_;
   bool has_request_ = false;  // this command has stored a request
   bool has_woken_ = false;
+  bool has_warned_ = false;  // of lost data
 };
 
 // Flags that control how a command waits for its request.

@@ -60,6 +60,10 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
     errors.insert(errors.end(), each.errors.begin(), each.errors.end());
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
+  for (const node::ServiceView& each : app.services) {
+    if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
+    if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
+  }
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
   rows = {{"VERSION", "STORED", "IS"}};

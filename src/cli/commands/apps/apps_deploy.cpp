@@ -11,9 +11,8 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_access.h"
 #include "cli/commands/apps/apps_folder.h"
-#include "cli/run/own_process.h"
 #include "cli/views/line_diff.h"
-#include "cluster/parameters.h"
+#include "node/apps/changes.h"
 #include "node/apps/deployment.h"
 #include "node/apps/parameters.h"
 
@@ -35,19 +34,19 @@ class Deploy {
     if (!app.ok()) return access_.refuse(app.error());
     app_ = std::move(*app);
     print_warnings(context_, app_);
-    return check_desired_state() && check_ports() && check_stored_secrets() && find_changed_secrets();
+    return check_desired_state() && check_ports() && check_against_running() && check_stored_secrets() &&
+           find_changed_secrets();
   }
 
   int run(const AppsWaitOptions& options) {
-    const std::string text = to_text(
-        node::AppVersion{app_.package.files, user_at_host(), rfc3339(context_.clock.wall()), app_.package.sources});
-    const Status<std::string> put =
-        context_.loop.run(access_.store().put(node::version_key(app_.name, app_.version), text));
-    if (!put.ok()) return access_.fail("Sending the application", put.error());
-    if (!store_secrets()) return 1;
+    node::AppVersion version{app_.package.files, "", "", app_.package.sources};
+    if (!keep_running_secrets() || !store_secrets(&version.secrets)) return 1;
+    const std::optional<std::string> name = access_.add_version(app_.name, app_.version, std::move(version));
+    if (!name) return 1;
     const std::optional<std::string> request = access_.update_desired(app_.name, [&](node::DesiredApp& desired) {
       if (!may_deploy(desired)) return false;
-      desired.version = app_.version;
+      desired.version = *name;
+      desired.looks_up = true;
       desired.is_removed = false;
       return true;
     });
@@ -55,23 +54,24 @@ class Deploy {
     const std::vector<std::string>& sources = app_.package.sources;
     const std::string from = sources.size() > 1 ? ", from " + visible(joined(sources)) : "";
     return await_app(access_, app_.name, *request, options,
-                     fmt::format("Deploying {}, version {}{}\n", app_.name, app_.version, from));
+                     fmt::format("Deploying {}, version {}{}\n", app_.name, *name, from));
   }
 
   // Prints what differs from the running version.
   int print_differences(bool json) {
-    const std::optional<RunningVersion> running = read_running_version();
-    if (!running) return 1;
+    if (!running_name_.empty() && !running_)
+      return access_.fail("Reading version " + running_name_, "it is missing or damaged in the bucket");
+    const nlohmann::json before = running_ ? describe_version(running_->composition) : nlohmann::json();
     const nlohmann::json next = describe_version(app_.package.composition);
-    const bool has_changes = running->description != next || !changed_secrets_.empty();
+    const bool has_changes = before != next || !changed_secrets_.empty();
     if (json) {
       nlohmann::json secrets = nlohmann::json::array();
-      for (const auto& [key, exists] : changed_secrets_) secrets.push_back(key);
+      for (const std::string& key : changed_secrets_) secrets.push_back(key);
       const nlohmann::json result{{"name", app_.name},
                                   {"version", app_.version},
-                                  {"running", running->name.empty() ? nlohmann::json() : nlohmann::json(running->name)},
+                                  {"running", running_name_.empty() ? nlohmann::json() : nlohmann::json(running_name_)},
                                   {"changes", has_changes},
-                                  {"before", running->description},
+                                  {"before", before},
                                   {"after", next},
                                   {"changed_secrets", secrets},
                                   {"warnings", app_.package.warnings}};
@@ -81,22 +81,24 @@ class Deploy {
     const auto label = [](const std::string& version, const std::vector<std::string>& sources) {
       return fmt::format("version {}{}{}", version, sources.empty() ? "" : ", from ", visible(joined(sources)));
     };
-    const bool is_new = running->name.empty();
-    context_.print(unified_diff(
-        is_new ? "no version" : label(running->name, running->sources), label(app_.version, app_.package.sources),
-        is_new ? "" : description_text(running->description), description_text(next), context_.terminal.color()));
-    for (const auto& [key, exists] : changed_secrets_)
-      context_.print(fmt::format("The secret {} would {}.\n", key, exists ? "get a new value" : "be stored"));
+    const bool is_new = running_name_.empty();
+    context_.print(unified_diff(is_new ? "no version" : label(running_name_, running_->stored.version.sources),
+                                label(app_.version, app_.package.sources), is_new ? "" : description_text(before),
+                                description_text(next), context_.terminal.color()));
+    for (const std::string& key : changed_secrets_)
+      context_.print(fmt::format("The secret {} would {}.\n", key,
+                                 stored_secrets_.contains(key) ? "get a new value" : "be stored"));
     context_.print(has_changes ? "Dry run: nothing was changed.\n"
-                               : fmt::format("No changes: version {} of {} is the same.\n", running->name, app_.name));
+                               : fmt::format("No changes: version {} of {} is the same.\n", running_name_, app_.name));
+    if (running_ && !running_->stored.version.images.value_or(node::PinnedImages()).empty())
+      context_.print("A deploy also looks up the tags of the images again.\n");
     return 0;
   }
 
  private:
   struct RunningVersion {
-    std::string name;  // empty if the application is not deployed
-    nlohmann::json description;
-    std::vector<std::string> sources;
+    node::StoredVersion stored;
+    node::Composition composition;
   };
 
   const std::string& cluster_name() { return access_.cluster().values().name; }
@@ -108,14 +110,7 @@ class Deploy {
 
   // Checks that the repository does not manage this application, and that its scales fit the new version.
   bool check_desired_state() {
-    const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::desired_app_key(app_.name)));
-    if (!object.ok()) return access_.refuse("Reading the desired state", object.error());
-    if (*object) {
-      Result<node::DesiredApp, std::string> desired = node::parse_desired_app((*object)->body);
-      if (desired.ok()) desired_ = std::move(*desired);
-    }
-    if (!may_deploy(desired_)) return false;
+    if (!access_.read_desired(app_.name, &desired_) || !may_deploy(desired_)) return false;
     node::SecretVersions secret_versions;
     for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
     const Result<node::Rendering, node::AppProblem> rendering =
@@ -170,48 +165,68 @@ class Deploy {
     return true;
   }
 
+  // Reads the version that the swarm leader reports, or else the one that was last requested.
+  bool check_against_running() {
+    running_name_ = desired_.version;
+    for (const node::AppReport& each : report_.applications) {
+      if (each.name == app_.name && !each.version.empty()) running_name_ = each.version;
+    }
+    if (desired_.is_removed) running_name_.clear();
+    std::optional<node::StoredVersion> stored;
+    if (!access_.read_version(app_.name, running_name_, &stored)) return false;
+    if (!stored) return true;
+    Result<node::Composition, node::AppProblem> composition =
+        node::read_composition(app_.name, stored->version.files, variables_);
+    if (!composition.ok()) return true;
+    running_ = RunningVersion{std::move(*stored), std::move(*composition)};
+    const Status<node::AppProblem> checked =
+        node::check_change(app_.name, running_->composition, app_.package.composition);
+    return checked.ok() || access_.refuse(checked.error());
+  }
+
+  std::string parameter_of(const std::string& key) { return node::secret_parameter(cluster_name(), app_.name, key); }
+
   bool find_changed_secrets() {
+    const node::SecretVersions held = running_ ? running_->stored.version.secrets : node::SecretVersions();
     for (const auto& [key, value] : app_.secrets) {
-      const Result<std::optional<std::string>, aws::ApiError> known = context_.loop.run(
-          cluster::read_parameter(access_.cluster().aws(), node::secret_parameter(cluster_name(), app_.name, key)));
-      if (!known.ok()) return access_.cluster().refuse("Reading the secret " + key, known.error());
-      if (*known != value) changed_secrets_[key] = known->has_value();
+      std::optional<node::SecretValue> stored;
+      if (!access_.read_parameter(parameter_of(key), &stored)) return false;
+      if (!stored || stored->value != value || (held.contains(key) && held.at(key) != stored->version))
+        changed_secrets_.insert(key);
+      if (stored) stored_secrets_[key] = std::move(*stored);
     }
     return true;
+  }
+
+  // The running version follows a parameter if an older command stored it, or if the secret was external there. It must
+  // keep its value when this deploy writes another, also for a rollback.
+  bool keep_running_secrets() {
+    if (!running_) return true;
+    node::SecretVersions& held = running_->stored.version.secrets;
+    const size_t before = held.size();
+    for (const auto& [name, secret] : running_->composition.secrets) {
+      const std::string& key = secret.parameter;
+      if (changed_secrets_.contains(key) && stored_secrets_.contains(key))
+        held.emplace(key, stored_secrets_[key].version);
+    }
+    if (held.size() == before) return true;
+    const Status<std::string> written =
+        context_.loop.run(node::complete_version(access_.store(), app_.name, running_name_, running_->stored));
+    return written.ok() || access_.refuse("Keeping the secrets of the running version", written.error());
   }
 
   // Secrets go to SSM, never to the bucket.
-  bool store_secrets() {
-    for (const auto& [key, exists] : changed_secrets_) {
-      const Result<bool, aws::ApiError> written = context_.loop.run(cluster::write_parameter(
-          access_.cluster().aws(), node::secret_parameter(cluster_name(), app_.name, key), app_.secrets.at(key),
-          fmt::format("Secret of the application {}", app_.name), cluster_name(), exists));
-      if (!written.ok()) return access_.cluster().refuse("Storing the secret " + key, written.error());
+  bool store_secrets(node::SecretVersions* versions) {
+    for (const auto& [key, value] : app_.secrets) {
+      const bool exists = stored_secrets_.contains(key);
+      const std::optional<std::string> version =
+          exists && stored_secrets_[key].value == value
+              ? stored_secrets_[key].version
+              : access_.write_parameter(parameter_of(key), value, "Secret of the application " + app_.name, exists);
+      if (!version) return false;
+      (*versions)[key] = *version;
     }
     return true;
-  }
-
-  // Reads the version that the swarm leader reports, or else the one that was last requested.
-  std::optional<RunningVersion> read_running_version() {
-    std::string name = desired_.version;
-    for (const node::AppReport& each : report_.applications) {
-      if (each.name == app_.name && !each.version.empty()) name = each.version;
-    }
-    if (name.empty() || desired_.is_removed) return RunningVersion{};
-    const auto fail = [&](const std::string& why) {
-      access_.fail(fmt::format("Reading version {}", name), why);
-      return std::nullopt;
-    };
-    const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::version_key(app_.name, name)));
-    if (!object.ok()) return fail(object.error());
-    if (!*object) return fail("it is not in the bucket any more");
-    const Result<node::AppVersion, std::string> version = node::parse_app_version((*object)->body);
-    if (!version.ok()) return fail(version.error());
-    const Result<node::Composition, node::AppProblem> composition =
-        node::read_composition(app_.name, version->files, variables_);
-    if (!composition.ok()) return fail(composition.error().summary);
-    return RunningVersion{name, describe_version(*composition), version->sources};
   }
 
   Context& context_;
@@ -219,8 +234,11 @@ class Deploy {
   node::Variables variables_;
   LocalApp app_;
   node::AppsReport report_;
-  node::DesiredApp desired_;                     // before this deploy
-  std::map<std::string, bool> changed_secrets_;  // whether each exists in SSM, by key
+  node::DesiredApp desired_;  // before this deploy
+  std::string running_name_;  // empty if the application is not deployed
+  std::optional<RunningVersion> running_;
+  std::map<std::string, node::SecretValue> stored_secrets_;  // the current values in SSM, by key
+  std::set<std::string> changed_secrets_;
 };
 
 }  // namespace
@@ -279,6 +297,7 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
   const std::string version = desired->name;
   const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& next) {
     next.version = version;
+    next.looks_up = false;
     next.is_removed = false;
     return true;
   });

@@ -12,6 +12,7 @@
 #include "cli/views/table.h"
 #include "cluster/parameters.h"
 #include "node/apps/compose.h"
+#include "node/apps/logins.h"
 #include "node/apps/parameters.h"
 
 namespace terrace::cli {
@@ -20,7 +21,8 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kMaxValueBytes = 4096;  // the limit of SSM
+constexpr size_t kMaxValueBytes = 4096;        // the limit of SSM
+constexpr size_t kMaxSharedLoginBytes = 3000;  // leaves room for the entries of long passwords
 
 // Reads a value. A single line loses its line break; several lines stay as they are. Prints the error and returns
 // nullopt if the value is empty, too long or not text.
@@ -51,17 +53,30 @@ std::optional<std::string> read_value(Context& context, const std::string& promp
   return std::nullopt;
 }
 
-// Writes a parameter and notifies the swarm leader. Returns the exit code.
-int store(AppsAccess& access, const std::string& parameter, const std::string& value, const std::string& description) {
-  Context& context = access.context();
-  aws::Backend& aws = access.cluster().aws();
-  const Result<std::optional<std::string>, aws::ApiError> known =
-      context.loop.run(cluster::read_parameter(aws, parameter));
-  if (!known.ok()) return access.cluster().fail("Reading " + parameter, known.error());
-  const Result<bool, aws::ApiError> written = context.loop.run(
-      cluster::write_parameter(aws, parameter, value, description, access.cluster().values().name, known->has_value()));
-  if (!written.ok()) return access.cluster().fail("Writing " + parameter, written.error());
-  return access.notify_leader() ? 0 : 1;
+// Writes a parameter, and returns its new version. Prints the error and returns nullopt on failure.
+std::optional<std::string> store(AppsAccess& access, const std::string& parameter, const std::string& value,
+                                 const std::string& description) {
+  std::optional<node::SecretValue> known;
+  if (!access.read_parameter(parameter, &known)) return std::nullopt;
+  return access.write_parameter(parameter, value, description, known.has_value());
+}
+
+// Gets a secret's new value to the tasks. If their version holds the secret, that takes a new version.
+bool deploy_secret(AppsAccess& access, const std::string& app, const std::string& key, const std::string& version) {
+  node::DesiredApp before;
+  if (!access.read_desired(app, &before) || !access.follow_report(app, &before)) return false;
+  std::optional<node::StoredVersion> running;
+  if (!before.is_removed && !access.read_version(app, before.version, &running)) return false;
+  if (!running || !running->version.secrets.contains(key)) return access.notify_leader();
+  running->version.secrets[key] = version;
+  const std::optional<std::string> name = access.add_version(app, before.version, running->version);
+  const auto change = [&](node::DesiredApp& desired) {
+    if (desired.request != before.request)
+      return access.context().refuse(fmt::format("Somebody else has changed {}", app), "Set the secret again.");
+    desired.version = *name;
+    return true;
+  };
+  return name && access.update_desired(app, change);
 }
 
 // Prints the error and returns false if the argument NAME or KEY is invalid.
@@ -84,7 +99,8 @@ int set(Context& context, const Arguments& arguments) {
   const std::optional<std::string> value = read_value(context, fmt::format("Value of {}: ", rest[1]));
   if (!value) return 1;
   const std::string parameter = node::secret_parameter(access.cluster().values().name, rest[0], rest[1]);
-  if (store(access, parameter, *value, "Secret of the application " + rest[0]) != 0) return 1;
+  const std::optional<std::string> version = store(access, parameter, *value, "Secret of the application " + rest[0]);
+  if (!version || !deploy_secret(access, rest[0], rest[1], *version)) return 1;
   context.print(fmt::format("{} of {} is set.\n", rest[1], rest[0]));
   return 0;
 }
@@ -142,28 +158,46 @@ int remove(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-// Returns the key of a registry in Docker's config.json.
-std::string registry_key(std::string host) {
-  for (const char* scheme : {"https://", "http://"}) {
-    if (host.starts_with(scheme)) host.erase(0, std::string(scheme).size());
-  }
-  while (host.ends_with('/')) host.pop_back();
-  const bool is_hub = host == "docker.io" || host == "index.docker.io" || host == "hub.docker.com";
-  return is_hub ? "https://index.docker.io/v1/" : host;
-}
-
 // Lets `change` edit the registry passwords, and stores them unless it returns false. Returns the exit code.
 int change_logins(Context& context, const std::function<bool(AppsAccess&, Json&)>& change) {
   AppsAccess access(context);
   if (!access.open(true)) return 1;
-  const std::string parameter = node::registries_parameter(access.cluster().values().name);
+  const std::string parameter = node::logins_parameter(access.cluster().values().name);
   const Result<std::optional<std::string>, aws::ApiError> known =
       context.loop.run(cluster::read_parameter(access.cluster().aws(), parameter));
   if (!known.ok()) return access.cluster().fail("Reading " + parameter, known.error());
   Json logins = checked_json(known->value_or("{}"));
   if (!logins.is_object()) logins = Json::object();
   if (!change(access, logins["auths"])) return 1;
-  return store(access, parameter, logins.dump(), "Passwords of private registries");
+  const std::string text = json_text(logins);
+  return access.write_parameter(parameter, text, "Passwords of private registries", known->has_value()) &&
+                 access.notify_leader()
+             ? 0
+             : 1;
+}
+
+// Deletes the parameter of a registry's long password, if its entry has one.
+bool remove_long_login(AppsAccess& access, const Json& auths, const std::string& registry) {
+  if (!flag_at(object_at(auths, registry.c_str()), "long")) return true;
+  const std::string parameter = node::long_login_parameter(access.cluster().values().name, registry);
+  const Result<bool, aws::ApiError> removed =
+      access.context().loop.run(cluster::remove_parameter(access.cluster().aws(), parameter));
+  return removed.ok() || access.cluster().refuse("Deleting " + parameter, removed.error());
+}
+
+bool add_login(AppsAccess& access, Json& auths, const std::string& registry, const std::string& credentials) {
+  const Json before = auths;
+  const std::string id = access.context().random.uuid().substr(0, 8);
+  auths[registry] = {{"auth", base64_encode(credentials)}, {"id", id}};
+  if (json_text(auths).size() <= kMaxSharedLoginBytes) return remove_long_login(access, before, registry);
+  auths[registry] = {{"long", true}, {"id", id}};
+  if (credentials.size() > kMaxValueBytes)
+    return access.context().refuse("The password is too long",
+                                   fmt::format("With the user's name it may have {} bytes.", kMaxValueBytes - 1));
+  if (json_text(Json{{"auths", auths}}).size() > kMaxValueBytes)
+    return access.context().refuse("There are too many logins", "Remove one with \"terrace apps logout HOST\".");
+  const std::string parameter = node::long_login_parameter(access.cluster().values().name, registry);
+  return store(access, parameter, credentials, "Password of a private registry").has_value();
 }
 
 constexpr Command kSecretCommands[] = {
@@ -181,15 +215,14 @@ int apps_secret_command(Context& context, const Arguments& arguments) {
 
 int apps_login_command(Context& context, const Arguments& arguments) {
   Flags flags("apps login HOST USER",
-              "Stores the password of a private registry, which is asked for or read from standard input. Nodes pull "
-              "images with it from the next deploy on.");
+              "Stores the password of a private registry, which is asked for or read from standard input. Running "
+              "services get it within seconds.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which registry?", "Usage: terrace apps login HOST USER < FILE.");
-  const int code = change_logins(context, [&](AppsAccess&, Json& auths) {
+  const int code = change_logins(context, [&](AppsAccess& access, Json& auths) {
     const std::optional<std::string> password = read_value(context, fmt::format("Password of {}: ", rest[1]));
-    if (password) auths[registry_key(rest[0])] = {{"auth", base64_encode(rest[1] + ":" + *password)}};
-    return password.has_value();
+    return password && add_login(access, auths, node::registry_key(rest[0]), rest[1] + ":" + *password);
   });
   if (code == 0) context.print(fmt::format("The password of {} at {} is stored.\n", rest[1], rest[0]));
   return code;
@@ -200,8 +233,11 @@ int apps_logout_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which registry?", "Usage: terrace apps logout HOST.");
-  const int code = change_logins(context, [&](AppsAccess&, Json& auths) {
-    if (auths.is_object() && auths.erase(registry_key(rest[0])) > 0) return true;
+  const int code = change_logins(context, [&](AppsAccess& access, Json& auths) {
+    const std::string registry = node::registry_key(rest[0]);
+    if (!remove_long_login(access, auths, registry)) return false;
+    // Older commands kept a path after the host.
+    if (auths.is_object() && auths.erase(registry) + auths.erase(rest[0]) > 0) return true;
     return context.refuse(fmt::format("There is no password for {}", rest[0]), "Nothing was changed.");
   });
   if (code == 0) context.print(fmt::format("The password for {} is removed.\n", rest[0]));

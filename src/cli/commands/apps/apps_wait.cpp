@@ -94,14 +94,23 @@ class Wait {
       if (!options_.json)
         context_.print(
             fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
+      for (const node::ServiceView& each : app.services) {
+        if (each.digest == "")
+          context_.terminal.print_error(
+              context_.style("[yellow]Warning:[reset] ") +
+              fmt::format("This version has no digest of {}, because its registry did not serve it at the deploy. Each "
+                          "node runs what it gets under that tag.\n",
+                          visible(each.image)));
+      }
       return 0;
     }
     if (app.failed == app.version && app.state == "rolled back")
       return context_.fail(fmt::format("Failed to scale {}", app_),
                            fmt::format("{}\nThe previous numbers of tasks were restored.", app.why));
-    const std::string after = app.state == "rolled back"
-                                  ? fmt::format("{} is back at version {}.", app_, app.version)
-                                  : "There is no earlier version to roll back to, so it stays as it is.";
+    const std::string after = app.state == "rolled back" ? fmt::format("{} is back at version {}.", app_, app.version)
+                              : app.failed != app.version
+                                  ? fmt::format("{} is at version {}, which does not run either.", app_, app.version)
+                                  : "There is no other version to roll back to, so it stays as it is.";
     return context_.fail(fmt::format("Version {} of {} failed", app.failed, app_),
                          fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", app.why, after, app_));
   }

@@ -235,7 +235,7 @@ bool Certs::get_passphrase() {
 bool Certs::publish() {
   Result<std::string, std::string> bundle = certificates_->etcd_ca_bundle(passphrase_, bundle_);
   if (!bundle) return context_.refuse("Cannot publish the etcd CA", bundle.error());
-  Result<bool, aws::ApiError> written = context_.loop.run(cluster::write_parameter(
+  Result<uint64_t, aws::ApiError> written = context_.loop.run(cluster::write_parameter(
       access_.aws(), parameter(), *bundle, "The CA that the etcd nodes of this cluster sign with",
       access_.values().name, bundle_.has_value()));
   if (!written) return access_.refuse("Publishing the etcd CA", written.error());

@@ -1,0 +1,33 @@
+#include "node/apps/login_updater.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+
+namespace terrace::node {
+
+Task<Status<std::string>> LoginUpdater::reconcile() {
+  const std::vector<nlohmann::json> services = observed_.updatable_services();
+  std::set<std::string> registries;
+  for (const nlohmann::json& service : services) registries.insert(registry_of(image_of(service)));
+  if (!std::ranges::includes(registries_, registries)) {
+    Result<Logins, std::string> read = co_await read_logins(client_, cluster_, registries);
+    if (!read.ok()) co_return Failure{read.error()};
+    logins_ = std::move(*read);
+    registries_ = std::move(registries);
+  }
+  for (const nlohmann::json& service : services) {
+    nlohmann::json spec = object_at(service, "Spec");
+    const std::string id = login_for(logins_, image_of(service)).id;
+    if (text_at(object_at(spec, "Labels"), kLoginLabel) == id) continue;
+    spec["Labels"][kLoginLabel] = id;
+    log_.write(LogLevel::kInfo, text_at(spec, "Name") + " gets the current login of its registry");
+    const std::string path = update_path(service);
+    const std::string auth = registry_auth(logins_, image_of(service));
+    const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec), auth);
+    if (!updated.ok()) co_return Failure{updated.error().message};
+  }
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,31 @@
+// The versions of applications in the bucket. A version is named after its files. The same files with other secrets or
+// images are another version, so that a name always stands for exactly what runs.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "node/apps/documents.h"
+#include "node/runtime/store.h"
+
+namespace terrace::node {
+
+struct StoredVersion {
+  AppVersion version;
+  std::string etag;
+};
+
+// Returns nullopt if the version is missing or damaged.
+Task<Result<std::optional<StoredVersion>, std::string>> read_version(DurableStore& store, std::string app,
+                                                                     std::string name);
+
+// Stores a version and returns its name: `name`, unless that has other secrets or images. A stored version that has its
+// images stays as it is if `version` has none yet.
+Task<Result<std::string, std::string>> add_version(DurableStore& store, std::string app, std::string name,
+                                                   AppVersion version);
+
+// Writes back a version to which secrets or images were added. Fails if somebody else has written it meanwhile.
+Task<Status<std::string>> complete_version(DurableStore& store, std::string app, std::string name,
+                                           StoredVersion stored);
+
+}  // namespace terrace::node
