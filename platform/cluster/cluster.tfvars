@@ -24,7 +24,7 @@ container_network = "@CONTAINER_NETWORK@"
 # accepts TLS 1.0.
 load_balancer_tls_policy = "@TLS_POLICY@"
 
-# Whether -auto-approve needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's group or the VPC.
+# Whether -auto-approve needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's group, the VPC or nodes with volumes.
 protect_data = "@PROTECT_DATA@"
 
 # ---- Recommended before production use ----------------------------------------------------------------------------

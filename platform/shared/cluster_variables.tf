@@ -75,7 +75,7 @@ variable "tags" {
 
 # No stack uses it: terrace reads it.
 variable "protect_data" {
-  description = "Whether a plan that deletes or replaces a bucket, a database, the file system, etcd's group or the VPC needs -allow-data-loss next to -auto-approve. terrace new sets it. Changes a running cluster: not at all."
+  description = "Whether a plan that deletes or replaces a bucket, a database, the file system, etcd's group, the VPC or nodes with volumes needs -allow-data-loss next to -auto-approve. terrace new sets it. Changes a running cluster: not at all."
   type        = bool
   default     = false
   nullable    = false

@@ -72,6 +72,9 @@ module "nodes" {
   node_config           = module.node_config.json
   agent                 = module.node_config.agent
 
+  # To even out zones, AWS would terminate a node with its volumes.
+  suspended_processes = var.container_network == null ? [] : ["AZRebalance"]
+
   size           = local.size
   instance_type  = local.instance_type
   disk_gib       = local.disk_gib

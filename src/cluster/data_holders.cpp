@@ -23,7 +23,27 @@ bool has_dependents(const state::State& state, const state::ResourceAddress& res
   return false;
 }
 
+// An automatic group has no desired capacity of its own, and is held below its maximum.
+bool shrinks(const plan::ResourceChange& change) {
+  if (change.action != plan::Action::kUpdate) return removes(change);
+  const int64_t before = lang::number_of(change.before, "desired_capacity");
+  return lang::number_of(change.after, "desired_capacity", before) < before ||
+         lang::number_of(change.after, "max_size", before) < before;
+}
+
 }  // namespace
+
+std::vector<std::string> shrinking_groups(const Plans& plans) {
+  std::vector<std::string> names;
+  for (const auto& [stack, plan] : plans) {
+    if (plan->mode != plan::Mode::kNormal || stack == "etcd") continue;
+    for (const plan::ResourceChange& change : plan->changes) {
+      if (plan->resource_of(change).address.type == "aws_autoscaling_group" && shrinks(change))
+        names.push_back(lang::text_of(change.before, "id"));
+    }
+  }
+  return names;
+}
 
 std::string_view data_holder(const std::string& stack, const std::string& type) {
   static const std::map<std::string, std::string_view> kinds = {{"aws_db_instance", "the database"},

@@ -26,4 +26,7 @@ struct DataLoss {
 // Returns the data holders that the plans delete or replace. An object whose creation failed holds nothing yet.
 std::vector<DataLoss> data_losses(const Plans& plans);
 
+// Returns the names of the groups of workers and admiral nodes that the plans make smaller, replace or delete.
+std::vector<std::string> shrinking_groups(const Plans& plans);
+
 }  // namespace terrace::cluster

@@ -59,7 +59,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   if (code == 0 && !run.show_node_changes()) code = 1;
   if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;
   if (code == 0 && !flags.out.empty() && !run.save(names)) code = 1;
-  if (code == 0) run.show_data_loss();
+  if (code == 0 && !run.show_data_loss()) code = 1;
   run.close();
   if (code != 0) return code;
   return flags.detailed_exitcode && run.has_changes() ? 2 : 0;
@@ -97,7 +97,7 @@ int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flag
   int code = apply_all(context, access, flags, names, listing, applied);
   if (!flags.roll) return code;
   for (const std::string& role : applied.roles_to_roll) {
-    if (code == 0) code = roll_command(context, {"-auto-approve", role});
+    if (code == 0) code = roll_after_apply(context, role, flags.auto_approve, flags.allow_data_loss);
   }
   return code;
 }

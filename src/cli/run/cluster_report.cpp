@@ -235,8 +235,10 @@ bool ClusterRun::show_node_changes() {
   return true;
 }
 
-void ClusterRun::show_data_loss() {
-  tell(first_stack(), data_loss_warning(plans()));
+bool ClusterRun::show_data_loss() {
+  const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
+  if (losses) tell(first_stack(), data_loss_warning(*losses));
+  return losses.has_value();
 }
 
 bool ClusterRun::write_page(const std::string& path) {
@@ -260,9 +262,11 @@ bool ClusterRun::approved() {
                     flags_.json ? "-json" : "-input=false"));
     return false;
   }
-  if (!data_loss_warning(plans()).empty()) {
+  const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
+  if (!losses) return false;
+  if (!losses->empty()) {
     Diagnostics diagnostics;
-    const bool is_approved = approve_data_loss(context_, access_, plans(), flags_, diagnostics);
+    const bool is_approved = approve_data_loss(context_, access_, *losses, flags_, diagnostics);
     tell(first_stack(), diagnostics);
     return is_approved;
   }

@@ -65,8 +65,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   int show_plans(Listing listing);
   // What the plans change for nodes that run, which keep what they were launched with. False after an error was shown.
   bool show_node_changes();
-  // Prints the last lines of plans that delete data.
-  void show_data_loss();
+  // Prints the last lines of plans that delete data. Returns false after an error.
+  bool show_data_loss();
   // The roles whose nodes -roll replaces after the apply, as show_node_changes() said.
   const std::vector<std::string>& roles_to_roll() const { return roles_to_roll_; }
   // Writes them as a page for a browser. False after an error was shown.

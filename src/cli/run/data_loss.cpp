@@ -4,20 +4,22 @@
 
 #include <fmt/format.h>
 
+#include "cli/run/node_volumes.h"
 #include "cli/run/nodes.h"
-#include "cluster/data_holders.h"
 
 namespace terrace::cli {
 
 namespace {
 
-std::string loss_list(const std::vector<cluster::DataLoss>& losses) {
+std::string loss_list(const PlannedLosses& losses) {
   std::string text;
-  for (const cluster::DataLoss& loss : losses) {
+  for (const cluster::DataLoss& loss : losses.objects) {
     text += fmt::format("  {} {} is {} ({} in the stack {})\n", loss.kind, loss.name,
                         loss.is_replaced ? "replaced" : "deleted", loss.address, loss.stack);
   }
-  return text;
+  if (losses.volumes.empty()) return text;
+  return text + "  AWS chooses the nodes that a smaller group loses, and their volumes go with them:\n" +
+         volume_lines(losses.volumes);
 }
 
 std::string loss_advice(const std::vector<cluster::DataLoss>& losses) {
@@ -48,29 +50,46 @@ std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access
 
 }  // namespace
 
-Diagnostics data_loss_warning(const cluster::Plans& plans) {
+std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access, const cluster::Plans& plans) {
+  PlannedLosses losses{cluster::data_losses(plans)};
+  const std::vector<std::string> shrinking = cluster::shrinking_groups(plans);
+  if (shrinking.empty()) return losses;
+  const auto groups = access.connect() ? groups_of(context, access, "") : std::nullopt;
+  if (!groups) return std::nullopt;
+  std::vector<cluster::Node> nodes;
+  for (const cluster::Group& group : *groups) {
+    if (std::ranges::count(shrinking, group.name) > 0)
+      nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+  }
+  std::optional<node::NodeVolumes> volumes = volumes_on(context, access, nodes);
+  if (!volumes) return std::nullopt;
+  losses.volumes = std::move(*volumes);
+  return losses;
+}
+
+Diagnostics data_loss_warning(const PlannedLosses& losses) {
   Diagnostics diagnostics;
-  const std::vector<cluster::DataLoss> losses = cluster::data_losses(plans);
-  if (!losses.empty()) diagnostics.warning("This plan deletes data", loss_list(losses) + "\n" + loss_advice(losses));
+  if (!losses.empty())
+    diagnostics.warning("This plan deletes data", loss_list(losses) + "\n" + loss_advice(losses.objects));
   return diagnostics;
 }
 
-bool approve_data_loss(Context& context, ClusterAccess& access, const cluster::Plans& plans, const RunFlags& flags,
+bool approve_data_loss(Context& context, ClusterAccess& access, PlannedLosses losses, const RunFlags& flags,
                        Diagnostics& diagnostics) {
-  std::vector<cluster::DataLoss> losses = cluster::data_losses(plans);
+  const Diagnostics warning = data_loss_warning(losses);
   if (losses.empty()) return true;
   const std::string& name = access.values().name;
   if (!flags.auto_approve) {
-    context.show(data_loss_warning(plans));
+    context.show(warning);
     if (approve(context, "Do you really want to perform these actions, and delete this data?",
                 fmt::format("  Enter the cluster's name, {}, to confirm.", name), name))
       return true;
     context.print("Apply cancelled. Nothing was changed.\n");
     return false;
   }
-  const auto tainted =
-      std::ranges::find_if(losses, [](const cluster::DataLoss& loss) { return loss.is_etcd_group && loss.is_tainted; });
-  if (tainted != losses.end() && !flags.allow_data_loss) {
+  const auto tainted = std::ranges::find_if(
+      losses.objects, [](const cluster::DataLoss& loss) { return loss.is_etcd_group && loss.is_tainted; });
+  if (tainted != losses.objects.end() && !flags.allow_data_loss) {
     const std::optional<bool> has_nodes = etcd_group_has_nodes(context, access, tainted->name);
     if (!has_nodes) return false;
     if (*has_nodes) {
@@ -79,16 +98,16 @@ bool approve_data_loss(Context& context, ClusterAccess& access, const cluster::P
                                     loss_advice({*tainted})));
       return false;
     }
-    losses.erase(tainted);
+    losses.objects.erase(tainted);
   }
   if (!losses.empty() && !flags.allow_data_loss && access.values().flag("protect_data")) {
     diagnostics.error("This plan deletes data, which needs -allow-data-loss",
                       fmt::format("{}\nThe cluster {} has protect_data = true. Nothing was changed.\n{}\n\nTo delete "
                                   "the data, run the command again with -allow-data-loss.",
-                                  loss_list(losses), name, loss_advice(losses)));
+                                  loss_list(losses), name, loss_advice(losses.objects)));
     return false;
   }
-  diagnostics.append(data_loss_warning(plans));
+  diagnostics.append(warning);
   return true;
 }
 

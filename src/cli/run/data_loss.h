@@ -4,16 +4,26 @@
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/run_flags.h"
-#include "cluster/plans.h"
+#include "cluster/data_holders.h"
+#include "node/repair/repair_record.h"
 
 namespace terrace::cli {
 
-// Returns the warning that ends a plan which deletes data; nothing for other plans.
-Diagnostics data_loss_warning(const cluster::Plans& plans);
+// What plans delete.
+struct PlannedLosses {
+  std::vector<cluster::DataLoss> objects;
+  node::NodeVolumes volumes = {};  // on the nodes of groups that get smaller
+  bool empty() const { return objects.empty() && volumes.empty(); }
+};
+// Prints the error and returns nullopt if AWS cannot be read.
+std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access, const cluster::Plans& plans);
 
-// Asks for the cluster's name if `plans` delete data. With -auto-approve, requires -allow-data-loss if the cluster has
+// Returns the warning that ends a plan which deletes data; nothing for other plans.
+Diagnostics data_loss_warning(const PlannedLosses& losses);
+
+// Asks for the cluster's name if there are `losses`. With -auto-approve, requires -allow-data-loss if the cluster has
 // protect_data. Returns false if the plans must not be applied; an error is then in `diagnostics`, or has been printed.
-bool approve_data_loss(Context& context, ClusterAccess& access, const cluster::Plans& plans, const RunFlags& flags,
+bool approve_data_loss(Context& context, ClusterAccess& access, PlannedLosses losses, const RunFlags& flags,
                        Diagnostics& diagnostics);
 
 }  // namespace terrace::cli

@@ -230,7 +230,9 @@ bool approve_stack_edit(Context& context, const plan::Plan& plan, const RunFlags
     const cluster::Plans plans = {{stack, &plan}};
     const Checked<cluster::StackOrders> orders = order_edits(context, access, plans, {stack});
     diagnostics = orders.diagnostics.has_errors() ? orders.diagnostics : refuse_order(orders.value, stack);
-    return !diagnostics.has_errors() && approve_data_loss(context, access, plans, flags, diagnostics);
+    if (diagnostics.has_errors()) return false;
+    const std::optional<PlannedLosses> losses = find_losses(context, access, plans);
+    return losses && approve_data_loss(context, access, *losses, flags, diagnostics);
   });
 }
 

@@ -13,6 +13,7 @@
 #include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
+#include "cli/run/node_volumes.h"
 #include "cli/run/nodes.h"
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
@@ -37,6 +38,8 @@ struct RollOptions {
   bool json = false;
   bool dry_run = false;
   bool approved = false;
+  bool is_planned = false;  // approved with a plan, which did not name volumes
+  bool allow_data_loss = false;
   bool all = false;
   bool back = false;
   std::optional<int64_t> max_unavailable;
@@ -79,10 +82,18 @@ class Roll {
     const std::vector<cluster::Node> outdated = cluster::outdated_nodes(view_);
     cluster::RollStep step = cluster::next_roll_step(view_);
     if (step.kind == Kind::kRefuse) return reject(step);
-    print_plan(outdated);
+    const std::optional<node::NodeVolumes> volumes =
+        role_ == "etcd" ? node::NodeVolumes() : volumes_on(context_, access_, outdated);
+    if (!volumes) return 1;
+    print_plan(outdated, *volumes);
     if (options_.dry_run) return 0;
     if (outdated.empty() && step.kind == Kind::kDone) return done();
-    if (!outdated.empty() && !options_.approved && !is_approved(outdated.size())) {
+    if (!volumes->empty() && options_.approved && !options_.allow_data_loss && access_.values().flag("protect_data"))
+      return context_.fail("This roll deletes data, which needs -allow-data-loss",
+                           fmt::format("{}\nThe cluster {} has protect_data = true. No node was replaced.\n\nBack the "
+                                       "data up, and run the command again with -allow-data-loss.",
+                                       volume_lines(*volumes), access_.values().name));
+    if (!outdated.empty() && !options_.approved && !is_approved(outdated.size(), !volumes->empty())) {
       context_.print("Roll cancelled. Nothing was changed.\n");
       return 1;
     }
@@ -134,7 +145,12 @@ class Roll {
     view_.size = is_grown ? record_.usual->desired : group.desired;
   }
 
-  bool is_approved(std::size_t count) {
+  bool is_approved(std::size_t count, bool deletes_volumes) {
+    const std::string& cluster = access_.values().name;
+    if (deletes_volumes)
+      return approve(context_, "Do you really want to replace these nodes, and delete their volumes?",
+                     fmt::format("  Enter the cluster's name, {}, to confirm.", cluster), cluster);
+    if (options_.is_planned) return true;
     const bool adds = view_.max_surge > 0 && !view_.voters;
     return approve(
         context_,
@@ -159,14 +175,15 @@ class Roll {
     context_.print(options_.json ? event.dump() + "\n" : text + "\n");
   }
 
-  void print_plan(const std::vector<cluster::Node>& outdated) {
+  void print_plan(const std::vector<cluster::Node>& outdated, const node::NodeVolumes& volumes) {
     Json ids = Json::array();
     for (const cluster::Node& node : outdated) ids.push_back(node.id);
-    const Json event = {{"type", "plan"},
-                        {"group", view_.group.name},
-                        {"nodes", view_.group.nodes.size()},
-                        {"desired", view_.group.desired},
-                        {"outdated", ids}};
+    Json event = {{"type", "plan"},
+                  {"group", view_.group.name},
+                  {"nodes", view_.group.nodes.size()},
+                  {"desired", view_.group.desired},
+                  {"outdated", ids}};
+    if (!volumes.empty()) event["volumes"] = volumes;
     if (options_.json || outdated.empty()) {
       if (options_.json || options_.dry_run)
         print_event(event, fmt::format("All nodes of {} are up to date.", view_.group.name));
@@ -185,6 +202,9 @@ class Roll {
     context_.print(fmt::format("{} of {} nodes of {} {}:\n\n{}\n", outdated.size(), view_.group.nodes.size(),
                                view_.group.name, options_.back ? "go back" : "are out of date",
                                table_text(rows, context_.terminal.color())));
+    if (!volumes.empty())
+      context_.print("These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
+                     volume_lines(volumes) + "\n");
   }
 
   // Records the launch settings of the old nodes for a rollback. Must run before the first node is terminated.
@@ -442,6 +462,14 @@ class Roll {
 
 }  // namespace
 
+int roll_after_apply(Context& context, const std::string& role, bool auto_approve, bool allow_data_loss) {
+  RollOptions options;
+  options.is_planned = true;
+  options.approved = auto_approve;
+  options.allow_data_loss = allow_data_loss;
+  return Roll(context, role, options).run();
+}
+
 int roll_command(Context& context, const Arguments& arguments) {
   RollOptions options;
   constexpr int kNotGiven = std::numeric_limits<int>::min();
@@ -460,6 +488,8 @@ int roll_command(Context& context, const Arguments& arguments) {
                 "Roll all nodes back to the image and configuration from before the last roll. The files are not "
                 "changed, so the next apply restores the new ones.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  flags.boolean("allow-data-loss", &options.allow_data_loss,
+                "In a cluster with protect_data, let -auto-approve replace nodes with volumes of applications.");
   flags.integer("max-surge", &max_surge, "N",
                 "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. Always 0 for etcd.");
   flags.integer("max-unavailable", &max_unavailable, "N",

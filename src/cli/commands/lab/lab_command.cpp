@@ -232,7 +232,7 @@ int roll_subcommand(Context& context, const Arguments& arguments) {
   if (rest.size() > 1) return context.fail("Too many arguments", "Usage: terrace lab roll [ROLE].");
   Lab lab(context, directory);
   if (!enter_own_cluster(context, lab)) return 1;
-  return inner(context, lab, {"roll", "-all", "-auto-approve", rest.empty() ? "etcd" : rest[0]});
+  return inner(context, lab, {"roll", "-all", "-auto-approve", "-allow-data-loss", rest.empty() ? "etcd" : rest[0]});
 }
 
 // Returns the status of the one node that `word` means. Prints the error if there is none.

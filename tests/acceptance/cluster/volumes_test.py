@@ -1,0 +1,83 @@
+"""`terrace roll`, and a plan that makes a group smaller, name the volumes that they delete and ask first."""
+
+import base64
+import json
+import subprocess
+import unittest
+from typing import Any
+
+import cluster
+import world
+
+BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
+
+
+class Volumes(cluster.AppliedCase):
+    def setUp(self) -> None:
+        super().setUp()
+        client = world.session(self.moto.endpoint)
+        self.s3, self.autoscaling = client("s3"), client("autoscaling")
+        (self.worker,) = self.workers()
+
+    def group(self) -> dict[str, Any]:
+        groups = self.autoscaling.describe_auto_scaling_groups(AutoScalingGroupNames=["harbor-worker"])
+        return groups["AutoScalingGroups"][0]
+
+    def workers(self) -> list[str]:
+        return [each["InstanceId"] for each in self.group()["Instances"]]
+
+    def put(self, key: str, **document: Any) -> None:
+        self.s3.put_object(Bucket=BUCKET, Key=f"etcd/{key}", Body=json.dumps(document))
+
+    def answer(self, text: str, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            [self.terrace.program, *words],
+            cwd=self.terrace.directory,
+            env=self.terrace.environment,
+            input=f"{text}\n",
+            text=True,
+            capture_output=True,
+            timeout=120,
+        )
+
+    def test_a_roll_asks(self) -> None:
+        self.put("apps/status.json", time="", volumes={self.worker: ["shop_data"], "i-elsewhere": ["other"]})
+        shown = self.terrace("roll", "-dry-run", "-all", "worker")
+        self.assertIn(f"{self.worker} has shop_data\n", shown)
+        self.assertNotIn("i-elsewhere", shown)
+        plan = json.loads(self.terrace("roll", "-dry-run", "-all", "-json", "worker"))
+        self.assertEqual(plan["volumes"], {self.worker: ["shop_data"]})
+        self.assertIn("needs -allow-data-loss", self.terrace("roll", "-auto-approve", "-all", "worker", expect=1))
+        self.assertIn("Roll cancelled", self.answer("yes", "roll", "-all", "worker").stdout)
+        self.cluster.set("worker_instance_type", '"t3.small"')
+        self.assertIn("Roll cancelled", self.answer("yes\nyes", "up", "-roll", "-only", "worker").stdout)
+        self.assertEqual(self.workers(), [self.worker])
+        self.assertEqual(self.answer("harbor", "roll", "worker").returncode, 0)
+        self.assertNotIn(self.worker, self.workers())
+
+    def test_a_smaller_group_asks(self) -> None:
+        self.assertEqual([each["ProcessName"] for each in self.group()["SuspendedProcesses"]], ["AZRebalance"])
+        self.put("repairs.json", version=1, pauses={}, replacements=[], volumes={self.worker: ["/opt/data"]})
+        self.cluster.set("worker_size", "{ min = 1, desired = 2, max = 2 }")
+        self.assertNotIn("deletes data", self.terrace("plan", "-only", "worker"))
+        for size in "{ min = 0, desired = 0, max = 0, automatic = true }", "{ min = 0, desired = 0 }":
+            self.cluster.set("worker_size", size)
+            self.assertIn(f"{self.worker} has /opt/data", self.terrace("plan", "-only", "worker"))
+        in_stack = ["-chdir=stacks/worker", "apply", "-auto-approve", "-var-file=../../cluster.tfvars"]
+        for words in ["up", "-auto-approve", "-only", "worker"], in_stack:
+            self.assertIn("needs -allow-data-loss", self.terrace(*words, expect=1))
+        self.assertIn("Apply cancelled", self.answer("yes", "up", "-only", "worker").stdout)
+        self.assertEqual(self.workers(), [self.worker])
+        self.terrace("up", "-auto-approve", "-allow-data-loss", "-only", "worker")
+        self.assertEqual(self.workers(), [])
+
+    def test_an_older_agent_does_not_say_where_volumes_are(self) -> None:
+        compose = base64.b64encode(b"services: {db: {image: a, volumes: ['data:/data']}}\nvolumes: {data: }\n")
+        self.put("apps/versions/shop/v1.json", files={"compose.yaml": compose.decode()})
+        shop = {"name": "shop", "version": "v1", "state": "running"}
+        self.put("apps/status.json", time="", applications=[shop], instances=[self.worker])
+        self.assertIn(f"{self.worker} has perhaps shop_data", self.terrace("roll", "-dry-run", "-all", "worker"))
+
+
+if __name__ == "__main__":
+    unittest.main()
