@@ -4,6 +4,8 @@
 //   simulate-swarm -mutations [SEEDS [NAME]]
 //                                      turns one rule off at a time; the rule's stored seed, or one of the next SEEDS
 //                                      (300), must find a violation
+//   simulate-swarm -volumes [SEEDS [FIRST]]
+//                                      runs scenarios (100) with services that have volumes; one is traced
 //   simulate-swarm -scale              counts the requests with 10, 100 and 1,000 workers; they must grow at most
 //   linearly
 #include <cstdio>
@@ -12,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "simulation/swarm_world.h"
+#include "simulation/swarm_volumes.h"
 
 namespace {
 
@@ -121,6 +123,49 @@ const Mutation kMutations[] = {
      lost_managers, 21},
 };
 
+using terrace::node::VolumePolicy;
+using terrace::simulation::VolumeWorld;
+
+void only_reboots(SwarmChaos& chaos) {
+  chaos = SwarmChaos{};
+  chaos.reboots = true;
+  chaos.pace = 6;
+}
+
+const terrace::simulation::Mutation<VolumePolicy, SwarmChaos> kVolumeMutations[] = {
+    {"a worker with a volume may be spare", [](VolumePolicy& policy) { policy.keep_on_scale_in = false; },
+     [](SwarmChaos& chaos) { chaos = SwarmChaos{}; }, 30},
+    {"a service with a volume is rebalanced", [](VolumePolicy& policy) { policy.keep_on_rebalance = false; },
+     only_reboots, 8},
+    {"a task is not held with its volume", [](VolumePolicy& policy) { policy.hold_tasks = false; }, only_reboots, 2},
+    {"an instance that a listing lacks is gone with its volume",
+     [](VolumePolicy& policy) { policy.unlisted_timeout = {}; },
+     [](SwarmChaos& chaos) {
+       only_reboots(chaos);
+       chaos.glitches = true;
+       chaos.pace = 30;
+     },
+     4},
+};
+
+int run_volumes(uint64_t count, uint64_t first) {
+  int failed = 0;
+  int scale_ins = 0;
+  int losses = 0;
+  for (uint64_t seed = first; seed < first + count; ++seed) {
+    VolumeWorld world(seed, VolumePolicy{}, count == 1);
+    const std::vector<std::string> violations = world.run();
+    scale_ins += world.scale_ins();
+    losses += world.losses();
+    for (const std::string& violation : violations)
+      std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed), violation.c_str());
+    if (!violations.empty() && ++failed == 10) break;
+  }
+  std::printf("%d workers terminated as spare, %d volumes lost with their nodes; %d seeds failed\n", scale_ins, losses,
+              failed);
+  return failed == 0 && (count == 1 || (scale_ins > 0 && losses > 0)) ? 0 : 1;
+}
+
 int run_seeds(uint64_t count, uint64_t first) {
   uint64_t faults = 0;
   uint64_t swarms = 0;
@@ -194,7 +239,11 @@ int main(int argc, char** argv) {
     return world.run().empty() ? 0 : 1;
   }
   if (argc > 1 && std::strcmp(argv[1], "-scale") == 0) return run_scale();
-  if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0)
-    return terrace::simulation::run_mutations<SwarmWorld>(kMutations, number(2, 300), argc > 3 ? argv[3] : "");
+  if (argc > 1 && std::strcmp(argv[1], "-volumes") == 0) return run_volumes(number(2, 100), number(3, 1));
+  if (argc > 1 && std::strcmp(argv[1], "-mutations") == 0) {
+    const std::string name = argc > 3 ? argv[3] : "";
+    const int membership = terrace::simulation::run_mutations<SwarmWorld>(kMutations, number(2, 300), name);
+    return terrace::simulation::run_mutations<VolumeWorld>(kVolumeMutations, number(2, 300), name) | membership;
+  }
   return run_seeds(number(1, 2000), number(2, 1));
 }

@@ -27,10 +27,12 @@ struct SwarmWorld::Agent {
   Agent(SwarmWorld& world, SwarmMachine& machine)
       : effects(world, machine),
         log(world, machine.id),
-        agent(
-            node::SwarmAgent::Parts{
-                world.loop_, effects, effects, effects, machine.role == "etcd" ? &effects : nullptr, log, {}},
-            policy_for(machine, world.policy_), machine.id, machine.address) {}
+        agent(node::SwarmAgent::Parts{world.loop_, effects, effects, effects,
+                                      machine.role == "etcd" ? &effects : nullptr, log,
+                                      [&world, &machine](bool became_leader) {
+                                        return world.reconcile_applications(machine, became_leader);
+                                      }},
+              policy_for(machine, world.policy_), machine.id, machine.address) {}
   SwarmEffects effects;
   TraceLog log;
   node::SwarmAgent agent;
@@ -43,6 +45,10 @@ SwarmWorld::SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void
 }
 
 SwarmWorld::~SwarmWorld() = default;
+
+Task<void> SwarmWorld::reconcile_applications(SwarmMachine& /*machine*/, bool /*became_leader*/) {
+  co_return;
+}
 
 // Enables only some faults for each seed, so that faults that mask each other also occur alone.
 void SwarmWorld::draw_chaos() {

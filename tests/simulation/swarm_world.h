@@ -10,10 +10,17 @@
 #include <string>
 #include <vector>
 
+#include <nlohmann/json.hpp>
+
 #include "node/swarm/swarm_agent.h"
 #include "simulation/scenario.h"
 
 namespace terrace::simulation {
+
+struct SimulatedService {
+  nlohmann::json object;             // as GET /services has it
+  std::vector<std::string> entries;  // the node of each task; empty while it is pending
+};
 
 // The log that a swarm's managers share. A forced new cluster copies it; the previous managers keep the original.
 struct Raft {
@@ -23,6 +30,7 @@ struct Raft {
   std::string leader;                               // an instance
   Duration elected{0};                              // when the leader starts to respond
   uint64_t version = 0;
+  std::map<std::string, SimulatedService> services;  // only in swarm_volumes.h
 };
 
 // An engine's data on its disk.
@@ -109,7 +117,7 @@ class SwarmWorld : public Scenario {
  public:
   // `focus` adjusts the faults that the seed drew; it may be null.
   SwarmWorld(uint64_t seed, node::SwarmPolicy policy, bool trace, void (*focus)(SwarmChaos&) = nullptr);
-  ~SwarmWorld();
+  virtual ~SwarmWorld();
   // Runs the scenario. Returns the violated invariants.
   std::vector<std::string> run();
   // Runs a scenario without faults instead, with so many workers.
@@ -150,7 +158,10 @@ class SwarmWorld : public Scenario {
   bool is_terminated(const std::string& instance) const;
   SwarmChaos chaos;
 
- private:
+ protected:
+  // The pass of the swarm's leader over the applications.
+  virtual Task<void> reconcile_applications(SwarmMachine& machine, bool became_leader);
+
   struct Agent;
   struct Registration {
     node::SwarmPeer peer;

@@ -9,7 +9,8 @@ function(terrace_simulation name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
-set(shared base/clock base/json_fields base/loop base/ordered_reader base/random node/etcd/membership)
+set(shared aws/timestamp base/clock base/duration base/json_fields base/loop base/ordered_reader base/random base/text
+  node/etcd/membership)
 list(TRANSFORM shared REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/src/\\1.cpp")
 add_library(simulation_base STATIC ${shared})
 target_include_directories(simulation_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
@@ -19,9 +20,10 @@ target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_js
 terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.cpp
   AGENT etcd/agent.cpp etcd/documents.cpp)
 terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp swarm_effects.cpp
-  swarm_changeover.cpp swarm_scale.cpp
+  swarm_changeover.cpp swarm_scale.cpp swarm_volumes.cpp
   AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp swarm/swarm_store.cpp swarm/swarm_peers.cpp
-  swarm/swarm_documents.cpp)
+  swarm/swarm_documents.cpp apps/balance.cpp apps/capacity.cpp apps/changes.cpp apps/placement.cpp apps/tasks.cpp
+  apps/volumes.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
   AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
 
@@ -34,6 +36,7 @@ simulation_test(simulation simulate 1500)
 simulation_test(simulation_mutations simulate -mutations)
 simulation_test(swarm_simulation simulate-swarm 300)
 simulation_test(swarm_mutations simulate-swarm -mutations)
+simulation_test(swarm_volumes simulate-swarm -volumes 40)
 simulation_test(swarm_scale simulate-swarm -scale)
 simulation_test(repair_simulation simulate-repair 100)
 simulation_test(repair_mutations simulate-repair -mutations)

@@ -1,0 +1,202 @@
+#include "simulation/swarm_volumes.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "node/apps/balance.h"
+#include "node/apps/capacity.h"
+#include "node/apps/placement.h"
+#include "node/apps/render.h"
+
+namespace terrace::simulation {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kSpareTime = std::chrono::minutes(2);
+
+struct Definition {
+  const char* name;
+  uint64_t replicas;
+  bool has_volume;
+};
+constexpr Definition kDefinitions[] = {{"db", 1, true}, {"queue", 2, true}, {"web", 2, false}};
+
+Json service_of(const Definition& definition, const std::vector<std::string>& holds) {
+  Json task{{"Resources", {{"Reservations", {{"MemoryBytes", 1}}}}}, {"Placement", {{"Constraints", holds}}}};
+  if (definition.has_volume) task["ContainerSpec"]["Mounts"][0] = {{"Type", "volume"}, {"Source", definition.name}};
+  const Json labels{
+      {node::kStackLabel, "shop"}, {node::kDeployLabel, "d"}, {node::kHeldLabel, std::to_string(holds.size())}};
+  return {{"ID", definition.name},
+          {"Spec",
+           {{"Name", std::string("shop_") + definition.name},
+            {"Labels", labels},
+            {"Mode", {{"Replicated", {{"Replicas", definition.replicas}}}}},
+            {"TaskTemplate", std::move(task)}}}};
+}
+
+}  // namespace
+
+VolumeWorld::VolumeWorld(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(SwarmChaos&))
+    : SwarmWorld(seed, node::SwarmPolicy{}, trace, focus), volume_policy_(policy) {
+  chaos.workers = 2 + draw_below(3);
+  chaos.old_agents = false;
+}
+
+std::vector<std::string> VolumeWorld::run() {
+  loop_.spawn(schedule());
+  return SwarmWorld::run();
+}
+
+// ---- Docker ---------------------------------------------------------------------------------------------------------
+
+Json VolumeWorld::nodes_of(Raft& raft) {
+  const SwarmMachine* current_leader = leader(raft);
+  Json nodes = Json::array();
+  for (const auto& [id, entry] : raft.entries) {
+    const SwarmMachine* owner = machine_with(id);
+    const bool is_ready = current_leader != nullptr && owner != nullptr && is_up(*owner) &&
+                          owner->side == current_leader->side && owner->data->connected;
+    nodes.push_back({{"ID", id},
+                     {"Spec", {{"Availability", entry.drained ? "drain" : "active"}, {"Labels", entry.labels}}},
+                     {"Description", {{"Resources", {{"MemoryBytes", 100}}}}},
+                     {"Status", {{"State", is_ready ? "ready" : "down"}}}});
+  }
+  return nodes;
+}
+
+node::DockerView VolumeWorld::docker_view(Raft& raft) {
+  node::DockerView docker;
+  docker.nodes = nodes_of(raft);
+  for (const auto& [name, service] : raft.services) {
+    docker.services.push_back(service.object);
+    for (size_t slot = 0; slot < service.entries.size(); ++slot) {
+      const std::string& entry = service.entries[slot];
+      docker.tasks.push_back({{"ServiceID", name},
+                              {"Slot", slot + 1},
+                              {"NodeID", entry},
+                              {"Spec", service.object["Spec"]["TaskTemplate"]},
+                              {"DesiredState", "running"},
+                              {"Status", {{"State", entry.empty() ? "pending" : "running"}}}});
+    }
+  }
+  return docker;
+}
+
+// Leaves a task where it is, or else starts it on any node that its constraints allow.
+void VolumeWorld::place(const Raft& raft, const Json& nodes, SimulatedService& service, std::string& entry) {
+  std::vector<std::string> allowed;
+  for (const Json& each : nodes) {
+    if (node::is_schedulable(each) && node::allows(service.object, each)) allowed.push_back(text_at(each, "ID"));
+  }
+  if (std::ranges::count(allowed, entry) > 0) return;
+  entry = allowed.empty() ? "" : allowed[static_cast<size_t>(draw_below(static_cast<int>(allowed.size())))];
+  const SwarmMachine* machine = machine_with(entry);
+  if (machine == nullptr || &service != &raft.services.at("db") || machine == data_) return;
+  say("db starts on " + machine->id);
+  if (is_recorded_ && data_->alive && !data_->is_departing)
+    violated("db starts on an empty volume, although " + data_->id + " has its data");
+  losses_ += is_recorded_ ? 1 : 0;
+  data_ = machine;
+  is_recorded_ = false;
+}
+
+Task<void> VolumeWorld::schedule() {
+  while (!over_) {
+    co_await loop_.sleep(std::chrono::seconds(5));
+    for (const std::shared_ptr<Raft>& raft : rafts()) {
+      if (leader(*raft) == nullptr) continue;
+      const Json nodes = nodes_of(*raft);
+      for (auto& [name, service] : raft->services) {
+        // A deploy replaces the tasks.
+        if (draw() < 0.02) std::ranges::fill(service.entries, "");
+        // An operator scales db to 0 for a while.
+        if (name == "db" && draw() < 0.01) {
+          service.entries.resize(1 - service.entries.size());
+          service.object["Spec"]["Mode"]["Replicated"]["Replicas"] = service.entries.size();
+        }
+        for (std::string& entry : service.entries) place(*raft, nodes, service, entry);
+      }
+    }
+  }
+}
+
+// ---- The leader -----------------------------------------------------------------------------------------------------
+
+void VolumeWorld::deploy(Raft& raft, const node::DockerView& docker) {
+  for (const Definition& each : kDefinitions) {
+    if (const auto known = raft.services.find(each.name); known != raft.services.end()) {
+      Json& service = known->second.object;
+      if (std::optional<Json> spec = node::held_spec(volume_policy_, service, ledger_, docker.nodes))
+        service["Spec"] = std::move(*spec);
+      continue;
+    }
+    const node::DataService data{"shop", each.name, {each.name}, each.replicas};
+    raft.services[each.name] = {service_of(each, node::holds_for(data, ledger_, docker.nodes)),
+                                std::vector<std::string>(each.replicas)};
+  }
+}
+
+void VolumeWorld::record(const node::DockerView& docker) {
+  const node::GroupListing groups = listing();
+  std::set<std::string> terminated = node::GoneInstances::unlisted(ledger_, groups);
+  std::erase_if(terminated, [&](const std::string& instance) { return !is_terminated(instance); });
+  const std::set<std::string> gone = gone_.observe(volume_policy_, ledger_, groups, std::move(terminated));
+  ledger_ = node::next_ledger(ledger_, docker, gone, {{"shop", "request"}});
+  const auto home = std::ranges::find(ledger_, "db", &node::VolumeHome::service);
+  const bool runs = std::ranges::any_of(docker.tasks, [&](const Json& task) {
+    return text_at(task, "ServiceID") == "db" && data_ != nullptr && machine_with(text_at(task, "NodeID")) == data_;
+  });
+  if (!runs || is_recorded_) return;
+  if (home == ledger_.end() || (!home->instances.contains(data_->id) && !home->gone.contains(data_->id)))
+    return violated("the ledger does not have db on " + data_->id);
+  is_recorded_ = true;
+}
+
+void VolumeWorld::scale_in(const node::DockerView& docker) {
+  const node::NodeVolumes volumes = node::volumes_by_instance(ledger_, docker);
+  const std::string spare = node::spare_worker(docker, volumes, volume_policy_).value_or("");
+  if (spare != spare_) spare_since_ = now();
+  spare_ = spare;
+  if (spare.empty() || calm_ || now() - spare_since_ < kSpareTime) return;
+  SwarmMachine& machine = *by_id_.at(spare);
+  if (!machine.alive || machine.is_departing) return;
+  const bool has_volume = std::ranges::any_of(docker.tasks, [&](const Json& task) {
+    return text_at(task, "ServiceID") != "web" && machine_with(text_at(task, "NodeID")) == &machine;
+  });
+  if (has_volume || &machine == data_) violated(spare + " is terminated as spare, and has a volume");
+  ++scale_ins_;
+  spare_.clear();
+  loop_.spawn(depart(machine, machine.incarnation, node::Leaving::kScaleIn));
+}
+
+void VolumeWorld::rebalance(Raft& raft, const node::DockerView& docker) {
+  const std::optional<node::BalanceStep> step = node::next_balance_step(
+      docker, [](const std::string&) { return true; },
+      [&](const std::string& service, const std::string& node) {
+        return rebalanced_.contains({service, node});
+      },
+      volume_policy_);
+  if (!step) return;
+  if (step->service != "web") violated(step->service + " has a volume, and is rebalanced");
+  rebalanced_.emplace(step->service, step->node);
+  std::ranges::fill(raft.services.at(step->service).entries, "");
+}
+
+Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool became_leader) {
+  if (became_leader) gone_ = node::GoneInstances();
+  if (leader_for(machine) != &machine || !aws_responds(machine)) co_return;
+  Raft& raft = *machine.data->raft;
+  const node::DockerView docker = docker_view(raft);
+  const bool was_recorded = is_recorded_;
+  record(docker);
+  if (is_recorded_ && !was_recorded && losses_ > 0 &&
+      std::ranges::find(ledger_, "db", &node::VolumeHome::service)->loss.empty())
+    violated("db has lost its data, and nobody is told");
+  deploy(raft, docker);
+  rebalance(raft, docker);
+  scale_in(docker);
+}
+
+}  // namespace terrace::simulation
