@@ -48,13 +48,15 @@ Task<void> Applications::reconcile(bool became_leader) {
     logins_.reset();
   }
   if (has_repository_) co_await run_stage("the applications of the repository", repository_.reconcile());
+  // What Docker says during a step is outdated when that step has ended.
+  const bool was_busy = deployer_.is_busy();
   const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
   if (!is_observed) co_return;
   rebalancer_.observe_nodes();
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
-  co_await run_stage("the applications", deployer_.reconcile());
-  if (!deployer_.is_busy()) {
+  if (!was_busy) co_await run_stage("the applications", deployer_.reconcile());
+  if (!was_busy && !deployer_.is_busy()) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
     co_await run_stage("updating registry logins", logins_.reconcile());
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());

@@ -61,7 +61,8 @@ AppStep watch(const AppView& view) {
   const int64_t elapsed = view.now - record.since;
   if (!view.alarm.empty())
     return step_after_failure(record, fmt::format("the alarm {} went off", view.alarm), view.now);
-  std::string waiting;
+  std::string waiting =
+      is_in_docker(record, view.services) ? "" : "somebody has changed or removed one of its services";
   bool is_watched = false;
   for (const ServiceView& each : view.services) {
     if (!is_rendered(record, each)) continue;

@@ -277,6 +277,9 @@ TEST(AppsStep, OldServicesGoWhenTheNewOnesRun) {
   view.services[0].name = "old";
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
   view.services[1].phase = ServicePhase::kRunning;
+  view.record->services.emplace_back("missing");
+  EXPECT_EQ(next_step(view).move, AppMove::kNothing);
+  view.record->services.pop_back();
   view.record = next_step(view).next;
   EXPECT_EQ(next_step(view).move, AppMove::kPrune) << "also after a change of the leader";
 }
