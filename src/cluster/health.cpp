@@ -374,6 +374,7 @@ class Judge {
       const std::optional<Problem> problem = problem_of(app);
       running += app.running() >= app.desired() && app.state != "failed" && app.state != "removing" ? 1 : 0;
       if (problem) add(*problem);
+      judge_schedules(app);
       for (const node::ServiceView& each : app.services) {
         if (each.volume_loss.empty()) continue;
         judged.insert(each.volume_loss);
@@ -400,6 +401,21 @@ class Judge {
     const int64_t all = std::ssize(report.applications);
     sentences_.push_back(all == 0 ? std::string("The swarm runs.")
                                   : fmt::format("{} of {} ready.", running, count_text(all, "application")));
+  }
+
+  void judge_schedules(const node::AppReport& app) {
+    std::map<std::string, node::Run> last;  // by service
+    for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
+      if (run.kind == node::RunKind::kSchedule && !run.is_active() && run.state != node::RunState::kSkipped)
+        last[run.service] = run;
+    }
+    for (const node::ServiceView& each : app.services) {
+      const auto run = last.find(each.name);
+      if (each.schedule.empty() || run == last.end() || run->second.state == node::RunState::kSucceeded) continue;
+      add({Level::kWarning, HealthArea::kApplications, "app_run_failed",
+           fmt::format("The last scheduled run of {} in {} failed", each.name, app.name), run->second.why + ".",
+           fmt::format("terrace apps logs {} {}", app.name, run->second.id)});
+    }
   }
 
   static std::optional<Problem> problem_of(const node::AppReport& app) {

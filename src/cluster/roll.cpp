@@ -103,12 +103,18 @@ RollStep next_roll_step(const RollView& view) {
     }
   }
   RollStep step{RollStep::Kind::kReplace, {}, {}};
+  std::string busy;
   for (const Node& node : outdated) {
     if (ready - static_cast<int64_t>(step.instances.size()) <= least) break;
-    if (is_ready(view, node)) step.instances.push_back(node.id);
+    if (view.with_runs.contains(node.id)) {
+      busy = node.id + " runs " + view.with_runs.at(node.id);
+    } else if (is_ready(view, node)) {
+      step.instances.push_back(node.id);
+    }
   }
   step.desired = std::min(group.desired, capacity(outdated.size() - step.instances.size()));
   if (!step.instances.empty()) return step;
+  if (!busy.empty()) return {RollStep::Kind::kWait, {}, busy, 0, true};
   return {RollStep::Kind::kWait, {}, count};
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,10 +22,11 @@ struct RollView {
   std::vector<std::string> members;  // of etcd: the voters that it counts, well or not
   // Of other roles: the instances whose agent has reached etcd. Nothing where no agent ever did.
   std::optional<std::vector<std::string>> registered;
-  std::vector<std::string> short_of_tasks;  // applications that have lost tasks since the roll began
-  std::vector<std::string> with_tasks;      // instances on which tasks run, as the same report has it
-  std::vector<std::string> to_go;           // instances that are to be replaced though they are up to date
-  std::vector<std::string> asked;           // instances whose end was already asked for, and that may still be listed
+  std::vector<std::string> short_of_tasks;       // applications that have lost tasks since the roll began
+  std::vector<std::string> with_tasks;           // instances on which tasks run, as the same report has it
+  std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"
+  std::vector<std::string> to_go;                // instances that are to be replaced though they are up to date
+  std::vector<std::string> asked;  // instances whose end was already asked for, and that may still be listed
   int64_t max_unavailable = 1;
   int64_t max_surge = 0;        // nodes that may be there beyond the group's size; none of etcd
   std::optional<int64_t> size;  // that the group has when the roll is done; nothing: as now
@@ -36,6 +38,7 @@ struct RollStep {
   std::vector<std::string> instances;  // to be replaced now
   std::string why;                     // of a wait or a refusal, for a person
   int64_t desired = 0;                 // the group's capacity after a step that replaces or resizes
+  bool awaits_run = false;             // which has a timeout of its own
 };
 
 // The nodes that new ones would differ from: of another version of the launch template, or launched before the

@@ -20,6 +20,11 @@ size_t ready_nodes(const Engine& engine) {
       std::count_if(engine.entries.begin(), engine.entries.end(), [](const SwarmEntry& each) { return each.ready; }));
 }
 
+// A manager that continues alone may lack the last changes, so the generation counts, too.
+std::string swarm_name(const SwarmView& view) {
+  return view.engine.swarm + "/" + std::to_string(view.record ? view.record->generation : 0);
+}
+
 }  // namespace
 
 Containers::Containers(const Parts& parts)
@@ -43,7 +48,8 @@ Containers::Containers(const Parts& parts)
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, parts.client, store_,
                                             parts.etcd, docker_, parts.settings, parts.root, log_, parts.groups,
-                                            parts.activity, [this] { return agent_.view().state_in_etcd; }});
+                                            parts.activity, [this] { return agent_.view().state_in_etcd; },
+                                            [this] { return swarm_name(agent_.view()); }});
 }
 
 Task<void> Containers::run() {
@@ -118,6 +124,10 @@ Task<void> Containers::reconcile(bool became_leader) {
 
 Task<bool> Containers::may_reboot() {
   if (!is_on() || !agent_.view().engine.in_swarm()) co_return true;
+  if (!reboot_requested_) {  // a drain would end them
+    const bool waits = co_await has_runs(docker_);
+    if (waits) co_return false;
+  }
   const Duration now = parts_.effects.clock.monotonic();
   reboot_requested_ = now;
   co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= SwarmPolicy{}.reboot_timeout);

@@ -45,7 +45,7 @@ class Containers final : public Reporter {
   Task<void> run();
   void end();
 
-  // Starts draining this node for a reboot. Returns true once it is drained, or after a timeout.
+  // Starts draining this node for a reboot, once it has no runs. Returns true once it is drained, or after a timeout.
   Task<bool> may_reboot();
   // Returns whether the swarm tolerates the temporary loss of one manager.
   bool can_spare_one() const;

@@ -9,13 +9,13 @@ function(terrace_simulation name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
-set(shared aws/timestamp base/clock base/duration base/json_fields base/loop base/ordered_reader base/random base/text
+set(shared aws/timestamp base/clock base/duration base/encoding base/json_fields base/loop base/ordered_reader base/random base/text
   node/etcd/membership)
 list(TRANSFORM shared REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/src/\\1.cpp")
 add_library(simulation_base STATIC ${shared})
 target_include_directories(simulation_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(simulation_base PUBLIC -O2)
-target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
+target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto ZLIB::ZLIB)
 
 terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.cpp
   AGENT etcd/agent.cpp etcd/documents.cpp)
@@ -26,6 +26,7 @@ terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm
   apps/volumes.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
   AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
+terrace_simulation(simulate-runs MODEL simulate_runs.cpp AGENT apps/runs.cpp compose/cron.cpp)
 
 # They only compute, so they are scheduled like the computing acceptance tests.
 function(simulation_test name program)
@@ -40,3 +41,5 @@ simulation_test(swarm_volumes simulate-swarm -volumes 40)
 simulation_test(swarm_scale simulate-swarm -scale)
 simulation_test(repair_simulation simulate-repair 100)
 simulation_test(repair_mutations simulate-repair -mutations)
+simulation_test(runs_simulation simulate-runs 2000)
+simulation_test(runs_mutations simulate-runs -mutations)

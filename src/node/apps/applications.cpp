@@ -19,6 +19,7 @@ Applications::Applications(const Parts& parts)
                  parts.log, join_path(parts.root, "run/terrace/apps")},
                 desired_, observed_),
       logins_(parts.client, parts.docker, observed_, parts.settings.cluster, parts.log),
+      runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
@@ -39,15 +40,19 @@ Task<void> Applications::reconcile(bool became_leader) {
     observed_.reset();
     repository_.reset();
     volumes_.reset();
+    runs_.reset();
     publisher_.reset();
   }
   const Result<bool, std::string> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
-  if (reloaded.ok() && *reloaded) {  // a log request and a login also change the notification
+  if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
+    runs_.expect_requests();
     logs_.start();
     logins_.reset();
   }
   if (has_repository_) co_await run_stage("the applications of the repository", repository_.reconcile());
+  // Before Docker, so that no run in the book is newer than the tasks.
+  co_await run_stage("reading the runs", runs_.load());
   // What Docker says during a step is outdated when that step has ended.
   const bool was_busy = deployer_.is_busy();
   const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
@@ -55,7 +60,9 @@ Task<void> Applications::reconcile(bool became_leader) {
   rebalancer_.observe_nodes();
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
-  if (!was_busy) co_await run_stage("the applications", deployer_.reconcile());
+  if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
+  const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
+  if (!was_busy) co_await run_stage("the applications", deployer_.reconcile(runs));
   if (!was_busy && !deployer_.is_busy()) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
     co_await run_stage("updating registry logins", logins_.reconcile());
@@ -72,6 +79,7 @@ Task<Status<std::string>> Applications::publish() {
 
 AppsReport Applications::report() const {
   AppsReport report = build_report(desired_, observed_, volumes_.ledger());
+  for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
   if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());
   return report;

@@ -1,5 +1,5 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// deploys, keeps tasks with their volumes, rebalances, scales the workers and publishes the status.
+// deploys, starts runs, keeps tasks with their volumes, rebalances, scales the workers and publishes the status.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include "node/apps/publisher.h"
 #include "node/apps/rebalancer.h"
 #include "node/apps/repository_sync.h"
+#include "node/apps/run_keeper.h"
 #include "node/apps/volume_keeper.h"
 #include "node/apps/workers.h"
 #include "node/etcd/cluster_groups.h"
@@ -34,6 +35,7 @@ class Applications {
     ClusterGroups* groups;  // neither is null
     Activity* activity;
     std::function<bool()> has_old_agents = {};
+    std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
   };
   explicit Applications(const Parts& parts);
 
@@ -54,6 +56,7 @@ class Applications {
   VolumeKeeper volumes_;
   Deployer deployer_;
   LoginUpdater logins_;
+  RunKeeper runs_;
   Rebalancer rebalancer_;
   WorkerGroup workers_;
   StatusPublisher publisher_;

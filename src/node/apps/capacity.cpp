@@ -10,6 +10,7 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
+#include "node/swarm/departures.h"
 
 namespace terrace::node {
 
@@ -54,6 +55,7 @@ struct Worker {
   Resources free;
   std::vector<const Json*> services;      // one for each task that can move; global tasks cannot
   std::map<const Json*, uint64_t> tasks;  // by service
+  bool has_runs = false;
 };
 
 std::map<std::string, Worker> workers_of(const DockerView& docker) {
@@ -69,6 +71,7 @@ std::map<std::string, Worker> workers_of(const DockerView& docker) {
     if (place == workers.end() || service == nullptr || !should_run(task)) continue;
     place->second.free -= reserved_by(*service);
     ++place->second.tasks[service];
+    if (object_at(object_at(*service, "Spec"), "Labels").contains(kRunLabel)) place->second.has_runs = true;
     if (!is_global(*service)) place->second.services.push_back(service);
   }
   return workers;
@@ -143,7 +146,7 @@ std::optional<std::string> spare_worker(const DockerView& docker, const NodeVolu
                                         const VolumePolicy& policy) {
   const std::map<std::string, Worker> workers = workers_of(docker);
   const auto must_stay = [&](const Worker& worker) {
-    return worker.instance.empty() || (policy.keep_on_scale_in && volumes.contains(worker.instance));
+    return worker.instance.empty() || worker.has_runs || (policy.keep_on_scale_in && volumes.contains(worker.instance));
   };
   const auto least = std::ranges::min_element(
       workers, {}, [&](const auto& each) { return std::pair(must_stay(each.second), each.second.services.size()); });

@@ -17,7 +17,7 @@ struct WorkerShortage {
 };
 WorkerShortage missing_workers(const DockerView& docker, Duration now);
 
-// Returns the instance of the least loaded worker without `volumes`, if the others have capacity for all of its tasks.
+// Returns the instance of the least loaded worker without `volumes` and runs, if the others have room for its tasks.
 std::optional<std::string> spare_worker(const DockerView& docker, const NodeVolumes& volumes,
                                         const VolumePolicy& policy = {});
 

@@ -59,8 +59,8 @@ Task<Status<std::string>> prune_stack(DockerEngine& docker, std::string app, std
       if (used.contains(is_network ? id : text_at(object_at(each, "Spec"), "Name"))) continue;
       path = kind + "/" + id;
       const DockerEngine::Response removed = co_await docker.erase(path);
-      // Docker keeps a network that another application or a stopping task uses.
-      if (!removed.ok() && !is_network) co_return Failure{removed.error().message};
+      // Docker keeps what a run, another application or a stopping task uses.
+      if (!removed.ok() && removed.error().kind != DockerError::kRejected) co_return Failure{removed.error().message};
     }
   }
   co_return Status<std::string>();

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "node/apps/service.h"
 #include "node/apps/variables.h"
+#include "node/compose/stack.h"
 #include "node/compose/yaml.h"
 
 namespace terrace::node {
@@ -183,6 +184,9 @@ Composition composition_of(const std::string& app, const FileReader& read, Varia
   for (const auto& [key, value] : parsed->items()) {
     const bool is_known = is_one_of(key, kParts) || key == "name" || key == "version" || key.starts_with("x-");
     if (!is_known) document[key] = value;  // Docker rejects it
+  }
+  for (Json& service : document["services"]) {
+    if (compose::is_scheduled(service)) service.erase("profiles");
   }
   for (auto service = document["services"].begin(); service != document["services"].end();)
     service = list_at(*service, "profiles").empty() ? std::next(service) : document["services"].erase(service);

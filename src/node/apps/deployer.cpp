@@ -56,7 +56,7 @@ Task<void> Deployer::keep_running_images(std::string app) {
   if (kept.ok()) pinned_[app] = version;
 }
 
-Task<Status<std::string>> Deployer::reconcile() {
+Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
   if (is_busy_) co_return Status<std::string>();
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
@@ -64,6 +64,8 @@ Task<Status<std::string>> Deployer::reconcile() {
   for (const std::string& app : names) {
     co_await keep_running_images(app);
     AppView view;
+    view.name = app;
+    view.runs = runs;
     view.error = errors_[app];
     view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);

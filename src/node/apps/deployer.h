@@ -25,7 +25,8 @@ class Deployer {
         log_(parts.log) {}
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
-  Task<Status<std::string>> reconcile();
+  // `runs` is null while the runs are unknown.
+  Task<Status<std::string>> reconcile(const RunBook* runs);
   bool is_busy() const { return is_busy_; }
 
  private:

@@ -9,6 +9,7 @@
 #include "base/json_fields.h"
 #include "node/apps/changes.h"
 #include "node/apps/images.h"
+#include "node/apps/migrations.h"
 #include "node/apps/parameters.h"
 #include "node/apps/placement.h"
 #include "node/apps/selinux.h"
@@ -47,6 +48,12 @@ bool is_transient(const DockerError& error) {
 
 DeploymentError from_docker(const DockerError& error) {
   return {error.last_line(), is_transient(error)};
+}
+
+std::vector<std::string> service_names(const Composition& composition) {
+  std::vector<std::string> names;
+  for (const auto& [name, service] : composition.document.at("services").items()) names.push_back(name);
+  return names;
 }
 
 // Returns whether a task of a removed service still has one of the volumes open.
@@ -159,17 +166,17 @@ Task<Status<DeploymentError>> AppDeployment::remove_service(Json service, std::s
 }
 
 // A renamed database must not start while its predecessor has the files open.
-Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Composition next) {
+Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Composition next,
+                                                          std::vector<std::string> starting) {
   const std::vector<ServiceView> running = parts_.observed.services(app);
-  std::vector<std::string> kept;
   std::set<std::string> needed;
-  for (const auto& [name, service] : object_at(next.document, "services").items()) {
-    kept.push_back(name);
+  for (const std::string& name : starting) {
+    const Json& service = next.document["services"][name];
     if (std::ranges::count(running, name, &ServiceView::name) == 0)
       needed.merge(data_mounts_in(app, next.document, service));
   }
   bool is_open = is_still_open(parts_.observed.docker(), needed);
-  const std::vector<Json> retiring = retiring_services(app, kept);
+  const std::vector<Json> retiring = retiring_services(app, service_names(next));
   for (const Json& service : retiring) {
     if (!overlap(data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")), needed)) continue;
     const std::string reason = "a new service has its volume";
@@ -256,7 +263,8 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
   co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering rendering, Logins logins) {
+Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering rendering, Logins logins,
+                                                    std::vector<std::string> services) {
   const std::string folder = join_path(parts_.folder, app);
   AppFiles files = std::move(rendering.configs);
   files["compose.json"] = std::move(rendering.compose);
@@ -267,12 +275,12 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering r
   }
   std::map<std::string, Json> abandoned = abandoned_tasks(app);
   Status<DeploymentError> done;
-  if (written.ok()) done = co_await run_docker(app, folder, rendering.services);
+  if (written.ok()) done = co_await run_docker(app, folder, services);
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
   if (!done.ok()) co_return done;
-  co_return co_await adjust_services(app, rendering.services, std::move(abandoned));
+  co_return co_await adjust_services(app, services, std::move(abandoned));
 }
 
 ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
@@ -320,15 +328,17 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   SecretVersions secrets = version.secrets;
   secrets.insert(current->begin(), current->end());
   const Scales& scales = record.target.scales;
-  Result<Rendering, AppProblem> rendering =
-      render(app, name, composition, scales, secrets, additions(app, *loaded, scales));
+  record.migrations = migrations_of(composition);
+  if (record.migrations.empty()) record.stage = AppStage::kWhole;
+  const Composition part = record.stage == AppStage::kWhole ? composition : only_for_migrations(composition);
+  Result<Rendering, AppProblem> rendering = render(app, name, part, scales, secrets, additions(app, *loaded, scales));
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   record.deploy = rendering->deploy;
   record.services = rendering->services;
   record.secrets = std::move(*current);
   done = co_await create_secrets(app, rendering->secrets);
-  if (done.ok()) done = co_await free_volumes(app, composition);
-  if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins);
+  if (done.ok()) done = co_await free_volumes(app, composition, rendering->services);
+  if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins, service_names(composition));
   if (!done.ok()) co_return Failure{done.error()};
   co_return record;
 }

@@ -41,8 +41,8 @@ class AppDeployment {
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
   // Adds the digests that Docker runs to a version that an older agent has deployed.
   Task<Status<std::string>> keep_running_images(std::string app, std::string version);
-  // Deploys the record's target. Returns the record, updated with the rendering. The services of other versions stay,
-  // unless a new service needs their port or volume.
+  // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
+  // with the rendering. The services of other versions stay, unless a new service needs their port or volume.
   Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);
 
  private:
@@ -54,8 +54,10 @@ class AppDeployment {
   Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
   Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
-  Task<Status<DeploymentError>> free_volumes(std::string app, Composition next);
-  Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins);
+  Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);
+  // `services` are those of the whole version.
+  Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins,
+                                       std::vector<std::string> services);
   Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
   Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services,
                                                 std::map<std::string, nlohmann::json> abandoned);

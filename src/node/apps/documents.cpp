@@ -78,6 +78,7 @@ std::string to_text(const DesiredApp& desired) {
   if (desired.is_removed) document["removed"] = true;
   if (!desired.repository.empty()) document["repository"] = desired.repository;
   if (desired.looks_up) document["look_up"] = true;
+  if (desired.migrates) document["migrate"] = true;
   return json_text(document, 2) + "\n";
 }
 
@@ -86,7 +87,7 @@ Result<DesiredApp, std::string> parse_desired_app(const std::string& text) {
     return DesiredApp{
         need_text(document, "request"),  need_text(document, "version"), object_at(document, "scales").get<Scales>(),
         flag_at(document, "removed"),    text_at(document, "who"),       text_at(document, "time"),
-        text_at(document, "repository"), flag_at(document, "look_up")};
+        text_at(document, "repository"), flag_at(document, "look_up"),   flag_at(document, "migrate")};
   });
 }
 
@@ -95,6 +96,12 @@ std::string to_text(const AppRecord& record) {
                 {"deploy", record.deploy},   {"services", record.services},      {"secrets", record.secrets},
                 {"since", record.since},     {"good", to_json(record.good)}};
   if (!record.failed.empty()) document["failed"] = Json{{"version", record.failed}, {"why", record.why}};
+  if (record.stage != AppStage::kWhole) {
+    document["preparing"] = {{"deploy", record.deploy},
+                             {"migrations", record.migrations},
+                             {"migrating", record.stage == AppStage::kMigrations}};
+    document["deploy"] = "";  // an older agent must not take a part for the whole version
+  }
   return json_text(document);
 }
 
@@ -111,6 +118,11 @@ Result<AppRecord, std::string> parse_app_record(const std::string& text) {
     record.good = target_in(object_at(document, "good"));
     record.failed = text_at(object_at(document, "failed"), "version");
     record.why = text_at(object_at(document, "failed"), "why");
+    if (const Json& preparing = object_at(document, "preparing"); !preparing.empty()) {
+      record.stage = flag_at(preparing, "migrating") ? AppStage::kMigrations : AppStage::kDependencies;
+      record.deploy = text_at(preparing, "deploy");
+      record.migrations = list_at(preparing, "migrations").get<std::vector<std::string>>();
+    }
     return record;
   });
 }

@@ -54,6 +54,7 @@ struct DesiredApp {
   std::string time;
   std::string repository;  // the repository's version, if the application comes from there
   bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
+  bool migrates = false;   // a deploy: the version's migrations run first
   bool operator==(const DesiredApp&) const = default;
 };
 std::string to_text(const DesiredApp& desired);
@@ -64,6 +65,10 @@ std::string to_string(AppPhase phase);  // "rolled back"
 inline bool has_ended(AppPhase phase) {
   return phase == AppPhase::kRunning || phase == AppPhase::kRolledBack || phase == AppPhase::kFailed;
 }
+
+// The steps of a deploy with migrations: the services that they need are deployed, the migrations run, and then the
+// whole version is deployed. Every other rollout has only the last.
+enum class AppStage : uint8_t { kWhole, kDependencies, kMigrations };
 
 // The target of a rollout: a version and its replica counts.
 struct AppTarget {
@@ -84,6 +89,8 @@ struct AppRecord {
   AppTarget good;                     // the last target that ran; its version is empty if none did
   std::string failed;                 // the version that failed; `why` has the reason
   std::string why;
+  AppStage stage = AppStage::kWhole;
+  std::vector<std::string> migrations = {};  // of the target, in their order
   bool operator==(const AppRecord&) const = default;
 };
 std::string to_text(const AppRecord& record);

@@ -15,10 +15,14 @@ class LoginUpdater {
       : client_(client), docker_(docker), observed_(observed), cluster_(std::move(cluster)), log_(log) {}
 
   Task<Status<std::string>> reconcile();
+  // Returns the value of X-Registry-Auth for an image.
+  Task<Result<std::string, std::string>> auth_for(std::string image);
   // Makes the next pass read the logins again.
   void reset() { registries_.clear(); }
 
  private:
+  Task<Status<std::string>> load(std::set<std::string> registries);
+
   aws::Client& client_;
   DockerEngine& docker_;
   const ObservedState& observed_;

@@ -35,6 +35,10 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
     project.document["configs"][key]["file"] = path;
     package.files[path] = std::move(text);
   }
+  for (nlohmann::json& service : project.document["services"]) {
+    // Older agents skip a service with profiles. They would run it without pause.
+    if (compose::is_scheduled(service)) service["profiles"].push_back("scheduled");
+  }
   double_dollars(project.document);
   const std::string& stack = package.files["compose.yaml"] = json_text(project.document) + "\n";
   if (stack.size() > compose::kMaxYamlBytes)

@@ -6,6 +6,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/selinux.h"
+#include "node/compose/cron.h"
 
 namespace terrace::node {
 
@@ -60,9 +61,17 @@ void scale(const std::string& app, Json& services, const Scales& scales) {
   }
 }
 
+void make_idle(Json& service) {
+  const Json& labels = object_at(object_at(service, "deploy"), "labels");
+  if (!labels.contains(compose::kMigrationLabel) && !labels.contains(compose::kScheduleLabel)) return;
+  service["deploy"]["replicas"] = 0;
+  service["deploy"]["labels"][kIdleLabel] = "true";
+}
+
 void add_to_services(Json& services, const ServiceAdditions& additions) {
   for (const auto& [name, addition] : additions) {
-    Json& service = services.at(name);
+    if (!services.contains(name)) continue;
+    Json& service = services[name];
     if (!addition.image.empty()) service["image"] = addition.image;
     for (const std::string& each : addition.constraints) service["deploy"]["placement"]["constraints"].push_back(each);
     for (const auto& [label, value] : addition.labels) service["deploy"]["labels"][label] = value;
@@ -80,7 +89,10 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   Json& services = document["services"];
   scale(app, services, scales);
   add_to_services(services, additions);
-  for (Json& service : services) mark_unlabeled(service);
+  for (Json& service : services) {
+    mark_unlabeled(service);
+    make_idle(service);
+  }
   for (const auto& [name, service] : services.items()) rendering.services.push_back(name);
   for (const auto& [key, text] : composition.configs) {
     const std::string name = name_in_docker(app, key, text);

@@ -14,6 +14,8 @@ namespace terrace::node {
 inline constexpr const char* kStackLabel = "com.docker.stack.namespace";  // Docker's own
 inline constexpr const char* kVersionLabel = "terrace.version";
 inline constexpr const char* kDeployLabel = "terrace.deploy";
+// Of a migration or a scheduled service. It has no replica in Docker, and is the pattern of its runs.
+inline constexpr const char* kIdleLabel = "terrace.idle";
 
 // Replica counts by service. They override the Compose file.
 using Scales = std::map<std::string, uint64_t>;

@@ -5,12 +5,15 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/run_documents.h"
 
 namespace terrace::node {
 
 namespace {
 
 using Json = nlohmann::json;
+
+constexpr size_t kRunsShown = 5;  // of each service and kind
 
 std::string state_of(const AppReport& report, AppPhase phase) {
   if (phase == AppPhase::kRollingBack) return to_string(AppPhase::kDeploying);
@@ -28,6 +31,8 @@ Json to_json(const ServiceView& service) {
                 {"state", to_string(service.phase)},
                 {"faults", service.errors}};
   if (!service.why.empty()) document["why"] = service.why;
+  if (!service.schedule.empty()) document["schedule"] = service.schedule;
+  if (!service.containers.empty()) document["containers"] = service.containers;
   if (service.digest) document["digest"] = *service.digest;
   if (!service.volume_loss.empty()) document["volume_loss"] = service.volume_loss;
   return document;
@@ -41,12 +46,15 @@ ServiceView service_in(const Json& document) {
   service.version = text_at(document, "version");
   service.desired = number_at(document, "tasks");
   service.running = number_at(document, "running");
-  for (const ServicePhase each : {ServicePhase::kRunning, ServicePhase::kDone, ServicePhase::kFailed}) {
+  for (const ServicePhase each :
+       {ServicePhase::kRunning, ServicePhase::kDone, ServicePhase::kFailed, ServicePhase::kIdle}) {
     if (text_at(document, "state") == to_string(each)) service.phase = each;
   }
   service.errors = list_at(document, "faults").get<std::vector<std::string>>();
   service.why = text_at(document, "why");
   if (document.contains("digest")) service.digest = text_at(document, "digest");
+  service.schedule = text_at(document, "schedule");
+  service.containers = object_at(document, "containers").get<std::map<std::string, std::string>>();
   service.volume_loss = text_at(document, "volume_loss");
   return service;
 }
@@ -66,6 +74,8 @@ Json to_json(const AppReport& app) {
                 {"request", app.request},
                 {"ended", app.is_ended}};
   if (!app.failed.empty()) document["failed"] = Json{{"version", app.failed}, {"why", app.why}};
+  if (app.runs) document["runs"] = Json::array();
+  for (const Run& each : app.runs.value_or(std::vector<Run>())) document["runs"].push_back(run_summary(each));
   return document;
 }
 
@@ -83,6 +93,8 @@ AppReport app_in(const Json& document) {
   app.why = text_at(object_at(document, "failed"), "why");
   app.is_ended = flag_at(document, "ended");
   for (const Json& each : list_at(document, "services")) app.services.push_back(service_in(each));
+  if (document.contains("runs")) app.runs.emplace();
+  for (const Json& each : list_at(document, "runs")) app.runs->emplace_back(run_in(each)).app = app.name;
   return app;
 }
 
@@ -119,7 +131,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.services = std::move(services);
   // Services of the previous version stay until this one runs.
   const auto is_retiring = [&](const ServiceView& each) { return std::ranges::count(record.services, each.name) == 0; };
-  if (!record.deploy.empty()) std::erase_if(report.services, is_retiring);
+  if (!record.deploy.empty() && record.stage == AppStage::kWhole) std::erase_if(report.services, is_retiring);
   // Until Docker accepts the new version, the services still belong to the previous one.
   const bool is_in_progress = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kRollingBack;
   for (ServiceView& each : report.services) {
@@ -130,6 +142,19 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.state = state_of(report, record.phase);
   report.is_ended = has_ended(record.phase);
   return report;
+}
+
+std::vector<Run> recent_runs(const RunBook& book, const std::string& app) {
+  std::vector<Run> runs;
+  std::map<std::pair<std::string, RunKind>, size_t> later;
+  for (auto run = book.runs.rbegin(); run != book.runs.rend(); ++run) {
+    if (run->app != app) continue;
+    // A command may still be waiting for any run by hand.
+    const size_t limit = run->kind == RunKind::kManual ? 10 * kRunsShown : kRunsShown;
+    if (run->is_active() || later[{run->service, run->kind}]++ < limit) runs.push_back(*run);
+  }
+  std::ranges::reverse(runs);
+  return runs;
 }
 
 std::string to_text(const AppsReport& report) {

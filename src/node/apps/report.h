@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/apps/documents.h"
+#include "node/apps/runs.h"
 #include "node/apps/tasks.h"
 #include "node/repair/repair_record.h"
 
@@ -24,6 +25,7 @@ struct AppReport {
   std::string why;        // the reason of that failure
   bool is_ended = false;  // the request has reached a final state
   std::vector<ServiceView> services;
+  std::optional<std::vector<Run>> runs = {};  // the oldest first; nullopt in the reports of older agents
 
   uint64_t running() const;
   uint64_t desired() const;
@@ -43,6 +45,9 @@ std::string node_down_text(const std::string& instance, bool is_manager);
 
 AppReport report_of(const std::string& name, const DesiredApp& desired, const AppRecord& record,
                     std::vector<ServiceView> services);
+
+// Returns an application's active runs, and the last ones of each of its services.
+std::vector<Run> recent_runs(const RunBook& book, const std::string& app);
 
 std::string to_text(const AppsReport& report);
 Result<AppsReport, std::string> parse_apps_report(const std::string& text);

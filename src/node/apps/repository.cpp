@@ -63,7 +63,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
     next.version = version;
     next.repository = revision;
     next.is_removed = false;
-    next.looks_up = true;
+    next.looks_up = next.migrates = true;
     next.request = "repository " + revision;
     next.who = "repository";
     changes.push_back({name, std::move(next), files});

@@ -1,6 +1,7 @@
 #include "node/apps/step.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -41,7 +42,7 @@ bool is_rendered(const AppRecord& record, const ServiceView& service) {
 }
 
 bool runs(const ServiceView& service) {
-  return service.phase == ServicePhase::kRunning || service.phase == ServicePhase::kDone;
+  return service.phase != ServicePhase::kStarting && service.phase != ServicePhase::kFailed;
 }
 
 AppStep succeeded(AppRecord record, int64_t now) {
@@ -75,7 +76,36 @@ AppStep watch(const AppView& view) {
   }
   if (!waiting.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now);
+  if (record.stage == AppStage::kDependencies) {
+    AppRecord next = record;
+    next.stage = AppStage::kMigrations;
+    return {AppMove::kWriteRecord, std::move(next)};
+  }
   return is_watched ? AppStep{} : succeeded(record, view.now);
+}
+
+// Returns the first migration of the rollout that has not succeeded: its name, and its run if it has one.
+std::optional<std::pair<std::string, const Run*>> open_migration(const AppView& view) {
+  const AppRecord& record = *view.record;
+  for (const std::string& name : record.migrations) {
+    const Run* run = migration_run(*view.runs, view.name, name, record.target.version, record.request);
+    if (run == nullptr || run->state != RunState::kSucceeded) return std::pair(name, run);
+  }
+  return std::nullopt;
+}
+
+// A later request waits until the migrations have ended.
+AppStep watch_migrations(const AppView& view) {
+  if (view.runs == nullptr) return {};
+  AppRecord record = *view.record;
+  const auto open = open_migration(view);
+  if (!open) {
+    record.stage = AppStage::kWhole;
+    return deploy(record, record.target, record.phase, view.now);
+  }
+  const auto [name, run] = *open;
+  if (run == nullptr || run->is_active()) return {};
+  return step_after_failure(record, fmt::format("the migration {} failed: {}", name, run->why), view.now);
 }
 
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
@@ -90,10 +120,12 @@ bool runs_after_all(const AppView& view) {
 
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now) {
   AppRecord failed = record;
+  const bool is_partial = std::exchange(failed.stage, AppStage::kWhole) != AppStage::kWhole;
+  if (is_partial) failed.deploy.clear();
   if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
     failed.why = why;
-    if (!record.good.version.empty() && record.good != record.target)
+    if (!record.good.version.empty() && (record.good != record.target || is_partial))
       return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
   } else {
     failed.why += "; the rollback also failed: " + why;
@@ -110,14 +142,17 @@ AppStep next_step(const AppView& view) {
     if (record.phase != AppPhase::kRemoving) record.since = view.now;
     record.request = desired.request;
     record.phase = AppPhase::kRemoving;
+    record.stage = AppStage::kWhole;
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
+  if (view.record && view.record->stage == AppStage::kMigrations) return watch_migrations(view);
   if (!view.record || view.record->request != desired.request) {
     if (desired.looks_up) return {AppMove::kLookUp, {}};
     AppRecord record = view.record.value_or(AppRecord{});
     record.request = desired.request;
     record.failed.clear();
     record.why.clear();
+    record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
     return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/apps/documents.h"
+#include "node/apps/runs.h"
 #include "node/apps/tasks.h"
 
 namespace terrace::node {
@@ -16,10 +17,12 @@ struct AppView {
   std::optional<DesiredApp> desired;
   std::optional<AppRecord> record;
   std::vector<ServiceView> services;
-  SecretVersions secrets;  // current versions of the record's secrets, without deleted ones
-  std::string alarm;       // a service's alarm that is firing; may be empty
-  std::string error;       // why the last attempt to deploy must be repeated; may be empty
-  int64_t now = 0;         // seconds since 1970
+  SecretVersions secrets;         // current versions of the record's secrets, without deleted ones
+  std::string alarm;              // a service's alarm that is firing; may be empty
+  std::string error;              // why the last attempt to deploy must be repeated; may be empty
+  const RunBook* runs = nullptr;  // null until it is loaded
+  std::string name;
+  int64_t now = 0;  // seconds since 1970
 };
 
 enum class AppMove : uint8_t {

@@ -11,6 +11,7 @@
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/compose/cron.h"
 
 namespace terrace::node {
 
@@ -21,6 +22,8 @@ using Json = nlohmann::json;
 constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
 constexpr Duration kWatch = std::chrono::minutes(5);
 constexpr Duration kSchedulingGracePeriod = std::chrono::seconds(30);
+constexpr Duration kRunTimeout = std::chrono::hours(1);
+constexpr size_t kShortIdLength = 12;
 constexpr size_t kMaxErrors = 5;
 
 Duration timestamp_at(const Json& object, const char* key) {
@@ -216,10 +219,17 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   view.alarm = text_at(labels, "terrace.alarm");
   const Result<Duration, std::string> watch = parse_duration(text_at(labels, "terrace.watch"));
   view.watch = watch.ok() ? *watch : kWatch;
+  view.schedule = text_at(labels, compose::kScheduleLabel);
+  const Result<Duration, std::string> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
+  view.timeout = timeout.ok() ? *timeout : kRunTimeout;
   view.is_global = is_global(service);
   view.desired = number_at(object_at(mode, "Replicated"), "Replicas") +
                  number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
   for (const Json* each : tasks.newest()) {
+    const auto node = index.node_names.find(text_at(*each, "NodeID"));
+    const std::string container = text_at(object_at(object_at(*each, "Status"), "ContainerStatus"), "ContainerID");
+    if (Tasks::is_running(*each) && node != index.node_names.end() && !container.empty())
+      view.containers.emplace(node->second, container.substr(0, kShortIdLength));
     view.running += Tasks::is_running(*each) ? 1 : 0;
     const bool counts = should_run(*each) || Tasks::is_complete(*each) ||
                         (mode.contains("GlobalJob") && text_at(object_at(*each, "Status"), "State") == "failed");
@@ -227,14 +237,15 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   }
   if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);
   view.errors = tasks.errors(view.name);
-  set_phase(view, service, tasks, now);
+  view.phase = labels.contains(kIdleLabel) ? ServicePhase::kIdle : ServicePhase::kStarting;
+  if (view.phase != ServicePhase::kIdle) set_phase(view, service, tasks, now);
   return view;
 }
 
 }  // namespace
 
 std::string to_string(ServicePhase phase) {
-  constexpr std::array kWords = {"starting", "running", "done", "failed"};
+  constexpr std::array kWords = {"starting", "running", "done", "failed", "idle"};
   return kWords.at(static_cast<size_t>(phase));
 }
 

@@ -18,6 +18,7 @@ enum class ServicePhase : uint8_t {
   kRunning,
   kDone,    // a job or a one-off service has completed
   kFailed,  // Docker aborted the update, or will not start a task again
+  kIdle,    // a migration or a scheduled service: only its runs have tasks
 };
 std::string to_string(ServicePhase phase);
 
@@ -30,6 +31,9 @@ struct ServiceView {
   std::string deploy;                 // id of the rendering that created it
   std::string alarm;                  // CloudWatch alarm that can fail a rollout; may be empty
   Duration watch{0};                  // how long that alarm is watched
+  std::string schedule;               // a cron line; may be empty
+  Duration timeout{0};                // of its runs
+  std::map<std::string, std::string> containers;  // a running one on each instance
   bool is_global = false;
   bool has_ended_tasks = false;  // by design; any update of the service would run them again
   uint64_t desired = 0;          // tasks

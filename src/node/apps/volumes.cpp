@@ -102,7 +102,9 @@ std::string loss_text(const DataService& service, const VolumeHome& before, cons
 
 void record_home(VolumeLedger& ledger, const DataService& service, Names instances, const Names& existing,
                  const std::string& request) {
-  VolumeHome next{service.app, service.name, service.volumes, service.replicas, std::move(instances), {}, {}, {}};
+  VolumeHome next{
+      service.app, service.name, service.volumes, std::max<uint64_t>(service.replicas, 1), std::move(instances), {}, {},
+      {}};
   const auto is_own = [&](const VolumeHome& home) {
     return home.app == service.app && home.service == service.name && overlap(home.volumes, service.volumes);
   };
@@ -208,12 +210,19 @@ VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Na
     home.loss.clear();
     home.loss_request.clear();
   }
+  Names existing;
+  std::map<std::string, std::string> patterns;  // the idle service of each run, by id
+  for (const Json& service : docker.services) {
+    const Json& spec = object_at(service, "Spec");
+    existing.insert(text_at(spec, "Name"));
+    patterns[text_at(service, "ID")] = text_at(object_at(spec, "Labels"), kRunOfLabel);
+  }
   std::map<std::string, std::vector<const Json*>> tasks;  // by service
   for (const Json& task : docker.tasks) {
-    if (text_at(task, "DesiredState") != "remove") tasks[text_at(task, "ServiceID")].push_back(&task);
+    const std::string service = text_at(task, "ServiceID");
+    if (text_at(task, "DesiredState") != "remove")
+      tasks[patterns[service].empty() ? service : patterns[service]].push_back(&task);
   }
-  Names existing;
-  for (const Json& service : docker.services) existing.insert(text_at(object_at(service, "Spec"), "Name"));
   const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
   for (const Json& service : docker.services) {
     const std::optional<DataService> data = data_service(service);

@@ -19,6 +19,9 @@ namespace terrace::node {
 // The label of a service with the number of constraints that hold it. They are its last ones.
 inline constexpr const char* kHeldLabel = "terrace.held";
 
+// The label of a run's service with the id of the idle service that it stands for.
+inline constexpr const char* kRunOfLabel = "terrace.run-of";
+
 // Only the simulation turns a rule off, to show that it is needed.
 struct VolumePolicy {
   Duration unlisted_timeout = std::chrono::minutes(3);  // until an instance that its group does not list counts as gone

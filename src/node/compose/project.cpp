@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "node/compose/loader.h"
 #include "node/compose/normalize.h"
+#include "node/compose/stack.h"
 
 namespace terrace::node::compose {
 
@@ -137,7 +138,7 @@ class ProjectReader {
     for (auto& [name, service] : project_.document["services"].items()) {
       const Json profiles = list_at(service, "profiles");
       require_variables(project_.name, fmt::format("services.{}.profiles", name), profiles);
-      const bool is_selected = profiles.empty() || selected.contains("*") ||
+      const bool is_selected = profiles.empty() || is_scheduled(service) || selected.contains("*") ||
                                std::any_of(profiles.begin(), profiles.end(), [&](const Json& profile) {
                                  return selected.contains(profile.get<std::string>());
                                });

@@ -2,6 +2,7 @@
 // dropped with a warning, or refused.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -14,6 +15,11 @@ namespace terrace::node::compose {
 void translate_to_stack(Project& project, Budget& budget);
 
 // Its steps, each in a file of its own.
+// Returns whether the service has a schedule. Profiles do not apply to it.
+bool is_scheduled(const nlohmann::json& service);
+// Checks schedules and timeouts. Labels those of the `awaited` services that are migrations, and returns them.
+std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
+
 void translate_services(Project& project, Budget& budget);
 void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);

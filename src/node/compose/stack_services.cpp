@@ -42,13 +42,13 @@ class ServiceTranslator {
       : name_(name), service_(service), warnings_(warnings), budget_(budget) {}
 
   // `is_awaited` means that another service waits for this one to complete.
-  void translate(bool is_awaited) {
+  void translate(bool is_awaited, const std::set<std::string>& migrations) {
     check_image();
     translate_commands();
     translate_environment();
     translate_health_check();
     translate_security_options();
-    warn_of_other_services();
+    warn_of_other_services(migrations);
     translate_restart(is_awaited);
     translate_limits();
     check_mode();
@@ -155,10 +155,12 @@ class ServiceTranslator {
           fmt::format("runs without the security_opt {}, which Docker's swarm mode does not support", joined(dropped)));
   }
 
-  void warn_of_other_services() {
+  void warn_of_other_services(const std::set<std::string>& migrations) {
     std::vector<std::string> awaited;
     const Json dependencies = take_member(service_, "depends_on");
-    for (const auto& [other, dependency] : dependencies.items()) awaited.push_back(other);
+    for (const auto& [other, dependency] : dependencies.items()) {
+      if (!migrations.contains(other) && !migrations.contains(name_)) awaited.push_back(other);
+    }
     std::vector<std::pair<std::string, std::string>> aliases = {{name_, text_at(service_, "container_name")}};
     for (const Json& link : take_member(service_, "links")) {
       const std::vector<std::string> parts = split(link.get<std::string>() + ":", ':');
@@ -196,7 +198,7 @@ class ServiceTranslator {
                                                                                  : "any";
     policy["condition"] = condition;
     service_["deploy"]["restart_policy"] = std::move(policy);
-    if (is_job()) return;
+    if (is_job() || is_scheduled(service_)) return;
     if (condition == "none" && !is_awaited)
       warn("is never restarted, not even after its node reboots or is replaced. With restart: on-failure it is");
     if (condition == "any" && is_awaited)
@@ -281,9 +283,10 @@ void translate_services(Project& project, Budget& budget) {
       if (text_at(dependency, "condition") == "service_completed_successfully") awaited.insert(other);
     }
   }
+  const std::set<std::string> migrations = mark_runs(project, awaited, budget);
   for (auto& [name, service] : services.items()) {
     check_name_in_docker(project, "service", name);
-    ServiceTranslator(name, service, project.warnings, budget).translate(awaited.contains(name));
+    ServiceTranslator(name, service, project.warnings, budget).translate(awaited.contains(name), migrations);
   }
 }
 

@@ -33,6 +33,12 @@ Task<bool> is_empty(DockerEngine& docker) {
   co_return running.ok() && running->empty();
 }
 
+Task<bool> has_runs(DockerEngine& docker) {
+  const std::string path = docker_path("/containers/json", {{"label", {kRunLabel}}});
+  const DockerEngine::Response running = co_await docker.get(path);
+  co_return running.ok() && !running->empty();
+}
+
 Task<Result<bool, std::string>> Departures::has_tasks(std::vector<std::string> entries) {
   const std::string path = docker_path("/tasks", {{"node", entries}});
   const DockerEngine::Response tasks = co_await docker_.get(path);

@@ -161,6 +161,9 @@ class Applications(unittest.TestCase):
         lines = [follower.stdout.readline() for _ in range(2)]
         self.assertTrue(all("says hello" in line for line in lines), lines)
         self.assertEqual(self.interrupt(follower)[0], 0)
+        self.assertEqual(json.loads(self.fails(7, "run", "-json", "shop", "web", "--", "exit", "7"))["exit_code"], 7)
+        self.assertRegex(self.apps("status", "shop"), r"web +manual +failed .* exit code 7")
+        self.assertIn("shop has no service db", self.fails(1, "run", "shop", "db"))
         self.assertIn("shop has no service db", self.fails(1, "logs", "shop", "db"))
 
         self.assertIn("Nothing was changed", self.fails(1, "remove", "shop", input="no\n"))

@@ -81,7 +81,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         until("the membership is published", lambda: self.account.object("etcd/initial-cluster") == self.published())
         nodes.Etcd(node).put("a", "1")
         until("there is a snapshot", lambda: self.account.keys("etcd/snapshots/"))
-        self.assertIn("bytes, on schedule", node.said())
+        until("the node has logged it", lambda: "bytes, on schedule" in node.said())
         # The published CA is deleted, and another one put in its place: whoever has a certificate keeps to the first.
         ssm, ca = self.account.client("ssm"), f"/{nodes.CLUSTER}/etcd/ca"
         trusted = (node.root / "var/lib/terrace/tls/ca.pem").read_text()
@@ -132,8 +132,10 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         self.assertEqual({line.split()[-1] for line in systemd.asked()}, {"terrace-etcd.service"})
 
         # A disk that was away is mounted again.
-        os.kill(systemd.pid(), signal.SIGKILL)
+        pid = systemd.pid()
+        os.kill(pid, signal.SIGSTOP)  # terraced restarts a killed etcd at once, while the disk is still there
         systemd.unmount()
+        os.kill(pid, signal.SIGKILL)
         until("the node misses its disk", lambda: "no disk is mounted at" in node.said())
         self.all_vote()
         self.assertEqual(nodes.Etcd(node).get("a"), "1")

@@ -122,6 +122,12 @@ std::vector<Fault> health_faults() {
       {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
       {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},
       {"app_volume_empty", 2, [=](F& f) { app(f).services[0].volume_loss = "It was on i-1."; }},
+      {"app_run_failed", 2,
+       [=](F& f) {
+         app(f).services[0].schedule = "@daily";
+         app(f).runs.emplace().push_back({"shop", "1", app(f).services[0].name, node::RunKind::kSchedule});
+         app(f).runs->back().state = node::RunState::kLost;
+       }},
       {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
       {"ca_missing", 2, [](F& f) { f.is_ca_published = false; }},
       {"snapshot_old", 2, [](F& f) { f.snapshots.clear(); }},

@@ -116,7 +116,7 @@ TEST(AppsPackage, TranslatesForSwarmMode) {
   expect(web_with("restart: 'on-failure:3', scale: 2, mem_limit: 1g"), "deploy", R"({"labels": {}, "replicas": 2,
       "restart_policy": {"condition": "on-failure", "max_attempts": 3}, "resources": {"limits": {"memory": "1g"}}})");
   expect(web_with("", "  app: {image: b, depends_on: {web: {condition: service_completed_successfully}}}"), "deploy",
-         R"({"labels": {}, "restart_policy": {"condition": "on-failure"}})");
+         R"({"labels": {"terrace.migration": "0"}, "restart_policy": {"condition": "on-failure"}})");
   const auto plain = packaged(web_with("", "networks: {default: {driver_opts: {encrypted: false}}}"));
   EXPECT_EQ(plain->composition.document["networks"]["default"]["driver_opts"], Json::object());
 }

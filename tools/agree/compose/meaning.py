@@ -82,7 +82,9 @@ def grants(service: Document, part: str, folder: str) -> Document:
 
 
 def deployment(service: Document, is_awaited: bool) -> Document:
-    deploy = dict(settings(service.get("deploy") or {}), labels=(service.get("deploy") or {}).get("labels", {}))
+    labels = (service.get("deploy") or {}).get("labels", {})
+    own = {name: value for name, value in labels.items() if name not in ("terrace.migration", "terrace.needs")}
+    deploy = dict(settings(service.get("deploy") or {}), labels=own)
     for key, path in MOVED.items():
         if key in service:
             at = deploy

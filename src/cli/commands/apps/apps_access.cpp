@@ -84,6 +84,7 @@ bool AppsAccess::follow_report(const std::string& app, node::DesiredApp* desired
   for (const node::AppReport& each : all->applications) {
     if (each.name != app || each.request != desired->request) continue;
     desired->looks_up = false;
+    if (each.is_ended && each.state != "failed") desired->migrates = false;
     for (const node::ServiceView& service : each.services) {
       if (service.volume_loss.empty() || has_warned_) continue;  // the next request clears it
       context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(service.volume_loss) + "\n");

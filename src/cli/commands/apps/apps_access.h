@@ -38,7 +38,8 @@ class AppsAccess {
   std::optional<std::string> update_desired(const std::string& app,
                                             const std::function<bool(node::DesiredApp&)>& change);
   // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
-  // look-up of tags, and a version or scale that was rolled back. Prints the error and returns false on failure.
+  // look-up of tags, migrations, and a version or scale that was rolled back. Prints the error and returns false on
+  // failure.
   bool follow_report(const std::string& app, node::DesiredApp* desired);
   // Notifies the swarm leader of a change, so that it reconciles at once.
   bool notify_leader();
@@ -100,6 +101,8 @@ int apps_rollback_command(Context& context, const Arguments& arguments);
 int apps_scale_command(Context& context, const Arguments& arguments);
 int apps_remove_command(Context& context, const Arguments& arguments);
 int apps_logs_command(Context& context, const Arguments& arguments);
+int apps_run_command(Context& context, const Arguments& arguments);
+int apps_exec_command(Context& context, const Arguments& arguments);
 int apps_secret_command(Context& context, const Arguments& arguments);
 int apps_login_command(Context& context, const Arguments& arguments);
 int apps_logout_command(Context& context, const Arguments& arguments);

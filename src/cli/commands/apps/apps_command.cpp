@@ -10,6 +10,7 @@
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
+#include "node/apps/run_documents.h"
 
 namespace terrace::cli {
 
@@ -46,6 +47,17 @@ int list_apps(Context& context, const Arguments& arguments) {
   return 0;
 }
 
+void print_runs(AppsAccess& access, const std::vector<node::Run>& runs) {
+  constexpr size_t kMaxRows = 15;
+  std::vector<std::vector<std::string>> rows = {{"RUN", "SERVICE", "KIND", "STATE", "STARTED", "NOTE"}};
+  for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
+    if (rows.size() <= kMaxRows || run->is_active())
+      rows.push_back({run->id, run->service, to_string(run->kind), to_string(run->state),
+                      age_text(run->started, access.now()) + " ago", visible(run->why)});
+  }
+  if (!runs.empty()) access.context().print("\n" + table_text(rows, access.context().terminal.color()));
+}
+
 void print_status(AppsAccess& access, const node::AppReport& app, const std::vector<AppsAccess::Version>& versions) {
   Context& context = access.context();
   const bool color = context.terminal.color();
@@ -66,6 +78,7 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
   }
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
+  print_runs(access, app.runs.value_or(std::vector<node::Run>()));
   rows = {{"VERSION", "STORED", "IS"}};
   for (const AppsAccess::Version& each : versions) {
     const std::optional<Duration> stored = aws::parse_timestamp(each.time);
@@ -80,8 +93,9 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
 
 int status(Context& context, const Arguments& arguments) {
   bool json = false;
-  Flags flags("apps status [options] NAME",
-              "Shows an application: its services, its failed tasks with Docker's errors, and its versions.");
+  Flags flags(
+      "apps status [options] NAME",
+      "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its versions.");
   flags.boolean("json", &json, "Print it as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
@@ -113,6 +127,8 @@ constexpr Command kAppsSubcommands[] = {
     {"scale", "Set the number of tasks of services", apps_scale_command, true},
     {"remove", "Remove an application", apps_remove_command, true},
     {"logs", "Show the logs of an application", apps_logs_command, true},
+    {"run", "Run a one-off task of a service", apps_run_command, true},
+    {"exec", "Open a shell in a running task", apps_exec_command, true},
     {"secret", "Set, list or remove secrets", apps_secret_command, true},
     {"login", "Store the password of a private registry", apps_login_command, true},
     {"logout", "Remove that password", apps_logout_command, true},

@@ -46,7 +46,7 @@ class Deploy {
     const std::optional<std::string> request = access_.update_desired(app_.name, [&](node::DesiredApp& desired) {
       if (!may_deploy(desired)) return false;
       desired.version = *name;
-      desired.looks_up = true;
+      desired.looks_up = desired.migrates = true;
       desired.is_removed = false;
       return true;
     });
@@ -297,7 +297,7 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
   const std::string version = desired->name;
   const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& next) {
     next.version = version;
-    next.looks_up = false;
+    next.looks_up = next.migrates = false;
     next.is_removed = false;
     return true;
   });
@@ -332,9 +332,11 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
   const std::optional<node::AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;
   for (const auto& [service, count] : changes) {
-    const bool exists = std::any_of(app->services.begin(), app->services.end(),
-                                    [&, name = service](const node::ServiceView& each) { return each.name == name; });
-    if (!exists)
+    const auto found = std::ranges::find(app->services, service, &node::ServiceView::name);
+    if (found != app->services.end() && found->phase == node::ServicePhase::kIdle && count)
+      return context.fail(fmt::format("{} of {} can't be scaled", service, app->name),
+                          "It is a migration or has a schedule, and each of its runs is one task.");
+    if (found == app->services.end())
       return context.fail(fmt::format("{} has no service {}", app->name, service),
                           fmt::format("\"terrace apps status {}\" lists them.", app->name));
   }

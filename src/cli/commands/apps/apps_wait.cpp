@@ -6,8 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
-#include "cli/commands/apps/apps_access.h"
-#include "cli/run/signals.h"
+#include "cli/commands/apps/apps_logs.h"
 
 namespace terrace::cli {
 
@@ -15,18 +14,20 @@ namespace {
 
 constexpr Duration kPollInterval = std::chrono::seconds(1);
 constexpr int kStillRunning = 2;
+constexpr uint64_t kMigrationLinesShown = 20;
 
 class Wait {
  public:
-  Wait(AppsAccess& access, std::string app, std::string request, const AppsWaitOptions& options)
-      : access_(access),
+  Wait(AppsAccess& access, std::string app, std::string request, const AppsWaitOptions& options, const Signals& signals)
+      : signals_(signals),
+        access_(access),
         context_(access.context()),
         app_(std::move(app)),
         request_(std::move(request)),
         options_(options),
         started_(context_.clock.monotonic()) {}
 
-  int run(const Signals& signals) {
+  int run() {
     while (true) {
       const std::optional<node::AppsReport> report = access_.report();
       if (!report) return 1;
@@ -35,7 +36,7 @@ class Wait {
       if (elapsed >= options_.timeout) return stop_waiting(fmt::format("{} is not done yet", app_));
       show_progress(elapsed);
       context_.sleep(kPollInterval);
-      if (signals.interrupt.requested) return stop_waiting("Interrupted");
+      if (signals_.interrupt.requested) return stop_waiting("Interrupted");
     }
   }
 
@@ -104,7 +105,9 @@ class Wait {
       }
       return 0;
     }
-    if (app.failed == app.version && app.state == "rolled back")
+    const node::Run* migration = failed_migration(app);
+    if (migration != nullptr && !options_.json) show_output(*migration);
+    if (app.failed == app.version && app.state == "rolled back" && migration == nullptr)
       return context_.fail(fmt::format("Failed to scale {}", app_),
                            fmt::format("{}\nThe previous numbers of tasks were restored.", app.why));
     const std::string after = app.state == "rolled back" ? fmt::format("{} is back at version {}.", app_, app.version)
@@ -113,6 +116,24 @@ class Wait {
                                   : "There is no other version to roll back to, so it stays as it is.";
     return context_.fail(fmt::format("Version {} of {} failed", app.failed, app_),
                          fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", app.why, after, app_));
+  }
+
+  // Returns the application's last migration, if the failure of the version came from it.
+  static const node::Run* failed_migration(const node::AppReport& app) {
+    if (!app.runs) return nullptr;
+    const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(),
+                                   [](const node::Run& each) { return each.kind == node::RunKind::kMigration; });
+    const bool is_cause = last != app.runs->rend() && last->version == app.failed && !last->is_active() &&
+                          last->state != node::RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
+    return is_cause ? &*last : nullptr;
+  }
+
+  void show_output(const node::Run& run) {
+    const std::optional<node::LogResponse> output =
+        LogReader(access_, {app_, "run_" + run.id, kMigrationLinesShown, ""}, signals_).next();
+    if (!output || output->lines.empty()) return;
+    context_.print(fmt::format("\nThe last lines of {}:\n", run.service));
+    for (const node::LogLine& line : output->lines) context_.print("  " + visible(line.text) + "\n");
   }
 
   static std::string report_json(const node::AppReport& app) {
@@ -126,7 +147,16 @@ class Wait {
     waiting_.clear();
     if (app.state == "removing") return;
     if (app.state == "deploying" && !app.failed.empty()) print_once("back", "Rolling back to version " + app.version);
+    for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
+      if (run.kind != node::RunKind::kMigration || run.version != app.version) continue;
+      if (run.is_active()) print_once(run.id, "Running the migration " + run.service);
+      if (run.is_active()) waiting_ = run.service;
+      if (run.state == node::RunState::kSucceeded && app.failed.empty())
+        print_once(run.id + " done", run.service + " is done");
+    }
+    if (!waiting_.empty()) return;
     for (const node::ServiceView& each : app.services) {
+      if (each.phase == node::ServicePhase::kIdle) continue;
       const bool is_ready = each.version == app.version &&
                             (each.phase == node::ServicePhase::kRunning || each.phase == node::ServicePhase::kDone);
       const std::string count = fmt::format("{} of {} tasks", each.running, each.desired);
@@ -171,6 +201,7 @@ class Wait {
   static constexpr Duration kGracePeriod = std::chrono::seconds(10);
   static constexpr Duration kFirstReportGracePeriod = std::chrono::minutes(2);
 
+  const Signals& signals_;
   AppsAccess& access_;
   Context& context_;
   std::string app_;
@@ -195,7 +226,7 @@ int await_app(AppsAccess& access, const std::string& app, const std::string& req
               const std::string& heading) {
   Signals signals(access.context());  // before anything is printed that a person may answer with Ctrl-C
   if (!options.json) access.context().print(heading);
-  if (!options.detach) return Wait(access, app, request, options).run(signals);
+  if (!options.detach) return Wait(access, app, request, options, signals).run();
   access.context().print(options.json
                              ? nlohmann::json{{"name", app}, {"request", request}}.dump(2) + "\n"
                              : fmt::format("Requested. To see the progress, run \"terrace apps status {}\".\n", app));

@@ -121,6 +121,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
   std::string user = "core";
   std::string identity;
   bool forwards_agent = false;
+  bool has_terminal = false;
   Flags flags(
       "ssh [options] ROLE|ID [COMMAND...]",
       "Opens a shell on a node, or runs a command there. The node is given by its instance ID, its address or a role; "
@@ -132,6 +133,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
   flags.boolean(
       "forward-agent", &forwards_agent,
       "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
+  flags.boolean("tty", &has_terminal, "Give the command a terminal, as ssh -t does.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty()) return context.fail("Node missing", "Give a role or an instance ID. For example: terrace ssh etcd");
@@ -159,6 +161,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
 
   std::vector<std::string> words = {"ssh"};
   if (forwards_agent) words.emplace_back("-A");
+  if (has_terminal) words.emplace_back("-t");
   if (!identity.empty()) words.insert(words.end(), {"-i", identity});
   words.insert(words.end(), {"--", user + "@" + address});
   words.insert(words.end(), rest.begin() + 1, rest.end());

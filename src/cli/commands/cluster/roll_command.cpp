@@ -398,6 +398,7 @@ class Roll {
           progress = context_.clock.monotonic();
           interval = kMinPollInterval;
         }
+        if (step.awaits_run) progress = context_.clock.monotonic();
         show_failed_launches();
         const bool is_first = cluster::new_nodes(view_, true).empty();
         const Duration timeout = options_.timeout.value_or(is_first ? kFirstNodeTimeout : kProgressTimeout);

@@ -103,11 +103,16 @@ Diagnostics RollObserver::read_applications(cluster::RollView& view) {
   if (!object) return request_failure("Reading the state of the applications", object.error());
   view.short_of_tasks.clear();
   view.with_tasks.clear();
+  view.with_runs.clear();
   const Result<node::AppsReport, std::string> report =
       node::parse_apps_report(object->has_value() ? (*object)->body : "");
   if (!report.ok()) return {};  // no applications, or "terrace apps" reports the error
-  if (cluster::is_recent_report(report->time, access_.aws())) view.with_tasks = report->instances;
+  const bool is_recent = cluster::is_recent_report(report->time, access_.aws());
+  if (is_recent) view.with_tasks = report->instances;
   for (const node::AppReport& app : report->applications) {
+    for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
+      if (is_recent && run.is_active()) view.with_runs[run.instance] = run.service + " of " + app.name;
+    }
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
     if (app.running() < std::min(before, app.desired())) view.short_of_tasks.push_back(app.name);
   }

@@ -1,0 +1,102 @@
+// Marks the services that run to completion on their own: migrations, and those with a schedule.
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/duration.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "node/compose/cron.h"
+#include "node/compose/stack.h"
+
+namespace terrace::node::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+const Json& deploy_labels(const Json& service) {
+  return object_at(object_at(service, "deploy"), "labels");
+}
+
+bool is_replicated(const Json& service) {
+  const std::string mode = text_at(object_at(service, "deploy"), "mode");
+  return mode.empty() || mode == "replicated";
+}
+
+void check_run_labels(const std::string& name, const Json& service) {
+  const Json& labels = deploy_labels(service);
+  for (const char* label : {kScheduleLabel, kTimeoutLabel}) {
+    if (object_at(service, "labels").contains(label))
+      throw AppProblem{fmt::format("{} has {} among the labels of its containers", name, label),
+                       "Move it to the labels under \"deploy\"."};
+  }
+  for (const char* label : {kMigrationLabel, kNeedsLabel}) {
+    if (labels.contains(label))
+      throw AppProblem{fmt::format("{} can't have the label {}", name, label),
+                       "terrace sets it for a service that another awaits with service_completed_successfully."};
+  }
+  const Result<Duration, std::string> timeout = parse_duration(text_at(labels, kTimeoutLabel));
+  if (labels.contains(kTimeoutLabel) && (!timeout.ok() || *timeout < std::chrono::seconds(1)))
+    throw AppProblem{fmt::format("{} has the invalid timeout \"{}\"", name, text_at(labels, kTimeoutLabel)),
+                     "Write a duration of a second or more, such as 90s, 15m or 2h."};
+  if (!labels.contains(kScheduleLabel)) return;
+  const Result<CronLine, std::string> cron = CronLine::parse(text_at(labels, kScheduleLabel));
+  if (!cron.ok())
+    throw AppProblem{fmt::format("{} has the invalid schedule \"{}\"", name, text_at(labels, kScheduleLabel)),
+                     cron.error() + ". For example, \"0 3 * * *\" is 03:00 UTC each day."};
+  if (!is_replicated(service))
+    throw AppProblem{name + " has both a schedule and a mode", "Each run is one task. Remove deploy.mode."};
+}
+
+// Returns the services that a service depends on, also through others.
+std::set<std::string> all_dependencies(const Json& services, const std::string& name, Budget& budget) {
+  std::set<std::string> found;
+  std::vector<std::string> open = {name};
+  while (!open.empty()) {
+    const Json& service = object_at(services, open.back().c_str());
+    open.pop_back();
+    for (const auto& [other, dependency] : object_at(service, "depends_on").items()) {
+      budget.spend(Budget::kValueBytes);
+      if (found.insert(other).second) open.push_back(other);
+    }
+  }
+  return found;
+}
+
+bool always_restarts(const Json& service) {
+  const Json& policy = object_at(object_at(service, "deploy"), "restart_policy");
+  const std::string restart = policy.contains("condition") ? text_at(policy, "condition") : text_at(service, "restart");
+  return restart == "always" || restart == "unless-stopped" || restart == "any";
+}
+
+}  // namespace
+
+bool is_scheduled(const Json& service) {
+  return deploy_labels(service).contains(kScheduleLabel);
+}
+
+std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget) {
+  Json& services = project.document["services"];
+  for (const auto& [name, service] : services.items()) check_run_labels(name, service);
+  std::set<std::string> migrations;
+  for (const std::string& name : awaited) {
+    if (is_scheduled(services.at(name)))
+      throw AppProblem{name + " has a schedule, and another service waits for it", "Use two services."};
+    if (is_replicated(services.at(name)) && !always_restarts(services.at(name))) migrations.insert(name);
+  }
+  for (const std::string& name : migrations) {
+    std::vector<std::string> needs;
+    const std::set<std::string> all = all_dependencies(services, name, budget);
+    for (const std::string& other : all) {
+      if (!migrations.contains(other)) needs.push_back(other);
+    }
+    Json& labels = services[name]["deploy"]["labels"];
+    labels[kMigrationLabel] = std::to_string(all.size() - needs.size());
+    if (!needs.empty()) labels[kNeedsLabel] = joined(needs, ",");
+  }
+  return migrations;
+}
+
+}  // namespace terrace::node::compose
