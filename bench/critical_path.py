@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds `terrace up all` of the twelve stacks against its critical path: the longest chain of calls to AWS that must follow each
+"""Holds `terrace up all` of all stacks against its critical path: the longest chain of calls to AWS that must follow each
 other, with a delay added to each answer.
 
 usage: critical_path.py TERRACE [--delay MILLISECONDS] [--runs NUMBER] [--timeline]
@@ -34,7 +34,7 @@ class Cloud:
 
     def __init__(self, delay):
         self.moto = world.Moto()
-        self.cluster = cluster.Cluster(self.moto.endpoint, cluster.EVERYTHING, cluster.TWELVE)
+        self.cluster = cluster.Cluster(self.moto.endpoint, cluster.EVERYTHING, cluster.ALL)
         self.moto.slow_down(delay)
 
     def run(self, *arguments):
@@ -55,7 +55,7 @@ class Cloud:
 def up_without_emulator_time(delay):
     moto = world.Moto()
     proxy = world.Proxy(moto.endpoint)
-    made, aws = cluster.Cluster(proxy.endpoint, cluster.EVERYTHING, cluster.TWELVE), InstantAws(proxy, delay)
+    made, aws = cluster.Cluster(proxy.endpoint, cluster.EVERYTHING, cluster.ALL), InstantAws(proxy, delay)
     started = aws.now()
     process = made.terrace.start("up", "-auto-approve", "all")
     aws.process = process.pid
@@ -161,7 +161,7 @@ class Stack:
 
 def critical_path(delay):
     cloud = Cloud(delay)
-    left, done = {name: Stack(cloud, name) for name in cluster.TWELVE}, {}
+    left, done = {name: Stack(cloud, name) for name in cluster.ALL}, {}
     planning = None
     while left:
         name = next(name for name, stack in left.items() if set(stack.needs) <= set(done))

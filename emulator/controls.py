@@ -6,6 +6,7 @@ import pathlib
 from collections.abc import Callable
 
 from .account import Account
+from .alarms import Alarms
 from .consoles import Consoles
 from .health_checks import HealthChecks
 from .instance_refreshes import InstanceRefreshes
@@ -19,7 +20,8 @@ class Controls:
     def __init__(self, account: Account, late: LateAnswers, nodes: pathlib.Path | None) -> None:
         self.account, self.late = account, late
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
-        self.nodes, self.health = RunningNodes(), HealthChecks()
+        self.nodes, self.health, self.alarms = RunningNodes(), HealthChecks(), Alarms()
+        self.alarms.install()
         self.health.install()
         self.launches.install()
         self.refreshes.install()
@@ -38,6 +40,8 @@ class Controls:
             "/spread-launches": lambda _: setattr(self.launches, "spreads", True),
             "/publish-image": publish_image,
             "/watch-nodes": self.nodes.watch,
+            "/evaluate-alarms": self.alarms.evaluate,
+            "/unconfirmed": lambda addresses: setattr(self.alarms, "unconfirmed", set(addresses.split())),
         }
 
     def new_account(self, options: str) -> None:

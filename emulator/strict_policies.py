@@ -101,6 +101,8 @@ def resources(call):
             params.get("Name") or params.get("TrailName") or params.get("ResourceId")
         ]
         return [name if name.startswith("arn:") else arn(call, "cloudtrail", f"trail/{name}") for name in names]
+    if call.operation == "SetAlarmState":
+        return [arn(call, "cloudwatch", f"alarm:{params['AlarmName']}")]
     if call.service == "ssm" and call.operation != "DescribeParameters":
         return [
             arn(call, "ssm", "parameter/" + name.lstrip("/"))
@@ -204,6 +206,8 @@ def needed(call):
     if tags_instances(call):
         return [("ec2:CreateTags", one, tag_context(call, one)) for one in resources(call)]
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
+    if action == "PutMetricData":
+        context = {"cloudwatch:namespace": call.asked["Namespace"]}
     own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", one, context) for one in resources(call)]
     return own + list(dependent_actions(call))
 

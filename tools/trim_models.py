@@ -24,6 +24,9 @@ OPERATIONS = {
         DescribeWarmPool DetachInstances EnterStandby ExitStandby RecordLifecycleActionHeartbeat SetDesiredCapacity
         SetInstanceHealth TerminateInstanceInAutoScalingGroup
     """,
+    "cloudwatch": """
+        PutMetricData SetAlarmState
+    """,
     "dynamodb": """
         DeleteItem GetItem PutItem UpdateItem
     """,

@@ -121,6 +121,11 @@ protect_data = "@PROTECT_DATA@"
 # Whether AWS Backup saves the shared file system.
 # efs_backups = true
 
+# ---- Alarms -------------------------------------------------------------------------------------------------------
+
+# Who gets a mail when etcd loses its quorum, a disk fills up or an application is down. Each address must confirm a first mail.
+# alarm_emails = ["ops@example.com"]
+
 # ---- The rest -----------------------------------------------------------------------------------------------------
 
 # Tags for all resources, in addition to Cluster and Stack.

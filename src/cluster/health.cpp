@@ -128,7 +128,8 @@ class Judge {
         {Part::kCa, {HealthArea::kEtcdUpkeep, "The published CA"}},
         {Part::kImages, {HealthArea::kUpkeep, "The nodes' images"}},
         {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problems of etcd's nodes"}},
-        {Part::kRepairs, {HealthArea::kUpkeep, "The record of auto-repair"}}};
+        {Part::kRepairs, {HealthArea::kUpkeep, "The record of auto-repair"}},
+        {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,
          each.is_denied ? "terrace doctor" : "terrace status"});
@@ -436,7 +437,7 @@ class Judge {
       return problem(Level::kNotice, "app_deploying", "is being deployed", "Its new tasks are starting.");
     if (app.state == "failed")
       return problem(Level::kCritical, "app_failed", "has failed", "No version of it has run.");
-    if (app.running() < app.desired() || app.state == "degraded")
+    if (app.is_degraded())
       return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
                      fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");
     if (app.state == "rolled back")

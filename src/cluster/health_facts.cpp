@@ -80,6 +80,13 @@ class FactReader {
     if (succeeded(Part::kImages, images)) facts.images = std::move(*images);
   }
 
+  Task<void> read_alarms(std::vector<std::string> emails) {
+    facts.alarm_emails = std::move(emails);
+    if (facts.alarm_emails.empty()) co_return;
+    Result<AlarmRecipients, aws::ApiError> recipients = co_await read_alarm_recipients(backend_, cluster_);
+    if (succeeded(Part::kAlarms, recipients)) facts.alarm_recipients = std::move(*recipients);
+  }
+
   Task<void> read_snapshots() {
     std::string prefix = node::kSnapshotPrefix;
     Result<std::vector<std::string>, aws::ApiError> keys = co_await aws::list_objects(backend_, bucket_, prefix);
@@ -176,6 +183,7 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
     co_await reader.read_snapshots();
     co_await reader.read_ca();
     if (!only_etcd) co_await reader.read_repairs();
+    if (!only_etcd) co_await reader.read_alarms(values.texts("alarm_emails"));
   }
   if (!reader.facts.groups.empty()) co_await reader.read_conditions();
   // Read the reports last, so that slow requests do not make them look old.

@@ -9,6 +9,7 @@
 
 #include "cluster/activities.h"
 #include "cluster/additions.h"
+#include "cluster/alarms.h"
 #include "cluster/certificates.h"
 #include "cluster/groups.h"
 #include "cluster/images.h"
@@ -43,7 +44,8 @@ struct Unreadable {
     kCa,
     kImages,
     kConditions,
-    kRepairs
+    kRepairs,
+    kAlarms
   };
   Part part = Part::kGroups;
   std::string why;
@@ -77,6 +79,9 @@ struct HealthFacts {
   std::optional<node::RepairRecord> repairs;                     // nullopt unless it was read
   std::vector<std::string> snapshots;                            // keys in the bucket
   bool is_ca_published = false;
+
+  std::vector<std::string> alarm_emails;  // empty unless the recipients were asked for
+  AlarmRecipients alarm_recipients;
 
   bool wants_containers = false;
   std::optional<node::AppsReport> swarm;

@@ -30,6 +30,16 @@ struct ConditionText {
   const char* command;
 };
 
+constexpr const char* kDiskFilling = "disk_filling";
+constexpr int64_t kDiskAlarmPercent = 85;  // as in the stack alarms
+
+std::vector<node::NodeProblem> reported_problems(const node::NodeCondition& condition) {
+  std::vector<node::NodeProblem> problems = condition.problems;
+  if (condition.disk_percent > kDiskAlarmPercent && !condition.has(node::problem_code::kDiskFull))
+    problems.push_back({kDiskFilling, fmt::format("Over {}% of its space or inodes are used", kDiskAlarmPercent)});
+  return problems;
+}
+
 // The last entry is for the codes of later agents.
 constexpr ConditionText kConditionTexts[] = {
     {node::problem_code::kDiskMissing, "node_disk_missing", Level::kWarning, "lacks a disk", "lack a disk",
@@ -38,6 +48,10 @@ constexpr ConditionText kConditionTexts[] = {
      "terrace ssh {} lsblk -f"},
     {node::problem_code::kDiskFull, "node_disk_full", Level::kWarning, "has a full disk", "have a full disk",
      "terrace ssh {} df -h"},
+    {kDiskFilling, "node_disk_filling", Level::kNotice, "has a disk that is filling up",
+     "have a disk that is filling up", "terrace ssh {} df -h"},
+    {node::problem_code::kCertificateDue, "node_certificate_due", Level::kWarning, "cannot renew its certificate",
+     "cannot renew their certificates", "terrace ssh {} journalctl -u terraced"},
     {node::problem_code::kEtcdImage, "node_etcd_image", Level::kWarning, "cannot use etcd's image",
      "cannot use etcd's image", "terrace ssh {} journalctl -u terrace-etcd-image"},
     {node::problem_code::kEtcdStart, "node_etcd_start", Level::kWarning, "cannot start etcd", "cannot start etcd",
@@ -267,7 +281,7 @@ std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_work
     for (const Node& node : group.nodes) {
       const auto condition = conditions.find(node.id);
       if (condition == conditions.end() || stages.at(node.id) == NodeStage::kTerminating) continue;
-      for (const node::NodeProblem& each : condition->second->problems) {
+      for (const node::NodeProblem& each : reported_problems(*condition->second)) {
         const ConditionText* text =
             std::find_if(std::begin(kConditionTexts), std::end(kConditionTexts) - 1,
                          [&](const ConditionText& known) { return each.code == known.reported; });

@@ -49,6 +49,21 @@ void judge_image(const HealthFacts& facts, const Group& group, std::vector<Probl
                       "terrace image"});
 }
 
+void judge_alarms(const HealthFacts& facts, std::vector<Problem>& problems) {
+  if (!facts.alarm_recipients) {
+    problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "alarms_missing", "The cluster has no alarms",
+                        "cluster.tfvars sets alarm_emails, but their topic does not exist.", "terrace up alarms"});
+    return;
+  }
+  const std::vector<std::string> unconfirmed = unconfirmed_addresses(facts.alarm_emails, *facts.alarm_recipients);
+  if (unconfirmed.empty()) return;
+  problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "alarm_unconfirmed",
+                      "Alarms are not mailed to " + joined(unconfirmed),
+                      "Open the link in the mail from AWS Notifications. If it has expired, or the address was "
+                      "unsubscribed, subscribe again.",
+                      "terrace up alarms"});
+}
+
 std::optional<Problem> problem_of(const StackStatus& stack) {
   const auto problem = [&](Problem::Level level, const char* code, const char* what, std::string cause,
                            const char* verb) {
@@ -151,6 +166,7 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
                         "expire within two days.",
                         "terrace certs create"});
   if (etcd_works && facts.has(Part::kSnapshots)) judge_snapshots(facts, problems);
+  if (!facts.alarm_emails.empty() && facts.has(Part::kAlarms)) judge_alarms(facts, problems);
   for (const CertificateReport& report : facts.certificates) {
     std::optional<CertificateWarning> warning = warning_about(report);
     if (!warning) continue;

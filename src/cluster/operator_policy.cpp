@@ -15,14 +15,16 @@ namespace {
 // What the commands on a cluster send by themselves, and every run where states are in S3. The first list changes
 // nothing and reveals no secret.
 constexpr const char* kCommandReads =
-    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities ec2:DescribeAvailabilityZones "
+    "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities cloudwatch:DescribeAlarms "
+    "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
     "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
     "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =
-    "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup ec2:CreateTags "
+    "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup "
+    "cloudwatch:SetAlarmState ec2:CreateTags "
     "ec2:DeleteKeyPair ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption "
     "s3:PutBucketPolicy s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock "
     "secretsmanager:GetSecretValue ssm:DeleteParameter ssm:GetParameter ssm:GetParameters ssm:PutParameter";

@@ -15,8 +15,8 @@ namespace terrace::cluster {
 namespace {
 
 // On demand, with Linux, in us-east-1, from https://aws.amazon.com/ec2/pricing/on-demand/, /ebs/pricing/,
-// /vpc/pricing/, /elasticloadbalancing/pricing/, /route53/pricing/, /secrets-manager/pricing/ and
-// /rds/postgresql/pricing/.
+// /vpc/pricing/, /elasticloadbalancing/pricing/, /route53/pricing/, /secrets-manager/pricing/,
+// /cloudwatch/pricing/ and /rds/postgresql/pricing/.
 constexpr double kHours = 730;
 constexpr double kAddressHour = 0.005;
 constexpr double kNatHour = 0.045;
@@ -25,6 +25,8 @@ constexpr double kDiskMonth = 0.08;   // a GiB of gp3
 constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
+constexpr double kAlarmMonth = 0.4;         // a custom metric of CloudWatch, and an alarm on it
+constexpr double kMetricRequest = 0.00001;  // etcd's leader sends one each minute
 
 // The hourly price of the size "large" in each family. Other sizes are multiples of it.
 const std::map<std::string, double, std::less<>> kLarge = {
@@ -60,6 +62,8 @@ class Calculator {
     if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_))
       return kHours * (kBalancerHour + kAddressHour * values_.number("zone_count", 3));
     if (stack == "rds") return databases();
+    if (stack == "alarms" && !values_.texts("alarm_emails").empty())
+      return (values_.text("container_network").empty() ? 4 : 6) * kAlarmMonth + kHours * 60 * kMetricRequest;
     if (stack != "etcd" && stack != "worker" && stack != "admiral") return 0;
     const double nodes =
         stack == "etcd" ? values_.number("etcd_size", 1) : values_.number(stack + "_size", "desired", 1);

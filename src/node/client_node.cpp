@@ -62,7 +62,7 @@ Task<void> ClientNode::keep_certificate() {
 
 Task<void> ClientNode::run() {
   effects_.loop.spawn(keep_certificate());
-  if (part_ == Part::kAll) monitor_.start(registration_, nullptr);
+  if (part_ == Part::kAll) monitor_.start(registration_, certificate_, nullptr);
   co_await certified_;
   co_await members_.refresh();
   effects_.loop.spawn(members_.follow());

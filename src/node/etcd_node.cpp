@@ -74,6 +74,8 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
                                          kExporterPort, [this] { return duties_.leads(); }}),
       repairer_(Repairer::Parts{effects.loop, node_observer_, groups_, store_, repair_log_}, RepairPolicy{},
                 settings.instance),
+      alarms_(AlarmSender::Parts{effects.loop, client, etcd_, store_, watch_, duties_, settings, log_,
+                                 [this] { return ca_expiry_; }}),
       certified_(effects.loop) {}
 
 Task<Status<std::string>> EtcdNode::renew_certificate() {
@@ -83,6 +85,7 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
       co_await read_authority(client_, settings_.cluster, !valid, effects_.clock, effects_.random);
   signer_.use(std::nullopt);
   if (!authority.ok()) co_return Failure{authority.error()};
+  ca_expiry_ = authority->certificates.front().validity.not_after.count();
   if (certificate_.trusts(*authority)) signer_.use(*authority);
   if (!certificate_.due(&*authority)) co_return Status<std::string>();
   const bool foreign = !certificate_.trusts(*authority);
@@ -187,13 +190,14 @@ Task<void> EtcdNode::keep_etcd_current() {
 Task<void> EtcdNode::run() {
   effects_.loop.spawn(keep_certificate());
   if (options_.systemd && effects_.files.exists(options_.root + kUnitsFolder + kEtcdMountUnit)) process_.require_disk();
-  monitor_.start(registration_, [this] { return start_failure(); });
+  monitor_.start(registration_, certificate_, [this] { return start_failure(); });
   co_await certified_;
   effects_.loop.spawn(activity_.watch(metadata_));
   effects_.loop.spawn(keep_etcd_current());
   effects_.loop.spawn(follow_upgrades());
   effects_.loop.spawn(duties_.keep());
   effects_.loop.spawn(repairer_.run());
+  effects_.loop.spawn(alarms_.run());
   effects_.loop.spawn(image_ages_.poll());
   effects_.loop.spawn(registration_.keep());
   effects_.loop.spawn(reboot_lock_.keep());

@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "node/alarm_sender.h"
 #include "node/containers.h"
 #include "node/etcd/agent.h"
 #include "node/etcd/aws_groups.h"
@@ -80,6 +81,8 @@ class EtcdNode final : public RoleNode {
   Journal repair_log_{effects_.clock, "repair"};
   NodeObserver node_observer_;
   Repairer repairer_;
+  std::optional<int64_t> ca_expiry_;  // seconds since 1970
+  AlarmSender alarms_;
   Event certified_;
   bool ended_ = false;
 };

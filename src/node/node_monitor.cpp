@@ -1,6 +1,7 @@
 #include "node/node_monitor.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include <fmt/format.h>
@@ -41,8 +42,10 @@ NodeMonitor::NodeMonitor(const ProgramEffects& effects, const ProgramOptions& op
       disks_(effects.files, root_),
       pending_(effects.loop) {}
 
-void NodeMonitor::start(Registration& registration, std::function<std::string()> etcd_failure) {
+void NodeMonitor::start(Registration& registration, const NodeCertificate& certificate,
+                        std::function<std::string()> etcd_failure) {
   registration_ = &registration;
+  certificate_ = &certificate;
   etcd_failure_ = std::move(etcd_failure);
   Loop& loop = effects_.loop;
   loop.spawn(poll([this] { return check(); }, kConditionInterval, "checking the node"));
@@ -75,6 +78,10 @@ Task<Status<std::string>> NodeMonitor::check() {
     co_await pending_.refresh(std::move(waiting));
   }
   condition.problems = disks_.problems();
+  for (const Disk& disk : disks_.disks()) {
+    const double used = disk.usage.value_or(DiskUsage{}).used;
+    condition.disk_percent = std::max(condition.disk_percent, 5 * static_cast<int64_t>(std::ceil(used * 20)));
+  }
   const auto add = [&](const char* code, const std::string& message) {
     if (!message.empty()) condition.problems.push_back(node_problem(code, message));
   };
@@ -83,6 +90,9 @@ Task<Status<std::string>> NodeMonitor::check() {
     add(problem_code::kEtcdStart, etcd_failure_());
     add(problem_code::kEtcdImage, etcd_image_problem(effects_.files, root_));
   }
+  const std::chrono::seconds left = certificate_->left();
+  if (left.count() > 0 && left <= kCertificateOverdue)
+    add(problem_code::kCertificateDue, "Its certificate expires within 12 hours");
   add(problem_code::kConfiguration, bootstrap_.problem());
   if (!pending_.paths().empty())
     add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
@@ -222,8 +232,8 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
-  for (const char* code :
-       {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration, kRebootPending})
+  for (const char* code : {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration,
+                           kRebootPending, kCertificateDue})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
   if (!condition_.configuration.empty())

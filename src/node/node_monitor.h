@@ -11,6 +11,7 @@
 #include "node/boot/disks.h"
 #include "node/program.h"
 #include "node/runtime/bucket_store.h"
+#include "node/runtime/certificates.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/report_page.h"
 #include "node/runtime/warn_once.h"
@@ -25,7 +26,7 @@ class NodeMonitor final : public Reporter {
               aws::Client& client, const Bootstrap& bootstrap);
 
   // Starts its tasks. `etcd_failure` returns why etcd does not start; it is empty on nodes that are not members.
-  void start(Registration& registration, std::function<std::string()> etcd_failure);
+  void start(Registration& registration, const NodeCertificate& certificate, std::function<std::string()> etcd_failure);
   // A node is unhealthy while a disk is missing, unusable or full.
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
@@ -55,6 +56,7 @@ class NodeMonitor final : public Reporter {
   NodeDisks disks_;
   PendingReboot pending_;
   Registration* registration_ = nullptr;
+  const NodeCertificate* certificate_ = nullptr;
   std::function<std::string()> etcd_failure_;
   NodeCondition condition_;
   bool docker_lacked_disk_ = false;

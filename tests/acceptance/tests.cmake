@@ -10,7 +10,8 @@ set(split_tests terraced lab containers partition apps)
 set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
   edits faults saved_plan variables team lost_states clone)
 # These have the label "extended". `check` leaves them to `lab-test`, to stay within a quarter of an hour.
-set(extended_tests life adopt referee stock older_providers faulty_provider large)
+set(extended_tests life adopt referee stock older_providers faulty_provider large types_1 types_2 answers_1 answers_2
+  variables)
 # These start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock recorded lives)
 

@@ -11,9 +11,9 @@ import world
 
 # The stacks of a plain cluster, and all that the platform has.
 FIVE = ("vpc", "s3", "iam", "etcd", "worker")
-TWELVE = (*FIVE, "admiral", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "rds", "route53")
+ALL = (*FIVE, "admiral", "alarms", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "rds", "route53")
 
-# What lets all twelve be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
+# What lets all be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
 EVERYTHING = """
 domain                  = "example.com"
 rds_deletion_protection = false
@@ -21,6 +21,7 @@ rds_skip_final_snapshot = true
 buckets_force_destroy   = true
 deployment_user         = true
 efs_backups             = false
+alarm_emails            = ["ops@example.com"]
 """
 
 
@@ -40,7 +41,7 @@ class Cluster:
         self.terrace = world.Terrace(self.folder.name, world.environment(endpoint))
         self.terrace("new", "harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
         self.directory = pathlib.Path(self.folder.name, "harbor")
-        for stack in set(TWELVE) - set(stacks):
+        for stack in set(ALL) - set(stacks):
             shutil.rmtree(self.directory / "stacks" / stack)
         if values:
             with open(self.directory / "cluster.tfvars", "a") as file:

@@ -133,6 +133,13 @@ class Moto:
         """Returns the "changes" since the last call, the "losses" of running nodes, and what the "nodes" have now."""
         return json.loads(ask(self.port, "/watch-nodes", self.host))
 
+    def evaluate_alarms(self, ahead_seconds=0):
+        """Evaluates the alarms as if that time had passed without data. Returns the mails since the last call."""
+        return json.loads(ask(self.port, "/evaluate-alarms", self.host, str(ahead_seconds).encode()))
+
+    def set_unconfirmed(self, *addresses):
+        ask(self.port, "/unconfirmed", self.host, " ".join(addresses).encode())
+
     def reset(self):
         ask(self.port, "/moto-api/reset", self.host)
 

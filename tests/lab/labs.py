@@ -11,6 +11,7 @@ import subprocess
 import time
 
 import lab
+from alarm_labs import Alarming  # noqa: F401
 from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
 from data_labs import KeepingData, KeepingVersions  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401

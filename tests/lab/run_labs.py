@@ -9,10 +9,11 @@ from data_labs import PLAIN, DataCase, with_deploy
 from polling import until
 
 BOX = PLAIN | {"image": "box:1", "volumes": ["data:/data"]}
-# The lab's plain nodes have no sshd. This runs the command on the only worker.
+# The lab's plain nodes have no sshd. This prints the command for the node.
 SSH = """#!/bin/sh
 while [ "$1" != -- ]; do shift; done
-exec {terrace} lab exec -dir={lab} -node={node} sh -c "${{3#sudo }}"
+printf %s "$3"
+exit 5
 """
 
 
@@ -51,10 +52,12 @@ class Runs(DataCase):
         self.deploy_shop(1, "true", report=report | {"command": ["sleep", "99"], "profiles": ["jobs"]})
         script = 'echo "$0"; exit 7'
         said = self.terrace("apps", "run", "shop", "web", "--", "sh", "-c", script, "a 'b' $c {{.Task.Slot}}", expect=7)
-        self.assertEqual(said, "a 'b' $c {{.Task.Slot}}\n")
-        self.assertIn("executable file not found", self.terrace("apps", "run", "shop", "web", "none", expect=1))
+        self.assertEqual(said, "a 'b' $c {{.Task.Slot}}\nThe run of web failed: exit code 7\n")
+        self.assertIn("executable file not found", self.terrace("apps", "run", "shop", "web", "none", expect=127))
 
-        until("a scheduled run times out", lambda: "app_run_failed" in self.terrace("status", "-json", expect=None), 120)
+        until(
+            "a scheduled run times out", lambda: "app_run_failed" in self.terrace("status", "-json", expect=None), 120
+        )
         self.assertIn("stopped at its timeout of 5 s", self.terrace("apps", "status", "shop"))
 
         # The leader loses power during a run, and its node waits with a reboot.
@@ -68,11 +71,12 @@ class Runs(DataCase):
         self.assertEqual(self.read("shop_web", "/data/log"), "run\n")
 
         ssh = pathlib.Path(self.folder, "ssh")
-        ssh.write_text(SSH.format(terrace=lab.TERRACE, lab=self.swarm.directory, node="worker-1"))
+        ssh.write_text(SSH)
         ssh.chmod(0o755)
         until("the report has the task", lambda: "containers" in json.dumps(self.app("shop")["services"]), 60)
         command = ["terrace", "apps", "exec", "shop", "web", "--", "sh", "-c", script, "a 'b' $c"]
-        said = self.swarm.run("exec", "sh", "-c", 'PATH=$0:$PATH exec "$@"', str(self.folder), *command, expect=7)
+        line = self.swarm.run("exec", "sh", "-c", 'PATH=$0:$PATH exec "$@"', str(self.folder), *command, expect=5)
+        said = self.swarm.run("exec", "-node=worker-1", "sh", "-c", line.removeprefix("sudo "), expect=7)
         self.assertEqual(said, "a 'b' $c\n")
 
         self.terrace("apps", "remove", "-auto-approve", "shop")

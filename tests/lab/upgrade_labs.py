@@ -59,7 +59,13 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
         before = one.cluster_id()
         (snapshot,) = [event["snapshot"] for event in map(json.loads, said.splitlines()) if event["type"] == "snapshot"]
         one.run("exec", "terrace", "etcd", "restore", "-auto-approve", os.path.basename(snapshot))
-        until("another cluster answers", lambda: one.members() and one.cluster_id() != before, 180)
+
+        def is_another_cluster() -> bool:
+            with contextlib.suppress(AssertionError):  # etcd stops for the restore
+                return one.cluster_id() != before
+            return False
+
+        until("another cluster answers", is_another_cluster, 180)
         self.assertEqual(one.etcdctl("get", "--print-value-only", "kept"), "before\n")
 
 

@@ -245,7 +245,7 @@ class ClusterTest(unittest.TestCase):
             self.assertEqual(statement["Resource"], [f"arn:aws:s3:::{bucket}", f"arn:aws:s3:::{bucket}/*"])
 
 
-class TwelveStacksTest(unittest.TestCase):
+class AllStacksTest(unittest.TestCase):
     """All of the platform, with private nodes: what it is on AWS, that a second plan has nothing to do, and its end."""
 
     @classmethod
@@ -255,7 +255,7 @@ class TwelveStacksTest(unittest.TestCase):
         cls.before = world.inventory(cls.moto.endpoint)
         cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + 'topology = "private"\nadmiral_load_balancers = ["ci"]\n'
                                       'worker_spot = { instance_types = ["t3.medium", "t3a.medium"], on_demand_base = 1 }\n',
-                                      cluster.TWELVE)
+                                      cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.terrace("up", "-auto-approve", "all")
         cls.client = staticmethod(world.session(cls.moto.endpoint))

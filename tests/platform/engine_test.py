@@ -148,6 +148,7 @@ class RefusedValuesTest(Folder):
                 ("rds", "rds_postgres_version", "17.2", "rds_postgres_version must be a major version"),
                 ("rds", "rds_mysql_version", "8", "rds_mysql_version must be a major version"),
                 ("vpc", "topology", "secret", "topology must be public or private"),
+                ("alarms", "alarm_emails", '["a@example.com, b@example.com"]', "must be one mail address"),
                 ("cloudtrail", "logs_days", 0, "logs_days must be at least 1"),
                 ("admiral", "admiral_load_balancers", '["web"]', "admiral_load_balancers can name ci and dockerhub")):
             self.assert_refused(stack, message, **{name: value})

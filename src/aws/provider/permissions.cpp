@@ -173,6 +173,7 @@ constexpr Narrowing kScopes[] = {
     {"s3", "Objects", "arn:{p}:s3:::{a}-{c}-*/*",
      "AbortMultipartUpload DeleteObject DeleteObjectVersion GetObject GetObjectTagging GetObjectVersion PutObject "
      "PutObjectAcl PutObjectLegalHold PutObjectRetention PutObjectTagging"},
+    {"cloudwatch", "Alarms", "arn:{p}:cloudwatch:{r}:{a}:alarm:{c}-*", "SetAlarmState"},
     {"iam", "Roles", "arn:{p}:iam::{a}:role/{c}-*",
      "AttachRolePolicy CreateRole DeleteRole DeleteRolePermissionsBoundary DeleteRolePolicy DetachRolePolicy GetRole "
      "GetRolePolicy ListAttachedRolePolicies ListInstanceProfilesForRole ListRolePolicies PutRolePermissionsBoundary "

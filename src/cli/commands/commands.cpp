@@ -22,6 +22,7 @@ namespace terrace::cli {
 namespace {
 
 constexpr Command kCommands[] = {
+    {"alarms", "List or test the alarms that mail the operators", alarms_command, false},
     {"new", "Create a cluster directory", new_command, true, Place::kHere},
     {"init", "Prepare a directory for other commands", init_command, true, Place::kBoth},
     {"validate", "Check whether the configuration is valid", validate_command, true, Place::kBoth},
@@ -76,9 +77,9 @@ constexpr Command kCommands[] = {
 };
 
 // The commands whose first argument is a subcommand.
-constexpr std::array<std::string_view, 13> kWithSubcommands = {
-    "apps", "backend",  "certs",     "cloudtrail", "config", "etcd",     "keys",
-    "lab",  "metadata", "providers", "session",    "state",  "workspace"};
+constexpr std::array<std::string_view, 14> kWithSubcommands = {
+    "alarms", "apps", "backend",  "certs",     "cloudtrail", "config", "etcd",
+    "keys",   "lab",  "metadata", "providers", "session",    "state",  "workspace"};
 
 // The commands that report their work on standard output, with its warnings. All others print a result there.
 constexpr std::array<std::string_view, 14> kReporting = {"apply",  "destroy", "doctor",  "down",    "get",

@@ -61,6 +61,7 @@ int image_command(Context& context, const Arguments& arguments);
 int import_command(Context& context, const Arguments& arguments);
 int lab_command(Context& context, const Arguments& arguments);
 int keys_command(Context& context, const Arguments& arguments);
+int alarms_command(Context& context, const Arguments& arguments);
 int autorepair_command(Context& context, const Arguments& arguments);
 int machines_command(Context& context, const Arguments& arguments);
 int metadata_command(Context& context, const Arguments& arguments);

@@ -107,6 +107,11 @@ uint64_t AppReport::running() const {
   return sum;
 }
 
+bool AppReport::is_degraded() const {
+  if (state == "removing" || state == "deploying") return false;
+  return state == "failed" || state == "degraded" || running() < desired();
+}
+
 uint64_t AppReport::desired() const {
   uint64_t sum = 0;
   for (const ServiceView& each : services) sum += each.desired;

@@ -29,6 +29,7 @@ struct AppReport {
 
   uint64_t running() const;
   uint64_t desired() const;
+  bool is_degraded() const;  // it has failed, or lacks tasks outside of a deploy
 };
 
 struct AppsReport {

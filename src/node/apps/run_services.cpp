@@ -17,6 +17,7 @@ void read_run_task(const Json& task, RunTask& run) {
   const Json& container = object_at(status, "ContainerStatus");
   const std::string state = text_at(status, "State");
   run.error = text_at(status, "Err");
+  if (run.error.starts_with("task: non-zero exit")) run.error.clear();  // says no more than the exit code
   if (state == "complete" || state == "failed" || state == "rejected") {
     run.state = RunTask::State::kEnded;
     const auto code = static_cast<int>(number_at(container, "ExitCode"));

@@ -28,6 +28,11 @@ std::string migration_id(const std::string& service, const std::string& version,
   return "m" + short_id(service + " " + version + " " + request);
 }
 
+std::string failure_of(const RunTask& task) {
+  if (!task.exit_code) return task.error;
+  return fmt::format("exit code {}{}{}", *task.exit_code, task.error.empty() ? "" : ": ", task.error);
+}
+
 class RunPlanner {
  public:
   RunPlanner(const RunPolicy& policy, const RunView& view, RunBook book) : policy_(policy), view_(view) {
@@ -66,8 +71,7 @@ class RunPlanner {
       if (!task.instance.empty()) run.instance = task.instance;
       run.exit_code = task.exit_code;
       if (task.state == RunTask::State::kEnded && task.exit_code == 0) return end(run, RunState::kSucceeded, "");
-      if (task.state == RunTask::State::kEnded)
-        return end(run, RunState::kFailed, task.exit_code ? fmt::format("exit code {}", *task.exit_code) : task.error);
+      if (task.state == RunTask::State::kEnded) return end(run, RunState::kFailed, failure_of(task));
       if (task.state == RunTask::State::kLost) return end(run, RunState::kLost, "its node has stopped or left");
       if (task.state == RunTask::State::kRunning) run.state = RunState::kRunning;
     }

@@ -44,6 +44,7 @@ NodeProblem node_problem(std::string code, std::string_view message) {
 
 void write_condition(const NodeCondition& condition, nlohmann::json* object) {
   if (!condition.configuration.empty()) (*object)["configuration"] = condition.configuration;
+  if (condition.disk_percent > 0) (*object)["disk_percent"] = condition.disk_percent;
   for (const NodeProblem& each : condition.problems)
     (*object)["problems"].push_back(nlohmann::json{{"code", each.code}, {"message", each.message}});
 }
@@ -51,6 +52,7 @@ void write_condition(const NodeCondition& condition, nlohmann::json* object) {
 NodeCondition read_condition(const nlohmann::json& object) {
   NodeCondition condition;
   condition.configuration = bounded_line(text_at(object, "configuration"), kMaxProblemCodeBytes);
+  condition.disk_percent = static_cast<int64_t>(std::min<uint64_t>(number_at(object, "disk_percent"), 100));
   for (const nlohmann::json& each : list_at(object, "problems")) {
     if (condition.problems.size() == kMaxProblems) break;
     std::string code = bounded_line(text_at(each, "code"), kMaxProblemCodeBytes);

@@ -17,7 +17,7 @@ class Platform(unittest.TestCase):
     def test_all_stacks_come_up_and_go_down_at_the_first_try(self):
         before = world.inventory(self.moto.endpoint)
         self.moto.late_answers()
-        made = cluster.Cluster(self.moto.endpoint, cluster.EVERYTHING, cluster.TWELVE)
+        made = cluster.Cluster(self.moto.endpoint, cluster.EVERYTHING, cluster.ALL)
         self.addCleanup(made.close)
         made.terrace("up", "-auto-approve", "all")
         made.terrace("plan", "-detailed-exitcode", "all")

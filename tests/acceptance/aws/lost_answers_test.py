@@ -5,7 +5,7 @@ a 500, it returns a 503 and does nothing, or it executes them and the connection
 `up`, the same objects exist as without faults, and a plan is empty. After at most one more `down`, none is left.
 
 A seeded selection of the requests of some stacks fails. `./terrace-dev fuzz` sets another seed in
-TERRACE_FUZZ_SEED. With --whole, every request of all twelve stacks fails.
+TERRACE_FUZZ_SEED. With --whole, every request of all stacks fails.
 
 usage: lost_answers_test.py [--whole] [--seed N]"""
 
@@ -188,5 +188,5 @@ if __name__ == "__main__":
     options, rest = parser.parse_known_args()
     LostAnswersTest.seed = options.seed
     if options.whole:
-        LostAnswersTest.stacks, LostAnswersTest.share = cluster.TWELVE, 1.0
+        LostAnswersTest.stacks, LostAnswersTest.share = cluster.ALL, 1.0
     unittest.main(argv=sys.argv[:1] + rest, verbosity=2)

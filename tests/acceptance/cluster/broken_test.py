@@ -24,7 +24,7 @@ class BrokenTest(unittest.TestCase):
         cls.addClassCleanup(cls.moto.close)
         cls.proxy = world.Proxy(cls.moto.endpoint)
         cls.addClassCleanup(cls.proxy.close)
-        cls.cluster = cluster.Cluster(cls.proxy.endpoint, cluster.EVERYTHING.replace("buckets_force_destroy   = true", ""), cluster.TWELVE)
+        cls.cluster = cluster.Cluster(cls.proxy.endpoint, cluster.EVERYTHING.replace("buckets_force_destroy   = true", ""), cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.client = staticmethod(world.session(cls.moto.endpoint))
 

@@ -78,7 +78,7 @@ class CloneTest(unittest.TestCase):
         cls.first_moto = world.Moto()
         cls.addClassCleanup(cls.first_moto.close)
         values = cluster.EVERYTHING.replace("buckets_force_destroy", "# ") + 'admiral_load_balancers = ["dockerhub"]\n'
-        cls.first = cluster.Cluster(cls.first_moto.endpoint, values, cluster.TWELVE)
+        cls.first = cluster.Cluster(cls.first_moto.endpoint, values, cluster.ALL)
         cls.addClassCleanup(cls.first.close)
         (cls.first.directory / "nodes/terraced.tar.gz").write_bytes(b"an agent\r\n\0")
         ada = Operator(cls.first.directory, cls.first_moto.endpoint)

@@ -13,7 +13,7 @@ class DelaysTest(unittest.TestCase):
         self.addCleanup(moto.close)
         before = world.inventory(moto.endpoint)
         moto.set_second(0.03)
-        made = cluster.Cluster(moto.endpoint, cluster.EVERYTHING, cluster.TWELVE)
+        made = cluster.Cluster(moto.endpoint, cluster.EVERYTHING, cluster.ALL)
         self.addCleanup(made.close)
         made.terrace("up", "-auto-approve", "all")
         made.terrace("plan", "-detailed-exitcode", "all")

@@ -19,7 +19,7 @@ class Doctor(unittest.TestCase):
         self.quotas, self.denied = {STANDARD_VCPUS: 32.0, "L-F678F1CE": 5.0}, []
         self.proxy.before = self.answer
         self.cluster = cluster.Cluster(
-            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE
+            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.ALL
         )
         self.addCleanup(self.cluster.close)
 
@@ -124,7 +124,7 @@ class NewAccount(unittest.TestCase):
         self.proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(self.proxy.close)
         self.cluster = cluster.Cluster(
-            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.TWELVE
+            self.proxy.endpoint, f'allowed_account_ids = ["{world.ACCOUNT}"]\n', cluster.ALL
         )
         self.addCleanup(self.cluster.close)
         self.defaults = (self.cluster.directory / "cluster.tfvars").read_text()

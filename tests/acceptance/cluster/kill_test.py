@@ -1,4 +1,4 @@
-"""kill -9 in the middle of up and down over all twelve stacks and of a roll, then the same command again: nothing may be made
+"""kill -9 in the middle of up and down over all stacks and of a roll, then the same command again: nothing may be made
 twice, nothing may exist that no state knows, nothing may be left.
 
 Each run is killed when AWS has carried a request out and before the answer is read, the worst moment: moments.py says how one run
@@ -28,7 +28,7 @@ class KillTest(unittest.TestCase):
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
         cls.baseline = world.inventory(cls.moto.endpoint)
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + WORKERS, cluster.TWELVE)
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + WORKERS, cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.on_the_way_up = moments.Recorder(cls.moto, cls.cluster.directory)
         cls.on_the_way_up.run("up", "-auto-approve", "all", every=EVERY or 60)

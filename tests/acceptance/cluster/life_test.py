@@ -33,7 +33,7 @@ class Life(unittest.TestCase):
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
         cls.before = world.inventory(cls.moto.endpoint)
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING, cluster.TWELVE)
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING, cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.client = staticmethod(world.session(cls.moto.endpoint))
 
@@ -63,7 +63,7 @@ class Life(unittest.TestCase):
         self.in_step()
 
         # Each stack taken away, with what stands on it, and made again.
-        for stack in cluster.TWELVE:
+        for stack in cluster.ALL:
             self.terrace("down", "-auto-approve", stack)
             self.assertIn("taken down", next(line for line in self.terrace("status").splitlines() if line.split()[:1] == [stack]))
             if stack in ("elb-ci", "elb-dockerhub", "rds"):

@@ -31,7 +31,7 @@ class LostStates(unittest.TestCase):
         cls.first_moto = world.Moto()
         cls.addClassCleanup(cls.first_moto.close)
         values = cluster.EVERYTHING + 'topology = "private"\nzone_count = 2\n'
-        cls.first_cluster = cluster.Cluster(cls.first_moto.endpoint, values, cluster.TWELVE)
+        cls.first_cluster = cluster.Cluster(cls.first_moto.endpoint, values, cluster.ALL)
         cls.addClassCleanup(cls.first_cluster.close)
         cls.first_cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
         cls.first_cluster.terrace("certs", "create")
@@ -64,8 +64,8 @@ class LostStates(unittest.TestCase):
         self.assertEqual([call for _, _, call in self.moto.calls() if not READS.match(call)], [])
 
     def test_each_stack(self) -> None:
-        self.assertEqual(sorted(path.name for path in self.state("vpc").parents[1].iterdir()), sorted(cluster.TWELVE))
-        for stack in cluster.TWELVE:
+        self.assertEqual(sorted(path.name for path in self.state("vpc").parents[1].iterdir()), sorted(cluster.ALL))
+        for stack in cluster.ALL:
             with self.subTest(stack):
                 before = self.lose(stack)
                 self.assertEqual(self.named_command("-only", stack), ["import", stack])
@@ -75,7 +75,7 @@ class LostStates(unittest.TestCase):
         self.terrace("plan", "-detailed-exitcode", "all")
 
     def test_all_stacks_at_once_in_a_clone(self) -> None:
-        before = {stack: self.lose(stack) for stack in cluster.TWELVE}
+        before = {stack: self.lose(stack) for stack in cluster.ALL}
         for path in list(self.cluster.directory.glob("*/*.pem")):  # git ignores them
             path.unlink()
         status = self.terrace("status", expect=None)
@@ -84,7 +84,7 @@ class LostStates(unittest.TestCase):
         command = self.named_command("worker")
         self.assertEqual(command, ["import", "all"])
         self.terrace(*command)
-        self.assertEqual({stack: objects_of(self.state(stack)) for stack in cluster.TWELVE}, before)
+        self.assertEqual({stack: objects_of(self.state(stack)) for stack in cluster.ALL}, before)
         self.terrace("plan", "-detailed-exitcode", "all")
         self.assert_only_read()
 
@@ -124,7 +124,7 @@ class NeverCreated(unittest.TestCase):
     def test_nothing_is_imported_and_no_state_is_written(self) -> None:
         moto = world.Moto()
         self.addCleanup(moto.close)
-        new = cluster.Cluster(moto.endpoint, stacks=cluster.TWELVE)
+        new = cluster.Cluster(moto.endpoint, stacks=cluster.ALL)
         self.addCleanup(new.close)
         self.assertIn("Nothing to import", new.terrace("import", "all"))
         self.assertEqual(list(new.directory.glob("stacks/*/terraform.tfstate*")), [])

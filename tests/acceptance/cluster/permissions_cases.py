@@ -71,6 +71,9 @@ class Scene:
             made = iam.create_policy(PolicyName=path.stem, PolicyDocument=path.read_text())
             iam.attach_user_policy(UserName=name, PolicyArn=made["Policy"]["Arn"])
 
+    def report_quorum(self) -> None:
+        self.client("cloudwatch").set_alarm_state(AlarmName="harbor-quorum", StateValue="OK", StateReason="it has one")
+
     def terrace(self, user: str) -> world.Terrace:
         if user not in self.users:
             key = self.client("iam").create_access_key(UserName=user)["AccessKey"]
@@ -226,6 +229,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("vpc-id"),
     reads("elb-name elb-ci"),
     Case("rds-passwords"),
+    reads("alarms list", prints="harbor-quorum"),
+    Scene.report_quorum,
+    Case("alarms test"),
     reads("cloudtrail show"),
     Case("cloudtrail delete -auto-approve"),
     Case("cloudtrail create -auto-approve"),

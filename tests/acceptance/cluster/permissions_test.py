@@ -1,4 +1,4 @@
-"""The printed policy allows every request of terrace. A user with only that policy creates all twelve stacks, runs
+"""The printed policy allows every request of terrace. A user with only that policy creates all stacks, runs
 every command and destroys the stacks, on an emulator that enforces policies (strict_policies.py)."""
 
 import json
@@ -63,7 +63,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
         cls.addClassCleanup(cls.moto.close)
         # Instances get loopback addresses, so that an etcd node can run here.
         values = f'vpc_cidr = "127.{251 + os.getpid() % 4}.0.0/16"\nadmiral_load_balancers = ["ci"]\n'
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + ACCOUNT + values, cluster.TWELVE)
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + ACCOUNT + values, cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         rules = cls.cluster.directory / "stacks/vpc/variables.tf"
         rules.write_text(rules.read_text().replace("(0|127|", "(0|"))
@@ -193,7 +193,7 @@ class CommandTest(unittest.TestCase):
     """`terrace permissions` without credentials, before anything exists."""
 
     def setUp(self):
-        self.cluster = cluster.Cluster("http://127.0.0.1:9", ACCOUNT, cluster.TWELVE)
+        self.cluster = cluster.Cluster("http://127.0.0.1:9", ACCOUNT, cluster.ALL)
         self.addCleanup(self.cluster.close)
         self.cluster.terrace.environment = {
             name: value for name, value in self.cluster.terrace.environment.items() if not name.startswith("AWS_")

@@ -74,15 +74,15 @@ class RequestsTest(unittest.TestCase):
         self.assert_batched(counted)
         self.assertLessEqual(without_lookups(counted), 60, counted)
 
-    def test_a_plan_of_the_twelve_stacks_without_changes(self):
-        whole = self.cluster = self.make_cluster(cluster.EVERYTHING, cluster.TWELVE)
+    def test_a_plan_of_all_stacks_without_changes(self):
+        whole = self.cluster = self.make_cluster(cluster.EVERYTHING, cluster.ALL)
         self.proxy.clear()
         whole.terrace("apply", "-auto-approve", "all")
         asked = [request.operation for request in self.proxy.requests]
         # Which images are published, and what the chosen one is: asked once for all groups.
         self.assertEqual((asked.count("DescribeImages"), asked.count("GetCallerIdentity")), (2, 1))
         counted = self.plan_requests("all")
-        print("twelve stacks:", sum(counted.values()), "requests:", dict(counted))
+        print("all stacks:", sum(counted.values()), "requests:", dict(counted))
         self.assert_batched(counted)
         self.assertLessEqual(without_lookups(counted), 92, counted)
 

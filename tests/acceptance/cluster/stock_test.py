@@ -29,7 +29,7 @@ class StockTest(unittest.TestCase):
             programs.emulated_aws([programs.find_terrace(), *installed])
         )
         cls.roots = states.roots_of(cls.terrace, folder / "cluster", [], "read")
-        assert {root.stack for root in cls.roots} == set(cluster.TWELVE)
+        assert {root.stack for root in cls.roots} == set(cluster.ALL)
         errors = [error for root in cls.roots for error in root.apply(cls.terrace)]
         assert not errors, errors
         cls.applied = [json.loads((root.folder / "terraform.tfstate").read_text()) for root in cls.roots]

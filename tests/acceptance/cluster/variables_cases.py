@@ -1,4 +1,4 @@
-"""The values that variables_test.py gives each variable of the platform. `check` takes only the first of each."""
+"""The values that variables_test.py gives each variable of the platform. ctest takes only the first of each."""
 
 import dataclasses
 
@@ -40,6 +40,7 @@ CASES = {
     "admiral_instance_type": TYPES,
     "admiral_load_balancers": values('["dockerhub"]', "[]", '["ci", "dockerhub"]'),
     "admiral_size": values("{ min = 2, desired = 2, max = 3 }", "{ max = 4 }"),
+    "alarm_emails": values('["ops@example.com", "Night@example.org"]'),
     "allow_ssh_cidr": values('["203.0.113.0/24", "192.0.2.1/32"]', "[]", '["198.51.100.7/32", "10.0.0.0/8"]'),
     "allowed_account_ids": values(f'["{world.ACCOUNT}"]'),
     "apps_branch": values('"release/2"'),

@@ -55,7 +55,7 @@ def documented(name: str) -> str:
 def concerned(name: str) -> list[str]:
     """Returns the stacks that declare a variable, or read the state of one that is concerned."""
     found = set(DECLARED[name])
-    for _ in cluster.TWELVE:
+    for _ in cluster.ALL:
         read = re.compile(rf"/({'|'.join(found)})/terraform\.tfstate")
         found |= {path.parent.name for path in STACKS.glob("*/*.tf") if read.search(path.read_text())}
     return sorted(found)
@@ -67,7 +67,7 @@ class Running:
     def __init__(self) -> None:
         self.moto = world.Moto()
         self.moto.spread_launches()
-        self.cluster = cluster.Cluster(self.moto.endpoint, stacks=cluster.TWELVE)
+        self.cluster = cluster.Cluster(self.moto.endpoint, stacks=cluster.ALL)
         for name, value in RUNNING.items():
             self.cluster.set(name, value)
         self.cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"

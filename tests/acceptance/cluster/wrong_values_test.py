@@ -23,7 +23,7 @@ class Values(unittest.TestCase):
         cls.addClassCleanup(cls.moto.close)
         cls.proxy = world.Proxy(cls.moto.endpoint)
         cls.addClassCleanup(cls.proxy.close)
-        cls.cluster = cluster.Cluster(cls.proxy.endpoint, stacks=cluster.TWELVE)
+        cls.cluster = cluster.Cluster(cls.proxy.endpoint, stacks=cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.terrace = cls.cluster.terrace
         cls.file = cls.cluster.directory / "cluster.tfvars"

@@ -118,6 +118,8 @@ std::vector<Fault> health_faults() {
        [](F& f) {
          f.machines[2].condition.problems = {{"reboot_pending", "daemon.json"}};
        }},
+      {"node_disk_filling", 0, [](F& f) { f.machines[2].condition.disk_percent = 90; }},
+      {"alarms_missing", 2, [](F& f) { f.alarm_emails = {"ops@example.com"}; }},
       {"autorepair_paused", 0, [](F& f) { f.repairs = node::RepairRecord(), f.repairs->pauses["i-w1"] = {}; }},
       {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
       {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},

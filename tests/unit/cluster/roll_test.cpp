@@ -44,6 +44,15 @@ TEST(Roll, TakesAsManyAsMayBeMissing) {
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1", "i-2", "i-3"));
 }
 
+TEST(Roll, TakesANodeWithARunLastAndWaitsForIt) {
+  RollView seen = view({node("i-1", "1"), node("i-2", "1"), node("i-3", "2")});
+  seen.with_runs = {{"i-1", "shop/report"}};
+  EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-2"));
+  seen.group.nodes[1] = node("i-4", "2");
+  EXPECT_EQ(next_roll_step(seen).kind, Kind::kWait);
+  EXPECT_EQ(next_roll_step(seen).why, "i-1 runs shop/report");
+}
+
 TEST(Roll, WaitsForTheSuccessorOfWhatItEnded) {
   RollView seen = view({node("i-1", "1"), node("i-2", "1"), node("i-3", "2")});
   seen.asked = {"i-1"};  // still listed as in service

@@ -84,6 +84,8 @@ class RunWait {
 
   int ended() {
     if (json_) context_.print(json_text(node::run_summary(run_), 2) + "\n");
+    if (!json_ && run_.exit_code.value_or(0) != 0)
+      context_.terminal.print_error(visible(fmt::format("The run of {} failed: {}", run_.service, run_.why)) + "\n");
     if (run_.exit_code) return *run_.exit_code;
     return context_.fail(
         fmt::format("The run of {} {}", run_.service, run_.state == node::RunState::kLost ? "is lost" : "failed"),
