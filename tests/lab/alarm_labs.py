@@ -17,7 +17,9 @@ class Alarming(DataCase):
         until("the leader has sent a sample", lambda: ("lab-quorum", "OK") in self.mails(), 240)
         self.assertNotIn("ALARM", self.terrace("alarms", "list"))
 
-        self.deploy("shop", {"web": PLAIN | {"image": "box:1", "command": ["sh", "-c", "exit 1"]}}, expect=1)
+        job = PLAIN | {"image": "box:1", "command": ["sh", "-c", "exit 1"]}
+        web = job | {"depends_on": {"migrate": {"condition": "service_completed_successfully"}}}
+        self.deploy("shop", {"web": web, "migrate": job}, expect=1)
         until("the deploy is reported", lambda: ("lab-failures", "ALARM") in self.mails(), 120)
         until("it is reported once", lambda: ("lab-failures", "OK") in self.mails(), 150)
 

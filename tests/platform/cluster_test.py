@@ -345,7 +345,8 @@ class AllStacksTest(unittest.TestCase):
                     resources = statement["Resource"] if isinstance(statement["Resource"], list) else [statement["Resource"]]
                     if statement["Effect"] == "Allow":
                         self.assertFalse([a for a in actions if "*" in a], statement)
-                        self.assertTrue("*" not in resources or all(":Describe" in a for a in actions), statement)
+                        has_namespace = "cloudwatch:namespace" in statement.get("Condition", {}).get("StringEquals", {})  # metrics have no ARN
+                        self.assertTrue("*" not in resources or has_namespace or all(":Describe" in a for a in actions), statement)
                         self.assertNotEqual(statement.get("Principal"), "*")
 
     def test_user_data_and_outputs_hold_no_secret(self):

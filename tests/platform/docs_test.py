@@ -41,7 +41,7 @@ class DocsTest(unittest.TestCase):
                     self.assertIn(words[2], known)
                     name = f"{words[2]} {words[3]}" if f"{words[2]} {words[3]}" in known else words[2]
                     if name not in ("ssh", "lab"):  # these take another program's options, too
-                        for option in re.findall(r"(?<=\s)--?([a-z][a-z-]*)", f" {words[3]}{words[4]}"):
+                        for option in re.findall(r"(?<=\s)--?([a-z][a-z-]*)", f" {words[3]}{words[4]}".partition(" -- ")[0]):
                             self.assertRegex(known[name], rf"(?m)^  -{option}\b")
 
     def test_every_developers_command_is_there(self):
