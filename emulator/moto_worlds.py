@@ -127,6 +127,7 @@ def objects(services):
                 if isinstance(value, (dict, list, set)) and value:
                     found[f"{name}.{attribute}"] += len(value)
                 left.append(value)
+    del found["cloudwatch Alarm.history"]  # it grows with time
     return found
 
 
