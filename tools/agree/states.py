@@ -19,6 +19,7 @@ STACKS = (
     "iam",
     "route53",
     "cloudtrail",
+    "alarms",
     "efs",
     "rds",
     "elb-ci",
@@ -136,7 +137,7 @@ def roots_of(terrace: Program, folder: pathlib.Path, kinds: list[str], use: str)
     folder.mkdir()
     terrace.text(folder, "new", "harbor", "-region", "us-west-2", "-allow-ssh-cidr", "198.51.100.7/32")
     with open(folder / "harbor" / "cluster.tfvars", "a") as file:
-        file.write('\ndomain = "example.com"\ndeployment_user = true\n')
+        file.write('\ndomain = "example.com"\ndeployment_user = true\nalarm_emails = ["ops@example.com"]\n')
     terrace.text(folder / "harbor", "certs", "create")
     roots = [Root(folder / "harbor" / "stacks" / name, name) for name in STACKS]
     for root in roots:
