@@ -136,7 +136,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         os.kill(pid, signal.SIGSTOP)  # terraced restarts a killed etcd at once, while the disk is still there
         systemd.unmount()
         os.kill(pid, signal.SIGKILL)
-        until("the node misses its disk", lambda: "no disk is mounted at" in node.said())
+        until("the node misses its disk", lambda: "disk_unusable: The data disk" in node.said())
         self.all_vote()
         self.assertEqual(nodes.Etcd(node).get("a"), "1")
         self.assertIn("start --no-block var-lib-etcd.mount", systemd.asked())
