@@ -13,7 +13,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kRound = std::chrono::seconds(3);
-constexpr Duration kIdlePoll = std::chrono::seconds(27);
+constexpr Duration kIdlePoll = std::chrono::seconds(24);
 constexpr Duration kActiveListingAge = std::chrono::seconds(10);
 constexpr Duration kJoining = std::chrono::minutes(10);  // how long a new instance is expected to request a certificate
 constexpr Duration kSnapshotEvery = std::chrono::hours(1);
