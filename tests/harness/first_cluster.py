@@ -36,6 +36,6 @@ class FirstClusterCase(lab.LabCase):
         self.assertIn("Authentication Failure", said["terrace up worker"], "the account's first launch")
         if waits:
             self.assertIn("The cluster works", said["terrace up worker"])
-            self.assertTrue(said["terrace status"].startswith("Healthy."), said["terrace status"])
+            self.assertRegex(said["terrace status"], r"(?m)^Healthy\.")  # a slow run prints its progress first
         self.assertEqual(account.denied(), [])
         until("the nodes are gone", lambda: not account.all_nodes())

@@ -151,7 +151,7 @@ class FromTheRelease(lab.LabCase):
         self.assertTrue(all(map(one.runs_new_agent, instances)))
         one.terrace("plan", "-detailed-exitcode", "worker")
         status = functools.partial(one.run, "exec", "terrace", "status", "-check", expect=None)
-        until("the warning of the agents' restart has ended", lambda: status().startswith("Healthy"), 120, status)
+        until("the warning of the agents' restart has ended", lambda: "Healthy. " in status(), 120, status)
         answered, failed = one.answers()
         self.assertEqual(failed, [], f"{answered} requests were answered")
         self.assertGreater(answered, 100)

@@ -81,8 +81,11 @@ class Health(unittest.TestCase):
 
     def test_a_healthy_cluster(self) -> None:
         self.report()
-        self.assertRegex(self.terrace("status"), r"^Healthy\. etcd has 3 of 3 members healthy .* 4 of 4 nodes ready")
-        self.assertEqual(len(self.terrace("status", "-check").splitlines()), 1)
+        self.assertRegex(
+            self.terrace("status"), r"(?m)^Healthy\. etcd has 3 of 3 members healthy .* 4 of 4 nodes ready"
+        )
+        lines = self.terrace("status", "-check").splitlines()
+        self.assertEqual(len([each for each in lines if " elapsed] " not in each]), 1)
         self.assertEqual(self.problems("etcd", "status", expect=0), [])
 
     def test_a_cluster_that_does_not_exist_is_not_healthy(self) -> None:
@@ -153,7 +156,7 @@ class Health(unittest.TestCase):
     def test_what_cannot_be_read_is_unknown(self) -> None:
         self.report()
         self.proxy.before = lambda _, request: DENIED if request.path.endswith("/etcd/status.json") else None
-        self.assertTrue(self.terrace("status").startswith("Health unknown."))
+        self.assertRegex(self.terrace("status"), r"(?m)^Health unknown\.")
         self.terrace("status", "-check", expect=1)
         self.terrace("etcd", "status", "-check", expect=1)
         self.assertIn("cannot tell", self.terrace("up", "-auto-approve", "-wait", "worker", expect=1))
