@@ -68,7 +68,7 @@ terrace_library(aws_provider aws schema SOURCES src/aws/provider/*.cpp src/aws/t
 terrace_library(backends state aws_provider)
 terrace_library(node aws pki PkgConfig::libnghttp2 PkgConfig::re2 PkgConfig::yaml-cpp)
 terrace_library(lab node)
-terrace_library(cluster stacks node aws_provider)
+terrace_library(cluster stacks node aws_provider resolv)
 terrace_library(cli backends cluster json_format lab plugins tftest PkgConfig::ncursesw)
 target_compile_definitions(cli PUBLIC TERRACE_VERSION="${PROJECT_VERSION}")
 terrace_share_templates()

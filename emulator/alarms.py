@@ -3,6 +3,7 @@
 CloudWatch looks further back than the evaluation periods when data is missing, so it may fire some minutes later.
 https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/alarms-and-missing-data.html"""
 
+import ast
 import datetime
 import operator
 import statistics
@@ -31,22 +32,63 @@ STATISTICS: dict[str, Callable[[list[float]], float]] = {
     "Average": statistics.fmean,
     "SampleCount": len,
 }
+ARITHMETIC = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.Div: operator.truediv}
 EVALUATION_INTERVAL = datetime.timedelta(minutes=1)
+Series = dict[int, float]  # by period; 0 is the last one
 
 
 def dimensions_of(holder: Any) -> set[tuple[str, str]]:
     return {(each.name, each.value) for each in holder.dimensions}
 
 
-def state_at(alarm: Any, data: list[Any], now: datetime.datetime) -> str:
+def statistic_by_period(metric: Any, name: str, seconds: int, data: list[Any], now: datetime.datetime) -> Series:
     periods: dict[int, list[float]] = {}
     for datum in data:
-        same_metric = (datum.namespace, datum.name) == (alarm.namespace, alarm.metric_name)
-        period = (now - datum.timestamp.replace(tzinfo=None)).total_seconds() // int(alarm.period)
-        if same_metric and dimensions_of(datum) == dimensions_of(alarm) and 0 <= period < int(alarm.evaluation_periods):
+        same_metric = (datum.namespace, datum.name) == (metric.namespace, metric.metric_name)
+        period = int((now - datum.timestamp.replace(tzinfo=None)).total_seconds() // seconds)
+        if same_metric and dimensions_of(datum) == dimensions_of(metric):
             periods.setdefault(period, []).append(datum.value)
-    breaches, statistic = COMPARISONS[alarm.comparison_operator], STATISTICS[alarm.statistic]
-    breaching = sum(breaches(statistic(values), float(alarm.threshold)) for values in periods.values())
+    return {period: STATISTICS[name](values) for period, values in periods.items()}
+
+
+def calculated(node: ast.expr, values: dict[str, float | None]) -> float | None:
+    """Evaluates metric math for one period. None is a missing datapoint. Knows arithmetic and FILL with a number."""
+    match node:
+        case ast.Constant(value=int() | float() as number):
+            return number
+        case ast.Name(id=name):
+            return values.get(name)
+        case ast.Call(func=ast.Name(id="FILL"), args=[series, filler]):
+            value = calculated(series, values)
+            return calculated(filler, values) if value is None else value
+        case ast.BinOp() if type(node.op) in ARITHMETIC:
+            left, right = calculated(node.left, values), calculated(node.right, values)
+            if left is not None and right is not None and (right or not isinstance(node.op, ast.Div)):
+                return float(ARITHMETIC[type(node.op)](left, right))
+    return None
+
+
+def datapoints(alarm: Any, data: list[Any], now: datetime.datetime) -> list[float] | None:
+    """Returns the values of the evaluation periods that have one, or None for an alarm that can't be evaluated."""
+    periods = range(int(alarm.evaluation_periods))
+    if alarm.statistic in STATISTICS:
+        series = statistic_by_period(alarm, alarm.statistic, int(alarm.period), data, now)
+        return [series[period] for period in periods if period in series]
+    stats = {each.id: each.metric_stat for each in alarm.metric_data_queries or [] if each.metric_stat}
+    expressions = [each.expression for each in alarm.metric_data_queries or [] if each.expression]
+    if len(expressions) != 1 or any(each.stat not in STATISTICS for each in stats.values()):
+        return None
+    try:
+        tree = ast.parse(expressions[0], mode="eval").body
+    except SyntaxError:
+        return None
+    inputs = {key: statistic_by_period(it.metric, it.stat, int(it.period), data, now) for key, it in stats.items()}
+    results = [calculated(tree, {key: series.get(period) for key, series in inputs.items()}) for period in periods]
+    return [each for each in results if each is not None]
+
+
+def state_of(alarm: Any, periods: list[float]) -> str:
+    breaching = sum(COMPARISONS[alarm.comparison_operator](value, float(alarm.threshold)) for value in periods)
     missing = int(alarm.evaluation_periods) - len(periods)
     if alarm.treat_missing_data == "breaching":
         breaching += missing
@@ -69,11 +111,12 @@ class Alarms:
     def update(self, now: datetime.datetime, is_due: Callable[[Any], bool]) -> None:
         for backend in cloudwatch_backends[DEFAULT_ACCOUNT_ID].values():
             for alarm in filter(is_due, backend.alarms.values()):
-                if alarm.statistic not in STATISTICS or alarm.comparison_operator not in COMPARISONS:
+                periods = datapoints(alarm, backend.metric_data, now)
+                if periods is None or alarm.comparison_operator not in COMPARISONS:
                     continue
-                state = state_at(alarm, backend.metric_data, now)
+                state = state_of(alarm, periods)
                 if state != alarm.state_value:
-                    alarm.update_state(f"The datapoints of {alarm.metric_name} were evaluated.", "{}", state)
+                    alarm.update_state("The datapoints were evaluated.", "{}", state)
 
     def notify(self, alarm: Any) -> None:
         topics = {"ALARM": alarm.alarm_actions, "OK": alarm.ok_actions}.get(alarm.state_value) or []

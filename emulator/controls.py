@@ -12,6 +12,7 @@ from .health_checks import HealthChecks
 from .instance_refreshes import InstanceRefreshes
 from .late_answers import LateAnswers
 from .launches import Launches
+from .load_balancers import LoadBalancers
 from .moto_more import publish_image
 from .running_nodes import RunningNodes
 
@@ -21,6 +22,7 @@ class Controls:
         self.account, self.late = account, late
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
         self.nodes, self.health, self.alarms = RunningNodes(), HealthChecks(), Alarms()
+        self.balancers = LoadBalancers(nodes) if nodes else None
         self.alarms.install()
         self.health.install()
         self.launches.install()
@@ -53,7 +55,9 @@ class Controls:
         self.consoles.written[instance] = base64.b64decode(output)
 
     def after_request(self) -> None:
-        """Lets Auto Scaling react to the changes of a request or a control."""
+        """Lets Auto Scaling and the load balancers react to the changes of a request or a control."""
         self.health.replace()
         self.launches.retry()
         self.refreshes.advance()
+        if self.balancers:
+            self.balancers.after_request()

@@ -38,6 +38,9 @@ protect_data = "@PROTECT_DATA@"
 # The public key that logs in to nodes as core. Without it, the one that "terrace keys create" made; without both, none.
 # ssh_public_key = "ssh-ed25519 AAAA... you@example.com"
 
+# Whether "terrace ssh" goes through an EC2 Instance Connect Endpoint. It then needs no allow_ssh_cidr, and works with private nodes.
+# ssh_tunnel = false
+
 # ---- The nodes ----------------------------------------------------------------------------------------------------
 
 # AWS's Free plan launches only t3.micro, t3.small, c7i-flex.large and m7i-flex.large.
@@ -100,6 +103,12 @@ protect_data = "@PROTECT_DATA@"
 
 # Public domain. Without one, names exist only in the VPC, under internal_domain.
 # domain = "example.com"
+
+# Whether a load balancer serves the applications that have the label terrace.https. It needs domain, and costs about $27 a month.
+# public_https = false
+
+# The HAProxy that the workers then run.
+# proxy_image = "public.ecr.aws/docker/library/haproxy:3.2-alpine"
 
 # ---- Databases ----------------------------------------------------------------------------------------------------
 

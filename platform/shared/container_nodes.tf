@@ -53,6 +53,7 @@ module "node_config" {
     containers    = var.container_network
     apps          = var.apps_repository
     apps_branch   = var.apps_branch
+    proxy_image   = local.proxy_image
   }
 }
 

@@ -10,6 +10,8 @@
 
 #include "base/text.h"
 
+#include "base/json_fields.h"
+
 namespace terrace::aws {
 
 namespace {
@@ -176,6 +178,10 @@ std::optional<Duration> parse_timestamp(std::string_view text) {
   if (auto parsed = parse_unix(text)) return parsed;
   if (auto parsed = parse_iso(text)) return parsed;
   return parse_http_date(text);
+}
+
+Duration timestamp_at(const nlohmann::json& object, const char* key) {
+  return parse_timestamp(text_at(object, key)).value_or(Duration{0});
 }
 
 Duration timestamp_of_seconds(double seconds) {

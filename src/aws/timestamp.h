@@ -5,12 +5,16 @@
 #include <string>
 #include <string_view>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "base/clock.h"
 
 namespace terrace::aws {
 
 // Reads any of the three forms, with fraction and zone offset where they have one.
 std::optional<Duration> parse_timestamp(std::string_view text);
+// Reads a member of a JSON object. Returns zero if it is missing or invalid.
+Duration timestamp_at(const nlohmann::json& object, const char* key);
 // Seconds since 1970, kept to the microsecond.
 Duration timestamp_of_seconds(double seconds);
 

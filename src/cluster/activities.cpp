@@ -20,8 +20,8 @@ Task<Result<std::vector<ScalingActivity>, aws::ApiError>> read_activities(aws::B
   if (!response) co_return Failure<aws::ApiError>{response.error()};
   std::vector<ScalingActivity> activities;
   for (const nlohmann::json& each : list_at(*response, "Activities")) {
-    activities.push_back({whole_seconds(aws::parse_timestamp(text_at(each, "StartTime")).value_or(Duration{0})),
-                          text_at(each, "Description"), text_at(each, "StatusCode"), text_at(each, "StatusMessage")});
+    activities.push_back({whole_seconds(aws::timestamp_at(each, "StartTime")), text_at(each, "Description"),
+                          text_at(each, "StatusCode"), text_at(each, "StatusMessage")});
   }
   // AWS lists activities that are in progress first, whatever their age.
   std::stable_sort(activities.begin(), activities.end(),

@@ -12,7 +12,9 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "cluster/alarms.h"
 #include "cluster/doctor_capacity.h"
+#include "cluster/https.h"
 #include "cluster/images.h"
 
 namespace terrace::cluster {
@@ -48,7 +50,11 @@ class Examination {
         created_(std::move(created)),
         optional_(std::move(optional)),
         groups_(desired_groups(values, stacks_)),
-        zones_(std::move(zones)) {}
+        zones_(std::move(zones)) {
+    // These stacks are empty unless a value turns them on.
+    if (!values.flag("public_https")) stacks_.erase("https");
+    if (values.texts("alarm_emails").empty()) stacks_.erase("alarms");
+  }
 
   Task<std::vector<Finding>> run() {
     co_await clock();
@@ -62,6 +68,8 @@ class Examination {
     co_await vcpu_quotas();
     co_await names();
     co_await other_trails();
+    co_await domain();
+    co_await recipients();
     co_return std::move(findings_);
   }
 
@@ -338,6 +346,8 @@ class Examination {
     trials.push_back({"efs", "efs", "DescribeFileSystems", Json::object()});
     trials.push_back({"rds", "rds", "DescribeDBInstances", Json::object()});
     trials.push_back({"cloudtrail", "cloudtrail", "DescribeTrails", Json::object()});
+    trials.push_back({"https", "elbv2", "DescribeLoadBalancers", Json::object()});
+    trials.push_back({"alarms", "cloudwatch", "DescribeAlarms", Json::object()});
     std::set<std::string> denied;
     std::size_t tried = 0;
     for (Trial& trial : trials) {
@@ -445,6 +455,25 @@ class Examination {
                       created_.contains("cloudtrail") ? "run \"terrace down cloudtrail\" and " : ""));
   }
 
+  Task<void> domain() {
+    if (!stacks_.contains("https")) co_return;
+    const std::string name = values_.text("domain");
+    Finding finding = co_await examine_delegation(backend_, values_.name, name);
+    findings_.push_back(std::move(finding));
+  }
+
+  Task<void> recipients() {
+    if (!stacks_.contains("alarms")) co_return;
+    const Result<AlarmRecipients, aws::ApiError> confirmed = co_await read_alarm_recipients(backend_, values_.name);
+    if (!confirmed) co_return found(Finding::Level::kWarning, "alarms", confirmed.error().describe(), kPolicy);
+    if (!confirmed->has_value())
+      co_return found(Finding::Level::kOk, "alarms", "AWS will mail each address a link to confirm");
+    const std::vector<std::string> waiting = unconfirmed_addresses(values_.texts("alarm_emails"), **confirmed);
+    if (waiting.empty()) co_return found(Finding::Level::kOk, "alarms", "all addresses have confirmed");
+    found(Finding::Level::kWarning, "alarms", fmt::format("not confirmed: {}", fmt::join(waiting, ", ")),
+          "Open the link in the mail from AWS Notifications. To send it again, run \"terrace up alarms\".");
+  }
+
   // Checks that the names that the stacks will use are free.
   Task<void> names() {
     struct Name {
@@ -484,6 +513,13 @@ class Examination {
                      {{"trailNameList", {cluster}}},
                      "trail " + cluster,
                      "trailList"});
+    const std::string balancer = cluster + "-https";
+    names.push_back({"https",
+                     "elbv2",
+                     "DescribeLoadBalancers",
+                     {{"Names", {balancer}}},
+                     "load balancer " + balancer,
+                     "LoadBalancers"});
     std::vector<std::string> taken;
     std::size_t checked = 0;
     for (Name& name : names) {

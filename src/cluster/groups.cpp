@@ -44,6 +44,7 @@ Group group_of(const Json& described, const std::string& cluster) {
   }
   for (const Json& process : described.value("SuspendedProcesses", Json::array()))
     group.suspended.push_back(text_at(process, "ProcessName"));
+  for (const Json& arn : list_at(described, "TargetGroupARNs")) group.target_groups.push_back(arn.get<std::string>());
   for (const Json& member : described.value("Instances", Json::array())) {
     Node node;
     node.id = text_at(member, "InstanceId");

@@ -42,7 +42,8 @@ struct Group {
   std::string template_version;  // that new instances are made from; "$Latest" and "$Default" are resolved
   std::string image_id;          // of that version
   std::vector<std::string> suspended;
-  std::vector<Node> nodes;  // by launch, oldest first
+  std::vector<std::string> target_groups = {};  // ARNs
+  std::vector<Node> nodes;                      // by launch, oldest first
 
   int64_t in_service() const;
   // Nodes that were made from another version of the launch template than new ones would be.

@@ -10,6 +10,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/health_https.h"
 #include "cluster/health_nodes.h"
 #include "cluster/health_upkeep.h"
 
@@ -102,6 +103,7 @@ class Judge {
       for (Problem& each : condition_problems(facts_, etcd_works_)) add(std::move(each));
       for (Problem& each : repair_problems(facts_, etcd_works_)) add(std::move(each));
       if (etcd_works_ && facts_.has(Part::kMachines) && facts_.has(Part::kSwarm)) judge_swarm();
+      for (Problem& each : https_problems(facts_)) add(std::move(each));
     }
     for (Problem& each : upkeep_problems(facts_, etcd_works_)) add(std::move(each));
     std::stable_sort(verdict_.problems.begin(), verdict_.problems.end(), [](const Problem& a, const Problem& b) {
@@ -129,7 +131,8 @@ class Judge {
         {Part::kImages, {HealthArea::kUpkeep, "The nodes' images"}},
         {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problems of etcd's nodes"}},
         {Part::kRepairs, {HealthArea::kUpkeep, "The record of auto-repair"}},
-        {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}}};
+        {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}},
+        {Part::kHttps, {HealthArea::kApplications, "The targets of the load balancer"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,
          each.is_denied ? "terrace doctor" : "terrace status"});

@@ -87,6 +87,14 @@ class FactReader {
     if (succeeded(Part::kAlarms, recipients)) facts.alarm_recipients = std::move(*recipients);
   }
 
+  Task<void> read_https(bool is_wanted) {
+    facts.wants_https = is_wanted;
+    const Group* workers = facts.group("worker");
+    if (workers == nullptr) co_return;
+    Result<HttpsTargets, aws::ApiError> targets = co_await read_https_targets(backend_, cluster_, *workers);
+    if (succeeded(Part::kHttps, targets)) facts.https_targets = std::move(*targets);
+  }
+
   Task<void> read_snapshots() {
     std::string prefix = node::kSnapshotPrefix;
     Result<std::vector<std::string>, aws::ApiError> keys = co_await aws::list_objects(backend_, bucket_, prefix);
@@ -184,6 +192,7 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
     co_await reader.read_ca();
     if (!only_etcd) co_await reader.read_repairs();
     if (!only_etcd) co_await reader.read_alarms(values.texts("alarm_emails"));
+    if (!only_etcd) co_await reader.read_https(values.flag("public_https"));
   }
   if (!reader.facts.groups.empty()) co_await reader.read_conditions();
   // Read the reports last, so that slow requests do not make them look old.

@@ -12,6 +12,7 @@
 #include "cluster/alarms.h"
 #include "cluster/certificates.h"
 #include "cluster/groups.h"
+#include "cluster/https.h"
 #include "cluster/images.h"
 #include "cluster/stack_status.h"
 #include "cluster/values.h"
@@ -45,7 +46,8 @@ struct Unreadable {
     kImages,
     kConditions,
     kRepairs,
-    kAlarms
+    kAlarms,
+    kHttps
   };
   Part part = Part::kGroups;
   std::string why;
@@ -82,6 +84,9 @@ struct HealthFacts {
 
   std::vector<std::string> alarm_emails;  // empty unless the recipients were asked for
   AlarmRecipients alarm_recipients;
+
+  bool wants_https = false;  // false unless the targets were asked for
+  HttpsTargets https_targets;
 
   bool wants_containers = false;
   std::optional<node::AppsReport> swarm;

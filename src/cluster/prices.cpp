@@ -21,11 +21,13 @@ constexpr double kHours = 730;
 constexpr double kAddressHour = 0.005;
 constexpr double kNatHour = 0.045;
 constexpr double kBalancerHour = 0.025;
+constexpr double kApplicationBalancerHour = 0.0225;
 constexpr double kDiskMonth = 0.08;   // a GiB of gp3
 constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
 constexpr double kAlarmMonth = 0.4;         // a custom metric of CloudWatch, and an alarm on it
+constexpr double kHttpsAlarmsMonth = 0.5;   // alarms on five of AWS's own metrics
 constexpr double kMetricRequest = 0.00001;  // etcd's leader sends one each minute
 
 // The hourly price of the size "large" in each family. Other sizes are multiples of it.
@@ -61,6 +63,9 @@ class Calculator {
     if (stack == "route53") return values_.text("domain").empty() ? kZoneMonth : 2 * kZoneMonth;
     if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_))
       return kHours * (kBalancerHour + kAddressHour * values_.number("zone_count", 3));
+    if (stack == "https" && values_.flag("public_https"))
+      return kHours * (kApplicationBalancerHour + kAddressHour * values_.number("zone_count", 3)) +
+             (values_.texts("alarm_emails").empty() ? 0 : kHttpsAlarmsMonth);
     if (stack == "rds") return databases();
     if (stack == "alarms" && !values_.texts("alarm_emails").empty())
       return (values_.text("container_network").empty() ? 4 : 6) * kAlarmMonth + kHours * 60 * kMetricRequest;

@@ -28,7 +28,8 @@ bool is_ready(const RollView& view, const Node& node) {
   if (!node.in_service() || contains(view.asked, node.id)) return false;
   if (view.voters) return contains(*view.voters, node.id);
   // Of those that go nothing more is asked: where the registry is out of date, none of them would count.
-  return !view.registered || is_outdated(view, node) || contains(*view.registered, node.id);
+  if (is_outdated(view, node)) return true;
+  return (!view.registered || contains(*view.registered, node.id)) && (!view.routed || contains(*view.routed, node.id));
 }
 
 RollStep refuse(std::string why) {

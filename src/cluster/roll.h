@@ -22,6 +22,8 @@ struct RollView {
   std::vector<std::string> members;  // of etcd: the voters that it counts, well or not
   // Of other roles: the instances whose agent has reached etcd. Nothing where no agent ever did.
   std::optional<std::vector<std::string>> registered;
+  // The instances that the load balancer sends requests to. Nothing for a group without one.
+  std::optional<std::vector<std::string>> routed;
   std::vector<std::string> short_of_tasks;       // applications that have lost tasks since the roll began
   std::vector<std::string> with_tasks;           // instances on which tasks run, as the same report has it
   std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"

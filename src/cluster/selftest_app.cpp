@@ -21,7 +21,9 @@ using Json = nlohmann::json;
 constexpr const char* kProbe = R"sh(while true; do
   etcd=$$(timeout 5 wget -qO- --post-data '{"key":"c2VsZnRlc3Q=","value":"MQ==","prev_kv":true}' \
     http://127.0.0.1:2379/v3/kv/put 2>&1)
-  echo "etcd=$$etcd web=$$(timeout 5 wget -qO- http://127.0.0.1:8080/ 2>&1) $$(grep MemAvailable /proc/meminfo)"
+  echo "etcd=$$etcd web=$$(timeout 5 wget -qO- http://127.0.0.1:8080/ 2>&1)" \
+    "proxy=$$(timeout 5 wget -qO- --header 'Host: selftest.invalid' http://127.0.0.1:9980/ 2>&1)" \
+    "$$(grep MemAvailable /proc/meminfo)"
   sleep 2
 done)sh";
 constexpr const char* kFetch =
@@ -55,6 +57,7 @@ std::string compose_file(const SelftestApp& app) {
   Json services = {{"web", service(app, serve, kOnWorkers)}};
   services["web"]["ports"] =
       Json::array({{{"target", 8080}, {"published", 8080}, {"mode", app.uses_routing_mesh ? "ingress" : "host"}}});
+  if (app.is_public) services["web"]["deploy"]["labels"]["terrace.https"] = fmt::format("{}:8080", kSelftestDomain);
   if (!app.pair.empty()) {
     services["server"] = service(app, serve, on_node(app.pair[0]));
     services["client"] = service(app, kFetch, on_node(app.pair[1]));
@@ -82,7 +85,7 @@ std::vector<ProbeLine> probe_lines(const std::string& output, int64_t since_s) {
     const std::string text = text_at(line, "text");
     lines.push_back({text_at(line, "task"), whole_seconds(*time), number_after(text, kWrites),
                      text.find("web=answers") != std::string::npos, number_after(text, kFree),
-                     number_after(text, kFetched)});
+                     number_after(text, kFetched), text.find("proxy=answers") != std::string::npos});
   }
   std::stable_sort(lines.begin(), lines.end(), [](const auto& a, const auto& b) { return a.time_s < b.time_s; });
   return lines;

@@ -9,6 +9,7 @@
 namespace terrace::cluster {
 
 inline constexpr const char* kSelftestApp = "selftest";
+inline constexpr const char* kSelftestDomain = "selftest.invalid";
 inline constexpr int64_t kLargeFileBytes = 1 << 20;
 
 struct SelftestApp {
@@ -16,6 +17,7 @@ struct SelftestApp {
   bool uses_routing_mesh = true;
   // The IDs of two workers, or empty. A container on the second fetches a large file from one on the first.
   std::vector<std::string> pair = {};
+  bool is_public = false;
 };
 
 std::string compose_file(const SelftestApp& app);
@@ -28,6 +30,7 @@ struct ProbeLine {
   bool web_answers = false;
   int64_t free_kib = 0;
   int64_t fetched_bytes = 0;  // from the other worker
+  bool proxy_answers = false;
 };
 
 // Parses the output of `terrace apps logs -json`. Returns the lines from `since_s` on, oldest first.

@@ -16,8 +16,8 @@ namespace terrace::cluster {
 namespace {
 
 // AWS fills these attributes with whatever other resources have attached to the object.
-constexpr std::array<std::string_view, 6> kMirroredAttributes = {"egress", "ingress",        "instances",
-                                                                 "route",  "traffic_source", "managed_policy_arns"};
+constexpr std::array<std::string_view, 7> kMirroredAttributes = {
+    "egress", "ingress", "instances", "managed_policy_arns", "route", "target_group_arns", "traffic_source"};
 
 nlohmann::json attributes_json(const lang::Value& value) {
   return value.has_content() ? checked_json(state::encode_value(value, value.type())) : nlohmann::json();

@@ -335,6 +335,7 @@ struct Hub::Impl {
       if (!groups_.contains(node.instance().group) || kept.leaves_address) {
         over.push_back(id);
       } else if (!kept.leaves_until) {
+        if (effects_.files.exists(folder_of(id) + "/draining")) continue;  // load_balancers.py
         kept.hook_timeout = co_await hook_patience(node.instance());
         kept.leaves_until = now + kept.hook_timeout;
         node.announce_termination();

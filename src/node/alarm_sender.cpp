@@ -2,6 +2,7 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/stack_settings.h"
 #include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
@@ -9,7 +10,6 @@ namespace terrace::node {
 
 namespace {
 
-constexpr const char* kSettingsFolder = "etcd/settings/";
 constexpr const char* kAlarmSettings = "etcd/settings/alarms.json";
 constexpr Duration kSendInterval = std::chrono::minutes(1);
 
@@ -32,7 +32,7 @@ Task<void> AlarmSender::run() {
 Task<void> AlarmSender::read_settings() {
   std::string key = kAlarmSettings;
   Result<std::optional<StoredObject>, std::string> object = std::optional<StoredObject>();
-  if (parts_.watch.may_have(kSettingsFolder)) object = co_await parts_.store.get(std::move(key));
+  if (parts_.watch.may_have(kStackSettingsFolder)) object = co_await parts_.store.get(std::move(key));
   if (object.ok()) namespace_ = *object ? text_at(checked_json((*object)->body), "namespace") : "";
 }
 

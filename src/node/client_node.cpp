@@ -35,7 +35,8 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return members_.endpoints(); }, certificate_.paths(), *this}),
       reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,
-                                     [this] { return members_.endpoints(); }, [this] { return members_.reached(); },
+                                     [this] { return members_.endpoints(); },
+                                     [this] { return members_.reached() && containers_.is_in_service(); },
                                      [] { return always(); }, [this] { return containers_.may_reboot(); }},
                    options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
                    window_of(settings)),
@@ -62,6 +63,7 @@ Task<void> ClientNode::keep_certificate() {
 
 Task<void> ClientNode::run() {
   effects_.loop.spawn(keep_certificate());
+  monitor_.report(problem_code::kProxy, [this] { return containers_.proxy_problem(); });
   if (part_ == Part::kAll) monitor_.start(registration_, certificate_, nullptr);
   co_await certified_;
   co_await members_.refresh();

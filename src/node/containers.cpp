@@ -36,8 +36,11 @@ Containers::Containers(const Parts& parts)
               join_path(parts.root, std::string("var/lib/") + kSwarmRecord)),
       store_(parts.client, parts.settings.bucket),
       registry_(parts.etcd, parts.effects.network, parts.registration, parts.endpoints),
-      agent_(SwarmAgent::Parts{parts.effects.loop, engine_, registry_, store_, parts.groups, log_,
-                               [this](bool became_leader) { return reconcile(became_leader); }},
+      handover_(docker_, parts.effects.clock, log_),
+      agent_(SwarmAgent::Parts{
+                 parts.effects.loop, engine_, registry_, store_, parts.groups, log_,
+                 [this](bool became_leader) { return reconcile(became_leader); },
+                 [this](std::map<std::string, Leaving> leaving) { return handover_.reconcile(std::move(leaving)); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
       departures_(parts.client, parts.effects.clock, docker_, parts.settings.cluster, log_),
       exporter_(Exporter::Parts{
@@ -46,16 +49,23 @@ Containers::Containers(const Parts& parts)
           [this] { return metrics_text(parts_.node); }, [this] { return status_text(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, parts.client, store_,
-                                            parts.etcd, docker_, parts.settings, parts.root, log_, parts.groups,
-                                            parts.activity, [this] { return agent_.view().state_in_etcd; },
-                                            [this] { return swarm_name(agent_.view()); }});
+  applications_.emplace(Applications::Parts{
+      effects.loop, effects.clock, effects.files, parts.client, store_, parts.etcd, docker_, parts.settings, parts.root,
+      log_, parts.groups, parts.activity, *parts.watch, [this] { return agent_.view().state_in_etcd; },
+      [this] { return swarm_name(agent_.view()); }});
 }
 
 Task<void> Containers::run() {
   if (!is_on()) {
     co_await leave_swarm();
     co_return;
+  }
+  if (const Settings& settings = parts_.settings; settings.role == "worker") {
+    proxy_.emplace(Proxy::Parts{parts_.effects.loop, parts_.effects.network, parts_.effects.files, docker_, parts_.etcd,
+                                parts_.endpoints, log_,
+                                settings.proxy_image.empty() ? kDefaultProxyImage : settings.proxy_image,
+                                settings.address, NodePaths(parts_.root).state + "/proxy"});
+    parts_.effects.loop.spawn(proxy_->run());
   }
   parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());
@@ -104,12 +114,13 @@ Task<void> Containers::watch_for_termination() {
     if (reboot_requested_ && now - *reboot_requested_ > kRebootRequestTimeout) reboot_requested_.reset();
     if (why == Leaving::kNo && reboot_requested_) why = Leaving::kReboot;
     agent_.leave_for(why);
+    if (proxy_) proxy_->set_leaving(why != Leaving::kNo);
     if (why == Leaving::kNo) leaves_since_.reset();
     if (why != Leaving::kNo && !leaves_since_) leaves_since_ = now;
     const bool may_be_empty = leaves_since_ && now - *leaves_since_ >= draining;
     bool empty = false;
     if (may_be_empty) empty = co_await is_empty(docker_);
-    is_empty_ = empty;
+    is_empty_ = empty && !(proxy_ && proxy_->is_running());
     Duration pause = kPollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }
@@ -130,7 +141,9 @@ Task<bool> Containers::may_reboot() {
   }
   const Duration now = parts_.effects.clock.monotonic();
   reboot_requested_ = now;
-  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= SwarmPolicy{}.reboot_timeout);
+  const SwarmPolicy policy;
+  const Duration timeout = policy.reboot_timeout + (proxy_ && proxy_->is_on() ? policy.handover_timeout : Duration{0});
+  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= timeout);
 }
 
 bool Containers::can_spare_one() const {
@@ -164,6 +177,8 @@ bool Containers::health(nlohmann::json& document) const {
                                           {"empty", is_empty_},
                                           {"state_in", view.state_in_etcd ? "etcd" : "bucket"},
                                           {"generation", view.record ? view.record->generation : 0}};
+  if (proxy_ && proxy_->is_on())
+    document["proxy"] = {{"running", proxy_->is_running()}, {"in_service", proxy_->is_in_service()}};
   const bool works = engine.state == Engine::State::kActive && view.lost == Duration{0};
   return view.docker_responds && works && (!engine.manager || engine.has_leader);
 }

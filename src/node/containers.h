@@ -9,8 +9,10 @@
 
 #include "aws/client.h"
 #include "node/apps/applications.h"
+#include "node/apps/handover.h"
 #include "node/exporter.h"
 #include "node/program.h"
+#include "node/proxy/proxy.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/report_page.h"
 #include "node/runtime/warn_once.h"
@@ -35,8 +37,9 @@ class Containers final : public Reporter {
     std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
     TlsFiles tls;
     const Reporter& node;             // provides the exported metrics
-    ClusterGroups* groups = nullptr;  // both are null unless this is an etcd node
+    ClusterGroups* groups = nullptr;  // these three are null unless this is an etcd node
     Activity* activity = nullptr;
+    const BucketWatch* watch = nullptr;
   };
   explicit Containers(const Parts& parts);
 
@@ -47,6 +50,10 @@ class Containers final : public Reporter {
 
   // Starts draining this node for a reboot, once it has no runs. Returns true once it is drained, or after a timeout.
   Task<bool> may_reboot();
+  // Returns whether this node takes its share of the public requests, or need not.
+  bool is_in_service() const { return !proxy_ || proxy_->is_in_service(); }
+  // Returns one line about what the proxy can't do, or an empty string.
+  std::string proxy_problem() const { return proxy_ ? proxy_->problem() : ""; }
   // Returns whether the swarm tolerates the temporary loss of one manager.
   bool can_spare_one() const;
   // Returns whether this node must leave the swarm's managers before it leaves etcd.
@@ -68,10 +75,12 @@ class Containers final : public Reporter {
   DockerSwarm engine_;
   BucketStore store_;
   EtcdSwarmRegistry registry_;
+  Handover handover_;
   SwarmAgent agent_;
   Departures departures_;
   Exporter exporter_;
   std::optional<Applications> applications_;  // only on nodes that can lead the swarm
+  std::optional<Proxy> proxy_;                // only on workers, once run() was called
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;

@@ -62,7 +62,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
           effects.loop, etcd_, client, [this] { return own_endpoint(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return own_endpoint(); }, certificate_.paths(), *this, &groups_,
-                                    &activity_}),
+                                    &activity_, &watch_}),
       reboot_lock_(
           RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_, [this] { return own_endpoint(); },
                             [this] { return !own_endpoint().empty() && agent_.status().leader != 0; },

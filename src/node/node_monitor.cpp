@@ -18,6 +18,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kConditionInterval = std::chrono::seconds(5);
+constexpr Duration kCertificateCheckInterval = std::chrono::minutes(1);
 constexpr Duration kDockerCheckInterval = std::chrono::seconds(15);
 constexpr Duration kImageCleanupInterval = std::chrono::seconds(30);
 constexpr Duration kProblemsRetry = std::chrono::minutes(1);
@@ -90,9 +91,13 @@ Task<Status<std::string>> NodeMonitor::check() {
     add(problem_code::kEtcdStart, etcd_failure_());
     add(problem_code::kEtcdImage, etcd_image_problem(effects_.files, root_));
   }
-  const std::chrono::seconds left = certificate_->left();
-  if (left.count() > 0 && left <= kCertificateOverdue)
-    add(problem_code::kCertificateDue, "Its certificate expires within 12 hours");
+  if (is_certificate_due_ || effects_.clock.monotonic() >= next_certificate_check_) {
+    next_certificate_check_ = effects_.clock.monotonic() + kCertificateCheckInterval;
+    const std::chrono::seconds left = certificate_->left();
+    is_certificate_due_ = left.count() > 0 && left <= kCertificateOverdue;
+  }
+  if (is_certificate_due_) add(problem_code::kCertificateDue, "Its certificate expires within 12 hours");
+  for (const auto& [code, message] : reports_) add(code.c_str(), message());
   add(problem_code::kConfiguration, bootstrap_.problem());
   if (!pending_.paths().empty())
     add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
@@ -233,7 +238,7 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
   for (const char* code : {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration,
-                           kRebootPending, kCertificateDue})
+                           kRebootPending, kCertificateDue, kProxy})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
   if (!condition_.configuration.empty())

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -27,6 +28,8 @@ class NodeMonitor final : public Reporter {
 
   // Starts its tasks. `etcd_failure` returns why etcd does not start; it is empty on nodes that are not members.
   void start(Registration& registration, const NodeCertificate& certificate, std::function<std::string()> etcd_failure);
+  // Adds a problem to the node's condition, for as long as `message` returns a text.
+  void report(const char* code, std::function<std::string()> message) { reports_[code] = std::move(message); }
   // A node is unhealthy while a disk is missing, unusable or full.
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
@@ -58,6 +61,9 @@ class NodeMonitor final : public Reporter {
   Registration* registration_ = nullptr;
   const NodeCertificate* certificate_ = nullptr;
   std::function<std::string()> etcd_failure_;
+  std::map<std::string, std::function<std::string()>> reports_;  // by code
+  bool is_certificate_due_ = false;
+  Duration next_certificate_check_{0};  // monotonic
   NodeCondition condition_;
   bool docker_lacked_disk_ = false;
   std::string docker_failure_;

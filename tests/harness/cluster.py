@@ -11,7 +11,7 @@ import world
 
 # The stacks of a plain cluster, and all that the platform has.
 FIVE = ("vpc", "s3", "iam", "etcd", "worker")
-ALL = (*FIVE, "admiral", "alarms", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "rds", "route53")
+ALL = (*FIVE, "admiral", "alarms", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
 
 # What lets all be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
 EVERYTHING = """
@@ -21,6 +21,7 @@ rds_skip_final_snapshot = true
 buckets_force_destroy   = true
 deployment_user         = true
 efs_backups             = false
+public_https            = true
 alarm_emails            = ["ops@example.com"]
 """
 

@@ -3,6 +3,7 @@ it and prints how long each recovery took; `labs.py NAME...` runs those cases al
 
 A time is from the fault to the first write that is acknowledged again (for cases that lose the quorum or the leader), and to the
 moment when every node is well again and etcd counts just the instances of the group."""
+
 import datetime
 import json
 import pathlib
@@ -15,6 +16,7 @@ from alarm_labs import Alarming  # noqa: F401
 from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
 from data_labs import KeepingData, KeepingVersions  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401
+from https_labs import PublicDeploys, PublicFaults, PublicRolls, Tunnel  # noqa: F401
 from lab import note
 from machine_labs import CommandsWithSystemd, Machines, TheHubPlaysAws  # noqa: F401
 from repair_labs import Repairing  # noqa: F401
@@ -24,6 +26,7 @@ from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F
 from swarms import Carrying, LosingAll, LosingMost  # noqa: F401 (the cases of containers, which run with these)
 from upgrade_labs import FromTheRelease, OneMember  # noqa: F401
 from polling import until
+
 
 class Forming(lab.LabCase):
     def form(self, size):
@@ -64,11 +67,23 @@ class Forming(lab.LabCase):
             one.run("kill", "-stay", name)
         waiting = names[stays:]
         began = time.monotonic()
-        one.until(f"{waiting} wait for the whole group", lambda status: all(
-            "has not reported" in each["health"]["etcd"]["why"] for each in status["nodes"]
-            if each["name"] in waiting and each["health"]) and sum(1 for each in status["nodes"] if each["name"] in waiting and each["health"]) == len(waiting), 60)
+        one.until(
+            f"{waiting} wait for the whole group",
+            lambda status: (
+                all(
+                    "has not reported" in each["health"]["etcd"]["why"]
+                    for each in status["nodes"]
+                    if each["name"] in waiting and each["health"]
+                )
+                and sum(1 for each in status["nodes"] if each["name"] in waiting and each["health"]) == len(waiting)
+            ),
+            60,
+        )
         until("they go on waiting", lambda: time.monotonic() - began > others, others + 5)
-        self.assertNotIn("etcd/cluster.json", one.run("exec", "aws", "s3", "ls", "--recursive", "s3://123456789012-lab-cloudinit/etcd/"))
+        self.assertNotIn(
+            "etcd/cluster.json",
+            one.run("exec", "aws", "s3", "ls", "--recursive", "s3://123456789012-lab-cloudinit/etcd/"),
+        )
         began = time.monotonic()
         for name in names[:stays]:
             one.run("boot", name)
@@ -79,8 +94,18 @@ class Forming(lab.LabCase):
         self.nothing_is_lost(one)
 
     def forget(self, one):
-        one.run("exec", "aws", "s3", "rm", "--recursive", "s3://123456789012-lab-cloudinit/etcd/", "--exclude", "*ignition.json",
-                "--exclude", "*terraced*")
+        one.run(
+            "exec",
+            "aws",
+            "s3",
+            "rm",
+            "--recursive",
+            "s3://123456789012-lab-cloudinit/etcd/",
+            "--exclude",
+            "*ignition.json",
+            "--exclude",
+            "*terraced*",
+        )
 
     def test_form_3_with_one_that_is_late_by_minutes(self):
         self.late("form 3, one late by two minutes (since it is there)", 1, 120)
@@ -108,7 +133,11 @@ class Losing(lab.LabCase):
         began = time.monotonic()
         self.lab.run(*words)
         writes = self.lab.until_writes(120)
-        until("the group has replaced them", lambda: len(before - {each["id"] for each in self.lab.nodes().values()}) == replaces, 120)
+        until(
+            "the group has replaced them",
+            lambda: len(before - {each["id"] for each in self.lab.nodes().values()}) == replaces,
+            120,
+        )
         self.lab.until_well(3, seconds=180)
         note(case, writes, time.monotonic() - began)
         if same_cluster:
@@ -179,7 +208,9 @@ class Losing(lab.LabCase):
     def cut(self, case, who):
         name = self.lab.run("cut", who).split()[1]
         writes = self.lab.until_writes()
-        self.lab.until("it is alone", lambda status: all(each["state"] == "well" for each in status["nodes"] if not each["cut"]))
+        self.lab.until(
+            "it is alone", lambda status: all(each["state"] == "well" for each in status["nodes"] if not each["cut"])
+        )
         began = time.monotonic()
         self.lab.run("heal", name)
         self.lab.until_well(3)
@@ -211,6 +242,7 @@ class Losing(lab.LabCase):
             members = [each for each in status["nodes"] if each["role"] == "etcd"]
             fewest.append(sum(each["state"] == "well" for each in members))
             return all(each["boots"] > boots[each["name"]] for each in members)
+
         self.lab.until("each has rebooted", all_have, 180)
         self.lab.until_well(3)
         note("reboots of all three, in turn", None, time.monotonic() - began)
@@ -222,8 +254,10 @@ class Losing(lab.LabCase):
         leader = next(each for each in self.lab.nodes().values() if each["health"]["etcd"]["leader"])
         etcd = [path.name for path in pathlib.Path("/proc").glob("[0-9]*") if self.runs_etcd_of(path, leader["disk"])]
         self.assertEqual(len(etcd), 1)
-        slow = subprocess.Popen(["strace", "-f", "-qq", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=200ms", "-p", etcd[0]],
-                                stderr=subprocess.DEVNULL)
+        slow = subprocess.Popen(
+            ["strace", "-f", "-qq", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=200ms", "-p", etcd[0]],
+            stderr=subprocess.DEVNULL,
+        )
         self.addCleanup(slow.wait)
         self.addCleanup(slow.terminate)
         began, before = time.monotonic(), self.lab.acknowledged()
@@ -233,15 +267,20 @@ class Losing(lab.LabCase):
         slow.wait()
         began = time.monotonic()
         self.lab.until_well(3)
-        note(f"the leader's disk syncs in 200 ms for 20 s ({rate:.0f} writes a second meanwhile)", self.lab.until_writes(),
-             time.monotonic() - began)
+        note(
+            f"the leader's disk syncs in 200 ms for 20 s ({rate:.0f} writes a second meanwhile)",
+            self.lab.until_writes(),
+            time.monotonic() - began,
+        )
         self.assertGreater(rate, 1)
         self.assertEqual(self.lab.cluster_id(), self.cluster)
         self.nothing_is_lost(self.lab)
 
     def runs_etcd_of(self, path, disk):
         try:
-            return (path / "cmdline").read_bytes().startswith(b"etcd\0") and disk.encode() in (path / "cmdline").read_bytes()
+            return (path / "cmdline").read_bytes().startswith(b"etcd\0") and disk.encode() in (
+                path / "cmdline"
+            ).read_bytes()
         except OSError:
             return False
 
@@ -272,13 +311,23 @@ class Deceiving(lab.LabCase):
     def test_the_marker_of_another_cluster(self):
         self.lab.start_client()
         self.lab.until_writes()
-        marker = {"version": 1, "generation": 7, "state": "formed", "token": "elsewhere", "cluster_id": "99", "seed": "i-0"}
+        marker = {
+            "version": 1,
+            "generation": 7,
+            "state": "formed",
+            "token": "elsewhere",
+            "cluster_id": "99",
+            "seed": "i-0",
+        }
         file = pathlib.Path(self.lab.folder.name, "marker")
         file.write_text(json.dumps(marker))
         key = f"s3://{self.BUCKET}/etcd/cluster.json"
         self.lab.run("exec", "aws", "s3", "cp", str(file), key)
-        sees = lambda status: all("delete that object" in each["health"]["etcd"]["why"]  # noqa: E731
-                                  for each in status["nodes"] if each["role"] == "etcd")
+        sees = lambda status: all(
+            "delete that object" in each["health"]["etcd"]["why"]  # noqa: E731
+            for each in status["nodes"]
+            if each["role"] == "etcd"
+        )
         self.lab.until("each member sees it", sees)
         began = time.monotonic()
         self.lab.run("kill", "leader")
@@ -342,9 +391,18 @@ class Restoring(lab.LabCase):
         one.run("exec", "terrace", "etcd", "backup")
         one.etcdctl("put", "kept", "no")
         one.run("wipe", who)
-        one.until("each node without data waits for the operator", lambda status: sum(
-            "restore a snapshot" in each["health"]["etcd"]["why"] for each in status["nodes"]
-            if each["role"] == "etcd" and each["health"]) >= (3 if who == "etcd" else 2), 90)
+        one.until(
+            "each node without data waits for the operator",
+            lambda status: (
+                sum(
+                    "restore a snapshot" in each["health"]["etcd"]["why"]
+                    for each in status["nodes"]
+                    if each["role"] == "etcd" and each["health"]
+                )
+                >= (3 if who == "etcd" else 2)
+            ),
+            90,
+        )
         self.assertFalse(one.acknowledges("second", "cluster"), "no second cluster")
         began = time.monotonic()
         one.run("exec", "terrace", "etcd", "restore", "-auto-approve")

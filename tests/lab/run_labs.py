@@ -1,7 +1,5 @@
 """Migrations, schedules and one-off commands, on real Docker Engines. ./terrace-dev lab-test runs these cases."""
 
-import json
-import pathlib
 from typing import Any
 
 import lab
@@ -9,12 +7,6 @@ from data_labs import PLAIN, DataCase, with_deploy
 from polling import until
 
 BOX = PLAIN | {"image": "box:1", "volumes": ["data:/data"]}
-# The lab's plain nodes have no sshd. This prints the command for the node.
-SSH = """#!/bin/sh
-while [ "$1" != -- ]; do shift; done
-printf %s "$3"
-exit 5
-"""
 
 
 class Runs(DataCase):
@@ -69,15 +61,6 @@ class Runs(DataCase):
         self.swarm.until_joined(1)
         self.assertEqual(self.runs("manual")[-1]["state"], "succeeded")
         self.assertEqual(self.read("shop_web", "/data/log"), "run\n")
-
-        ssh = pathlib.Path(self.folder, "ssh")
-        ssh.write_text(SSH)
-        ssh.chmod(0o755)
-        until("the report has the task", lambda: "containers" in json.dumps(self.app("shop")["services"]), 60)
-        command = ["terrace", "apps", "exec", "shop", "web", "--", "sh", "-c", script, "a 'b' $c"]
-        line = self.swarm.run("exec", "sh", "-c", 'PATH=$0:$PATH exec "$@"', str(self.folder), *command, expect=5)
-        said = self.swarm.run("exec", "-node=worker-1", "sh", "-c", line.removeprefix("sudo "), expect=7)
-        self.assertEqual(said, "a 'b' $c\n")
 
         self.terrace("apps", "remove", "-auto-approve", "shop")
         self.assertEqual(self.swarm.docker("etcd-1", "service", "ls", "--quiet"), "")

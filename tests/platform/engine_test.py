@@ -149,6 +149,7 @@ class RefusedValuesTest(Folder):
                 ("rds", "rds_mysql_version", "8", "rds_mysql_version must be a major version"),
                 ("vpc", "topology", "secret", "topology must be public or private"),
                 ("alarms", "alarm_emails", '["a@example.com, b@example.com"]', "must be one mail address"),
+                ("https", "public_https", "true", "public_https needs a domain"),
                 ("cloudtrail", "logs_days", 0, "logs_days must be at least 1"),
                 ("admiral", "admiral_load_balancers", '["web"]', "admiral_load_balancers can name ci and dockerhub")):
             self.assert_refused(stack, message, **{name: value})

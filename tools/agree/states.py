@@ -20,6 +20,7 @@ STACKS = (
     "route53",
     "cloudtrail",
     "alarms",
+    "https",
     "efs",
     "rds",
     "elb-ci",
@@ -138,6 +139,7 @@ def roots_of(terrace: Program, folder: pathlib.Path, kinds: list[str], use: str)
     terrace.text(folder, "new", "harbor", "-region", "us-west-2", "-allow-ssh-cidr", "198.51.100.7/32")
     with open(folder / "harbor" / "cluster.tfvars", "a") as file:
         file.write('\ndomain = "example.com"\ndeployment_user = true\nalarm_emails = ["ops@example.com"]\n')
+        file.write("public_https = true\nssh_tunnel = true\n")
     terrace.text(folder / "harbor", "certs", "create")
     roots = [Root(folder / "harbor" / "stacks" / name, name) for name in STACKS]
     for root in roots:

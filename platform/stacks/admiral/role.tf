@@ -6,6 +6,7 @@ locals {
   size           = var.admiral_size
   instance_type  = var.admiral_instance_type
   disk_gib       = var.admiral_disk_gib
+  proxy_image    = null
   spot           = null
   load_balancers = [for service in var.admiral_load_balancers : "${var.cluster_name}-${service}"]
 }

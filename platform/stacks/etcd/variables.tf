@@ -50,3 +50,10 @@ variable "etcd_apps" {
   type        = bool
   default     = false
 }
+
+variable "ssh_tunnel" {
+  description = "Whether \"terrace ssh\" and \"terrace apps exec\" reach the nodes through an EC2 Instance Connect Endpoint. Nodes then need neither a public address nor allow_ssh_cidr, and operators need version 2 of the AWS CLI. Changes a running cluster: in place."
+  type        = bool
+  default     = false
+  nullable    = false
+}

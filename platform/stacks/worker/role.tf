@@ -8,4 +8,5 @@ locals {
   disk_gib       = var.worker_disk_gib
   spot           = var.worker_spot
   load_balancers = []
+  proxy_image    = var.proxy_image
 }

@@ -79,3 +79,14 @@ variable "worker_spot" {
     error_message = "worker_spot must name x86-64 instance types, such as t3.medium."
   }
 }
+
+variable "proxy_image" {
+  description = "Image of HAProxy 2.6 or later, which each worker runs with public_https. null uses the agent's choice, public.ecr.aws/docker/library/haproxy:3.2-alpine. A worker changes to it when it reboots or is replaced. Changes a running cluster: with a roll."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.proxy_image == null ? true : can(regex("^[a-z0-9][A-Za-z0-9._/:@-]*$", var.proxy_image))
+    error_message = "proxy_image must be the name of an image, such as haproxy:3.2-alpine, or null."
+  }
+}

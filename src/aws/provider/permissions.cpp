@@ -93,6 +93,11 @@ constexpr Grant kDependents[] = {
     {"ec2:CreateFlowLogs",
      "iam:PassRole@vpc-flow-logs logs:CreateLogDelivery logs:DeleteLogDelivery "
      "iam:CreateServiceLinkedRole@delivery.logs firehose:TagDeliveryStream"},
+    // "Grant permissions to use EC2 Instance Connect Endpoint" in the EC2 guide. Whoever creates one also opens
+    // tunnels.
+    {"ec2:CreateInstanceConnectEndpoint",
+     "ec2:CreateNetworkInterface ec2:CreateTags ec2-instance-connect:OpenTunnel "
+     "iam:CreateServiceLinkedRole@ec2-instance-connect"},
     {"ec2:CreateVpcEndpoint",
      "ec2:DescribeVpcs ec2:DescribeSubnets ec2:DescribeSecurityGroups route53:AssociateVPCWithHostedZone"},
     {"ec2:DeleteFlowLogs", "logs:DeleteLogDelivery"},

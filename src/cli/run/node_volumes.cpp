@@ -16,12 +16,21 @@ namespace {
 
 constexpr size_t kMaxNodesListed = 20;
 
-// Returns an empty text for a missing object. Prints the error and returns nullopt if it cannot be read.
-std::optional<std::string> object_text(Context& context, ClusterAccess& access, const std::string& key) {
+// Leaves `document` empty for a missing object. Prints the error and returns false if it cannot be read or is damaged.
+template <typename Document>
+bool read_document(Context& context, ClusterAccess& access, const std::string& key,
+                   Result<Document, std::string> (*parse)(const std::string&), std::optional<Document>* document) {
   const auto object = context.loop.run(aws::read_object(access.aws(), access.bucket("cloudinit"), key));
-  if (object) return object->has_value() ? (*object)->body : "";
-  access.refuse("Reading which nodes have volumes", object.error());
-  return std::nullopt;
+  if (!object) return access.refuse("Reading which nodes have volumes", object.error());
+  if (!object->has_value()) return true;
+  Result<Document, std::string> parsed = parse((*object)->body);
+  if (!parsed.ok())
+    return context.refuse("Cannot tell which nodes have volumes",
+                          fmt::format("s3://{}/{} is damaged: {}. Restore its previous version. If no node has data "
+                                      "that you need, delete the object instead.",
+                                      access.bucket("cloudinit"), key, visible(parsed.error())));
+  *document = std::move(*parsed);
+  return true;
 }
 
 // An older agent does not report where volumes are, so each may be on any node that runs tasks.
@@ -31,10 +40,10 @@ std::optional<node::NodeVolumes> possible_volumes(Context& context, ClusterAcces
       node::platform_variables(access.values().name, access.account(), access.values().region);
   node::NodeVolumes volumes;
   for (const node::AppReport& app : report.applications) {
-    const std::optional<std::string> text = object_text(context, access, node::version_key(app.name, app.version));
-    if (!text) return std::nullopt;
-    const Result<node::AppVersion, std::string> version = node::parse_app_version(*text);
-    if (!version.ok()) continue;
+    std::optional<node::AppVersion> version;
+    if (!read_document(context, access, node::version_key(app.name, app.version), node::parse_app_version, &version))
+      return std::nullopt;
+    if (!version) continue;
     const Result<node::Composition, node::AppProblem> read =
         node::read_composition(app.name, version->files, variables);
     if (!read.ok()) continue;
@@ -52,16 +61,16 @@ std::optional<node::NodeVolumes> possible_volumes(Context& context, ClusterAcces
 std::optional<node::NodeVolumes> volumes_on(Context& context, ClusterAccess& access,
                                             const std::vector<cluster::Node>& nodes) {
   if (nodes.empty()) return node::NodeVolumes();
-  const std::optional<std::string> status = object_text(context, access, node::kAppsStatus);
-  if (!status) return std::nullopt;
-  const Result<node::AppsReport, std::string> report = node::parse_apps_report(*status);
+  std::optional<node::AppsReport> report;
+  std::optional<node::RepairRecord> repairs;
+  if (!read_document(context, access, node::kAppsStatus, node::parse_apps_report, &report) ||
+      !read_document(context, access, node::kRepairsObject, node::parse_repair_record, &repairs))
+    return std::nullopt;
   std::optional<node::NodeVolumes> volumes = node::NodeVolumes();
-  if (report.ok()) volumes = report->volumes ? report->volumes : possible_volumes(context, access, *report);
-  const std::optional<std::string> repairs =
-      volumes ? object_text(context, access, node::kRepairsObject) : std::nullopt;
-  if (!repairs) return std::nullopt;
-  if (Result<node::RepairRecord, std::string> record = node::parse_repair_record(*repairs); record.ok()) {
-    for (auto& [instance, names] : record->volumes) (*volumes)[instance].merge(names);
+  if (report) volumes = report->volumes ? report->volumes : possible_volumes(context, access, *report);
+  if (!volumes) return std::nullopt;
+  if (repairs) {
+    for (auto& [instance, names] : repairs->volumes) (*volumes)[instance].merge(names);
   }
   node::NodeVolumes found;
   for (const cluster::Node& node : nodes) {

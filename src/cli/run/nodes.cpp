@@ -43,4 +43,8 @@ std::string key_path(const std::string& cluster) {
   return "keys/" + cluster + ".pem";
 }
 
+void with_identity(Flags& flags, std::string* identity) {
+  flags.text("identity", identity, "FILE", "The private key. Defaults to the cluster's key, if it is on this machine.");
+}
+
 }  // namespace terrace::cli

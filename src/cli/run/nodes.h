@@ -8,6 +8,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "cli/context.h"
+#include "cli/flags.h"
 #include "cli/run/cluster_access.h"
 #include "cluster/groups.h"
 
@@ -23,5 +24,7 @@ int no_nodes(Context& context, ClusterAccess& access, const std::string& role);
 
 // Where the cluster's private key lies in its directory.
 std::string key_path(const std::string& cluster);
+// Adds the option -identity of the commands that run ssh.
+void with_identity(Flags& flags, std::string* identity);
 
 }  // namespace terrace::cli

@@ -32,4 +32,15 @@ std::string working_directory() {
   return getcwd(path.data(), path.size()) != nullptr ? std::string(path.data()) : std::string(".");
 }
 
+std::string find_program(Context& context, const std::string& name) {
+  std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
+  for (size_t at = 0; at <= folders.size();) {
+    const size_t colon = std::min(folders.find(':', at), folders.size());
+    const std::string path = join_path(folders.substr(at, colon - at), name);
+    at = colon + 1;
+    if (::access(path.c_str(), X_OK) == 0) return path;
+  }
+  return {};
+}
+
 }  // namespace terrace::cli

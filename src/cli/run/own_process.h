@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "cli/context.h"
 #include "state/state_store.h"
 
 namespace terrace::cli {
@@ -14,5 +15,7 @@ std::string own_program();
 state::Identity process_identity();
 // Returns "ada@laptop".
 std::string user_at_host();
+// Finds a program next to terrace or on PATH. Returns an empty string if there is none.
+std::string find_program(Context& context, const std::string& name);
 
 }  // namespace terrace::cli

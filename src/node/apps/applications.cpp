@@ -1,14 +1,17 @@
 #include "node/apps/applications.h"
 
+#include "node/apps/announcement.h"
+#include "node/apps/public_services.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
 Applications::Applications(const Parts& parts)
-    : desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
-      observed_(parts.docker,
-                RecordStore(parts.store, parts.etcd, client_endpoint(parts.settings.address), parts.has_old_agents,
-                            parts.log),
+    : etcd_(parts.etcd),
+      endpoint_(client_endpoint(parts.settings.address)),
+      stacks_(parts.store, parts.watch, parts.clock),
+      desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
+      observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.has_old_agents, parts.log),
                 parts.clock),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
@@ -16,7 +19,7 @@ Applications::Applications(const Parts& parts)
       volumes_(parts.store, *parts.groups, parts.docker, observed_, parts.log),
       deployer_(parts.loop,
                 {parts.files, parts.client, parts.store, parts.docker, parts.settings, observed_, volumes_.ledger(),
-                 parts.log, join_path(parts.root, "run/terrace/apps")},
+                 stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
                 desired_, observed_),
       logins_(parts.client, parts.docker, observed_, parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
@@ -36,6 +39,7 @@ Task<bool> Applications::run_stage(const char* subject, Task<Status<std::string>
 
 Task<void> Applications::reconcile(bool became_leader) {
   if (became_leader) {
+    stacks_.reset();
     desired_.reset();
     observed_.reset();
     repository_.reset();
@@ -50,6 +54,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     logs_.start();
     logins_.reset();
   }
+  co_await run_stage("reading the settings of the stacks", stacks_.refresh(reloaded.ok() && *reloaded));
   if (has_repository_) co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.
   co_await run_stage("reading the runs", runs_.load());
@@ -57,12 +62,13 @@ Task<void> Applications::reconcile(bool became_leader) {
   const bool was_busy = deployer_.is_busy();
   const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
   if (!is_observed) co_return;
+  if (stacks_.is_current()) co_await run_stage("announcing the routes", announce_routes());
   rebalancer_.observe_nodes();
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
   if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
-  if (!was_busy) co_await run_stage("the applications", deployer_.reconcile(runs));
+  if (!was_busy && stacks_.is_current()) co_await run_stage("the applications", deployer_.reconcile(runs));
   if (!was_busy && !deployer_.is_busy()) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
     co_await run_stage("updating registry logins", logins_.reconcile());
@@ -72,6 +78,12 @@ Task<void> Applications::reconcile(bool became_leader) {
   co_await run_stage("publishing the applications' state", publish());
 }
 
+Task<Status<std::string>> Applications::announce_routes() {
+  std::optional<std::string> routes;
+  if (!stacks_.settings().domain.empty()) routes = routes_text(routes_of(observed_.docker().services));
+  return announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
+}
+
 Task<Status<std::string>> Applications::publish() {
   AppsReport current = report();
   co_return co_await publisher_.publish(std::move(current));
@@ -79,6 +91,8 @@ Task<Status<std::string>> Applications::publish() {
 
 AppsReport Applications::report() const {
   AppsReport report = build_report(desired_, observed_, volumes_.ledger());
+  report.domain = stacks_.settings().domain;
+  if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
   if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());

@@ -1,5 +1,6 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// deploys, starts runs, keeps tasks with their volumes, rebalances, scales the workers and publishes the status.
+// announces the routes, deploys, starts runs, keeps tasks with their volumes, rebalances, scales the workers and
+// publishes the status.
 #pragma once
 
 #include <functional>
@@ -34,6 +35,7 @@ class Applications {
     Log& log;
     ClusterGroups* groups;  // neither is null
     Activity* activity;
+    const BucketWatch& watch;
     std::function<bool()> has_old_agents = {};
     std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
   };
@@ -48,7 +50,11 @@ class Applications {
   // Runs one stage of a pass, and logs its error. Returns whether it succeeded.
   Task<bool> run_stage(const char* subject, Task<Status<std::string>> stage);
   Task<Status<std::string>> publish();
+  Task<Status<std::string>> announce_routes();
 
+  EtcdClient& etcd_;
+  std::string endpoint_;
+  StackSettingsCache stacks_;
   DesiredState desired_;
   ObservedState observed_;
   bool has_repository_;

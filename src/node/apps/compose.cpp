@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -223,6 +224,20 @@ Result<Composition, AppProblem> read_composition(const std::string& app, const A
     return found == files.end() ? std::optional<std::string>() : found->second;
   };
   return read_composition(app, read, variables);
+}
+
+std::set<int> published_tcp_ports(const Json& service) {
+  static const RE2 kShort(R"((\d{1,5})(?:-(\d{1,5}))?:[\d-]+(?i:/tcp)?)");
+  std::set<int> ports;
+  for (const Json& port : list_at(service, "ports")) {
+    if (port.is_object() && port.contains("published") && text_at(port, "protocol") != "udp")
+      ports.insert(static_cast<int>(number_at(port, "published")));
+    int first = 0;
+    std::string last;
+    if (!port.is_string() || !RE2::FullMatch(port.get_ref<const std::string&>(), kShort, &first, &last)) continue;
+    for (int each = first, end = last.empty() ? first : std::stoi(last); each <= end; ++each) ports.insert(each);
+  }
+  return ports;
 }
 
 Status<AppProblem> check_app_name(const std::string& name) {

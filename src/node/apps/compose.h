@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,9 @@ Result<Composition, AppProblem> read_composition(const std::string& app, const F
                                                  const Variables& variables);
 Result<Composition, AppProblem> read_composition(const std::string& app, const AppFiles& files,
                                                  const Variables& variables);
+
+// Returns the TCP ports that a service of a composition opens on the nodes.
+std::set<int> published_tcp_ports(const nlohmann::json& service);
 
 // Validate the name of an application and the key of a secret.
 Status<AppProblem> check_app_name(const std::string& name);

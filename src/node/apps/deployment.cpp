@@ -12,6 +12,7 @@
 #include "node/apps/migrations.h"
 #include "node/apps/parameters.h"
 #include "node/apps/placement.h"
+#include "node/apps/public_services.h"
 #include "node/apps/selinux.h"
 #include "node/repair/volume_watch.h"
 
@@ -76,7 +77,7 @@ Variables platform_variables(const std::string& cluster, const std::string& acco
   return {{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
 }
 
-Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::string app, std::string version) {
+Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
   Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
   if (!stored.ok()) co_return Failure{retryable(stored.error())};
   if (!*stored) co_return Failure{DeploymentError{"version " + version + " is missing or damaged in the bucket"}};
@@ -84,10 +85,27 @@ Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::st
   Result<Composition, AppProblem> composition = read_composition(
       app, (*stored)->version.files, platform_variables(settings.cluster, settings.account, settings.region));
   if (!composition.ok()) co_return Failure{permanent(composition.error())};
-  std::set<std::string> registries = registries_of(*composition);
-  Result<Logins, std::string> logins = co_await read_logins(parts_.client, settings.cluster, std::move(registries));
+  co_return Loaded{std::move(**stored), std::move(*composition), {}};
+}
+
+Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::string app, std::string version) {
+  Result<Loaded, DeploymentError> loaded = co_await read(app, version);
+  if (!loaded.ok()) co_return loaded;
+  std::set<std::string> registries = registries_of(loaded->composition);
+  Result<Logins, std::string> logins =
+      co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
   if (!logins.ok()) co_return Failure{retryable(logins.error())};
-  co_return Loaded{std::move(**stored), std::move(*composition), std::move(*logins)};
+  loaded->logins = std::move(*logins);
+  co_return loaded;
+}
+
+Status<DeploymentError> AppDeployment::check_hosts(const std::string& app, const Composition& composition) const {
+  std::map<std::string, std::string> owners;
+  for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) owners[host] = route.app;
+  Status<AppProblem> checked = check_certificate(composition, parts_.stacks.domain);
+  if (checked.ok()) checked = check_hosts_are_free(app, composition, owners);
+  if (!checked.ok()) return Failure{permanent(checked.error())};
+  return {};
 }
 
 Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string app, DesiredApp desired) {
@@ -116,7 +134,7 @@ Task<Status<DeploymentError>> AppDeployment::check_against_running(std::string a
   for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
   running.erase(version);
   for (const std::string& name : running) {
-    const Result<Loaded, DeploymentError> other = co_await load(app, name);
+    const Result<Loaded, DeploymentError> other = co_await read(app, name);
     if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
     if (!other.ok()) continue;
     const Status<AppProblem> checked = check_change(app, other->composition, next);
@@ -311,6 +329,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   const Composition& composition = loaded->composition;
   Status<DeploymentError> done;
   if (record.phase != AppPhase::kRollingBack) done = co_await check_against_running(app, name, composition);
+  // A version that has run must still get a new secret or a new swarm after the domain has changed.
+  if (done.ok() && name != record.good.version) done = check_hosts(app, composition);
   if (!done.ok()) co_return Failure{done.error()};
   AppVersion& version = loaded->stored.version;
   if (!version.images) {  // an older command has stored it

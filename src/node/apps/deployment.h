@@ -10,6 +10,7 @@
 #include "base/file_system.h"
 #include "node/apps/logins.h"
 #include "node/apps/observed_state.h"
+#include "node/apps/stack_settings.h"
 #include "node/apps/versions.h"
 #include "node/apps/volumes.h"
 #include "node/runtime/bucket_store.h"
@@ -32,6 +33,7 @@ class AppDeployment {
     const Settings& settings;
     const ObservedState& observed;
     const VolumeLedger& volumes;
+    const StackSettings& stacks;
     Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
   };
@@ -51,7 +53,10 @@ class AppDeployment {
     Composition composition;
     Logins logins;
   };
+  // Both return a version; only load() reads its logins.
+  Task<Result<Loaded, DeploymentError>> read(std::string app, std::string version);
   Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
+  Status<DeploymentError> check_hosts(const std::string& app, const Composition& composition) const;
   Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
   Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);

@@ -24,15 +24,16 @@ Task<Result<std::string, std::string>> LoginUpdater::auth_for(std::string image)
 }
 
 Task<Status<std::string>> LoginUpdater::reconcile() {
-  const std::vector<nlohmann::json> services = observed_.updatable_services();
+  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
   std::set<std::string> registries;
-  for (const nlohmann::json& service : services) registries.insert(registry_of(image_of(service)));
+  for (const nlohmann::json* service : services) registries.insert(registry_of(image_of(*service)));
   const Status<std::string> loaded = co_await load(std::move(registries));
   if (!loaded.ok()) co_return loaded;
-  for (const nlohmann::json& service : services) {
-    nlohmann::json spec = object_at(service, "Spec");
+  for (const nlohmann::json* each : services) {
+    const nlohmann::json& service = *each;
     const std::string id = login_for(logins_, image_of(service)).id;
-    if (text_at(object_at(spec, "Labels"), kLoginLabel) == id) continue;
+    if (text_at(object_at(object_at(service, "Spec"), "Labels"), kLoginLabel) == id) continue;
+    nlohmann::json spec = object_at(service, "Spec");
     spec["Labels"][kLoginLabel] = id;
     log_.write(LogLevel::kInfo, text_at(spec, "Name") + " gets the current login of its registry");
     const std::string path = update_path(service);

@@ -10,19 +10,25 @@ std::string stack_path(const std::string& kind, const std::string& app) {
   return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
 }
 
-Task<Status<std::string>> ObservedState::refresh() {
+Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine) {
   DockerView docker;
   const std::pair<const char*, nlohmann::json*> lists[] = {
       {"/services", &docker.services}, {"/tasks", &docker.tasks}, {"/nodes", &docker.nodes}};
   for (const auto& [name, list] : lists) {
     const std::string path = name;
-    DockerEngine::Response response = co_await engine_.get(path);
+    DockerEngine::Response response = co_await engine.get(path);
     if (!response.ok()) co_return Failure{response.error().message};
     *list = std::move(*response);
   }
+  co_return docker;
+}
+
+Task<Status<std::string>> ObservedState::refresh() {
+  Result<DockerView, std::string> docker = co_await read_docker_view(engine_);
+  if (!docker.ok()) co_return Failure{docker.error()};
   const Status<std::string> read = co_await records_.refresh();
   if (!read.ok()) co_return read;
-  docker_ = std::move(docker);
+  docker_ = std::move(*docker);
   services_ = applications_in(docker_, clock_.wall());
   co_return Status<std::string>();
 }
@@ -32,8 +38,8 @@ std::vector<ServiceView> ObservedState::services(const std::string& app) const {
   return found == services_.end() ? std::vector<ServiceView>() : found->second;
 }
 
-std::vector<nlohmann::json> ObservedState::updatable_services() const {
-  std::vector<nlohmann::json> found;
+std::vector<const nlohmann::json*> ObservedState::updatable_services() const {
+  std::vector<const nlohmann::json*> found;
   for (const nlohmann::json& service : docker_.services) {
     const std::string app = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel);
     const auto views = services_.find(app);
@@ -42,7 +48,7 @@ std::vector<nlohmann::json> ObservedState::updatable_services() const {
     // An update also makes Docker forget that it has given up the one before.
     const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
     if (view != views->second.end() && !view->has_ended_tasks && (update.empty() || update == "completed"))
-      found.push_back(service);
+      found.push_back(&service);
   }
   return found;
 }

@@ -14,6 +14,8 @@ namespace terrace::node {
 // Returns the path that lists an application's objects of a kind, such as "/secrets".
 std::string stack_path(const std::string& kind, const std::string& app);
 
+Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine);
+
 class ObservedState {
  public:
   ObservedState(DockerEngine& docker, RecordStore records, const Clock& clock)
@@ -27,8 +29,8 @@ class ObservedState {
   const DockerView& docker() const { return docker_; }
   std::vector<ServiceView> services(const std::string& app) const;
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
-  // task again.
-  std::vector<nlohmann::json> updatable_services() const;
+  // task again. They are valid until the next refresh.
+  std::vector<const nlohmann::json*> updatable_services() const;
   const std::map<std::string, AppRecord>& records() const { return records_.records(); }
   // Returns null if the application has no record.
   const AppRecord* record(const std::string& app) const;

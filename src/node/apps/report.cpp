@@ -31,6 +31,7 @@ Json to_json(const ServiceView& service) {
                 {"state", to_string(service.phase)},
                 {"faults", service.errors}};
   if (!service.why.empty()) document["why"] = service.why;
+  if (!service.hosts.empty()) document["hosts"] = service.hosts;
   if (!service.schedule.empty()) document["schedule"] = service.schedule;
   if (!service.containers.empty()) document["containers"] = service.containers;
   if (service.digest) document["digest"] = *service.digest;
@@ -43,6 +44,7 @@ ServiceView service_in(const Json& document) {
   service.name = need_text(document, "name");
   service.image = text_at(document, "image");
   service.ports = list_at(document, "ports").get<std::vector<std::string>>();
+  service.hosts = list_at(document, "hosts").get<std::vector<std::string>>();
   service.version = text_at(document, "version");
   service.desired = number_at(document, "tasks");
   service.running = number_at(document, "running");
@@ -86,8 +88,7 @@ AppReport app_in(const Json& document) {
   app.state = need_text(document, "state");
   app.request = text_at(document, "request");
   app.who = text_at(document, "from");
-  const Duration since = aws::parse_timestamp(text_at(document, "since")).value_or(Duration{0});
-  app.since = whole_seconds(since);
+  app.since = whole_seconds(aws::timestamp_at(document, "since"));
   app.scales = object_at(document, "scales").get<Scales>();
   app.failed = text_at(object_at(document, "failed"), "version");
   app.why = text_at(object_at(document, "failed"), "why");
@@ -105,6 +106,12 @@ uint64_t AppReport::running() const {
   uint64_t sum = 0;
   for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.desired : each.running;
   return sum;
+}
+
+std::set<std::string> AppReport::hosts() const {
+  std::set<std::string> all;
+  for (const ServiceView& each : services) all.insert(each.hosts.begin(), each.hosts.end());
+  return all;
 }
 
 bool AppReport::is_degraded() const {
@@ -169,6 +176,7 @@ std::string to_text(const AppsReport& report) {
                 {"applications", std::move(applications)},
                 {"problems", report.problems},
                 {"instances", report.instances}};
+  if (report.domain) document["domain"] = *report.domain;
   if (report.volumes) document["volumes"] = *report.volumes;
   return json_text(document, 2) + "\n";
 }
@@ -181,6 +189,7 @@ Result<AppsReport, std::string> parse_apps_report(const std::string& text) {
     for (const Json& each : list_at(document, "applications")) report.applications.push_back(app_in(each));
     report.problems = list_at(document, "problems").get<std::vector<std::string>>();
     report.instances = list_at(document, "instances").get<std::vector<std::string>>();
+    if (document.contains("domain")) report.domain = text_at(document, "domain");
     if (document.contains("volumes")) report.volumes = object_at(document, "volumes").get<NodeVolumes>();
     return report;
   } catch (const std::exception& error) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct AppReport {
 
   uint64_t running() const;
   uint64_t desired() const;
+  std::set<std::string> hosts() const;
   bool is_degraded() const;  // it has failed, or lacks tasks outside of a deploy
 };
 
@@ -38,6 +40,7 @@ struct AppsReport {
   std::vector<std::string> problems;        // whole sentences about unreachable nodes and invalid input
   std::vector<std::string> instances = {};  // that run tasks
   std::optional<NodeVolumes> volumes = {};  // nullopt in the reports of older agents
+  std::optional<std::string> domain = {};   // of public HTTPS; empty while that is off, nullopt as above
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

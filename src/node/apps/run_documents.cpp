@@ -24,10 +24,6 @@ Enum enum_named(const std::array<const char*, N>& words, const std::string& word
   return found == words.end() ? otherwise : static_cast<Enum>(found - words.begin());
 }
 
-int64_t seconds_at(const Json& document, const char* key) {
-  return whole_seconds(aws::parse_timestamp(text_at(document, key)).value_or(Duration{0}));
-}
-
 }  // namespace
 
 std::string to_string(RunKind kind) {
@@ -58,11 +54,11 @@ Run run_in(const Json& document) {
   run.version = text_at(document, "version");
   run.command = list_at(document, "command").get<std::vector<std::string>>();
   run.swarm = text_at(document, "swarm");
-  run.started = seconds_at(document, "started");
+  run.started = whole_seconds(aws::timestamp_at(document, "started"));
   run.timeout = static_cast<int64_t>(number_at(document, "timeout"));
   run.attempts = number_at(document, "attempts");
   run.state = enum_named(kRunStates, text_at(document, "state"), RunState::kLost);
-  run.ended = seconds_at(document, "ended");
+  run.ended = whole_seconds(aws::timestamp_at(document, "ended"));
   run.instance = text_at(document, "instance");
   if (document.contains("exit_code")) run.exit_code = document["exit_code"].get<int>();
   run.why = text_at(document, "why");

@@ -64,8 +64,7 @@ std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
     by_id[text_at(service, "ID")] = &run;
   }
   if (runs.empty()) return runs;
-  std::map<std::string, std::string> instances;
-  for (const Json& node : docker.nodes) instances[text_at(node, "ID")] = instance_of_node(node);
+  std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
   for (const Json& task : docker.tasks) {
     const auto run = by_id.find(text_at(task, "ServiceID"));
     if (run == by_id.end()) continue;

@@ -9,15 +9,18 @@
 #include "aws/timestamp.h"
 #include "base/duration.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
 #include "node/compose/cron.h"
+#include "node/compose/https_label.h"
 
 namespace terrace::node {
 
 namespace {
 
 using Json = nlohmann::json;
+using aws::timestamp_at;
 
 constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
 constexpr Duration kWatch = std::chrono::minutes(5);
@@ -25,10 +28,6 @@ constexpr Duration kSchedulingGracePeriod = std::chrono::seconds(30);
 constexpr Duration kRunTimeout = std::chrono::hours(1);
 constexpr size_t kShortIdLength = 12;
 constexpr size_t kMaxErrors = 5;
-
-Duration timestamp_at(const Json& object, const char* key) {
-  return aws::parse_timestamp(text_at(object, key)).value_or(Duration{0});
-}
 
 std::string ports_text(const Json& port) {
   const std::string at = fmt::format("{}/{}", number_at(port, "TargetPort"), text_at(port, "Protocol"));
@@ -214,6 +213,9 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   view.image = image.substr(0, at);
   view.digest = image.substr(std::min(at + 1, image.size()));
   for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) view.ports.push_back(ports_text(port));
+  for (const std::string& entry : split(text_at(labels, compose::kHttpsLabel), ',')) {
+    if (!entry.empty()) view.hosts.push_back(entry.substr(0, entry.find(':')));
+  }
   view.version = text_at(labels, kVersionLabel);
   view.deploy = text_at(labels, kDeployLabel);
   view.alarm = text_at(labels, "terrace.alarm");
@@ -290,6 +292,14 @@ std::string image_of(const Json& service) {
 std::string update_path(const Json& service) {
   return fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", text_at(service, "ID"),
                      number_at(object_at(service, "Version"), "Index"));
+}
+
+std::map<std::string, std::string> instances_by_node(const Json& nodes) {
+  std::map<std::string, std::string> instances;
+  for (const Json& node : nodes) {
+    if (!instance_of_node(node).empty()) instances[text_at(node, "ID")] = instance_of_node(node);
+  }
+  return instances;
 }
 
 std::string instance_of_node(const Json& node) {

@@ -27,6 +27,7 @@ struct ServiceView {
   std::string image;
   std::optional<std::string> digest;  // empty if the image is not pinned; nullopt in the reports of older agents
   std::vector<std::string> ports;     // "5080 -> 5000/tcp"
+  std::vector<std::string> hosts;     // its public names
   std::string version;                // of the application
   std::string deploy;                 // id of the rendering that created it
   std::string alarm;                  // CloudWatch alarm that can fail a rollout; may be empty
@@ -59,6 +60,7 @@ std::string update_path(const nlohmann::json& service);
 
 // Returns the EC2 instance of a swarm node, or an empty string until the node has its label.
 std::string instance_of_node(const nlohmann::json& node);
+std::map<std::string, std::string> instances_by_node(const nlohmann::json& nodes);
 
 // Returns the services of each application, sorted by name. `now` is wall time.
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now);

@@ -34,14 +34,14 @@ Task<Status<std::string>> VolumeKeeper::observe() {
 
 Task<Status<std::string>> VolumeKeeper::reconcile() {
   if (ledger_.empty()) co_return Status<std::string>();
-  const std::vector<nlohmann::json> services = observed_.updatable_services();
-  for (const nlohmann::json& service : services) {
-    std::optional<nlohmann::json> spec = held_spec(policy_, service, ledger_, observed_.docker().nodes);
+  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
+  for (const nlohmann::json* service : services) {
+    std::optional<nlohmann::json> spec = held_spec(policy_, *service, ledger_, observed_.docker().nodes);
     if (!spec) continue;
     const bool is_held = number_at(object_at(*spec, "Labels"), kHeldLabel) > 0;
     log_.write(LogLevel::kInfo,
                text_at(*spec, "Name") + (is_held ? " stays with its volumes" : " may start on another node"));
-    const std::string path = update_path(service);
+    const std::string path = update_path(*service);
     const DockerEngine::Response updated = co_await docker_.post(path, std::move(*spec));
     if (!updated.ok()) co_return Failure{updated.error().message};
   }

@@ -34,14 +34,6 @@ Names without(const Names& all, const Names& removed) {
   return rest;
 }
 
-std::map<std::string, std::string> instances_by_node(const Json& nodes) {
-  std::map<std::string, std::string> instances;
-  for (const Json& node : nodes) {
-    if (!instance_of_node(node).empty()) instances[text_at(node, "ID")] = instance_of_node(node);
-  }
-  return instances;
-}
-
 // Returns nullopt for a service that has no data, or whose tasks belong to their nodes anyway.
 std::optional<DataService> data_service(const Json& service) {
   const Json& spec = object_at(service, "Spec");

@@ -137,6 +137,7 @@ void translate_to_stack(Project& project, Budget& budget) {
   drop_unsupported_keys(project);
   check_external_entries(project);
   translate_services(project, budget);
+  translate_https(project);
   translate_ports(project, budget);
   translate_networks(project);
   translate_mounts(project, budget);

@@ -21,9 +21,13 @@ bool is_scheduled(const nlohmann::json& service);
 std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
 
 void translate_services(Project& project, Budget& budget);
+void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);
 void translate_networks(Project& project);
+
+// Returns whether a volume has data that matters on the disk of the node that mounts it.
+bool is_local_volume(const nlohmann::json& volume);
 
 // Returns the definition of `entry` in `part`, such as "volumes". Throws AppProblem if `service` names an undefined
 // one.

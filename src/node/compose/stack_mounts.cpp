@@ -16,13 +16,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Returns whether a volume has data that matters on the disk of the node that mounts it.
-bool is_local_volume(const Json& volume) {
-  const std::string type = text_at(object_at(volume, "driver_opts"), "type");
-  if (text_at(object_at(volume, "labels"), "terrace.disposable") == "true") return false;
-  return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
-}
-
 class MountTranslator {
  public:
   MountTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
@@ -119,6 +112,12 @@ class MountTranslator {
 };
 
 }  // namespace
+
+bool is_local_volume(const Json& volume) {
+  const std::string type = text_at(object_at(volume, "driver_opts"), "type");
+  if (text_at(object_at(volume, "labels"), "terrace.disposable") == "true") return false;
+  return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
+}
 
 void translate_mounts(Project& project, Budget& budget) {
   MountTranslator translator(project, budget);

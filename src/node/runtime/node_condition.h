@@ -27,6 +27,7 @@ inline constexpr const char* kEtcdStart = "etcd_start";            // etcd exits
 inline constexpr const char* kConfiguration = "configuration";     // the newest configuration is not fully applied
 inline constexpr const char* kRebootPending = "reboot_pending";    // changes take effect at the next reboot
 inline constexpr const char* kCertificateDue = "certificate_due";  // its renewal is overdue
+inline constexpr const char* kProxy = "proxy";                     // HAProxy does not run, or lacks routes
 }  // namespace problem_code
 
 struct NodeProblem {
@@ -38,7 +39,7 @@ struct NodeProblem {
 struct NodeCondition {
   std::string configuration;          // the applied version; empty if unknown, as with earlier agents
   std::vector<NodeProblem> problems;  // worst first
-  int64_t disk_percent = 0;           // of the fullest disk, rounded up to 5 so that it seldom changes; 0 if unknown
+  int64_t disk_percent = 0;           // of the fullest disk, rounded up to 5 so that it rarely changes; 0 if unknown
 
   bool has(std::string_view code) const;
   bool cannot_use_disks() const { return has(problem_code::kDiskMissing) || has(problem_code::kDiskUnusable); }

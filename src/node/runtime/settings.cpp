@@ -131,6 +131,7 @@ Task<Result<Settings, SettingsError>> read_settings(InstanceMetadata& metadata, 
   settings.time_zone = or_else("time_zone", "UTC");
   settings.flannel = text_at(*given, "flannel");
   settings.containers = text_at(*given, "containers");
+  settings.proxy_image = text_at(*given, "proxy_image");
   const std::string hooks = or_else("apps_hooks", "on");
   if (hooks != "on" && hooks != "off")
     co_return Answer(Failure{to_mend(node_file + ": \"apps_hooks\" must be \"on\" or \"off\"")});

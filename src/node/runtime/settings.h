@@ -24,6 +24,7 @@ struct Settings {
   std::string flannel;        // flannel's network: "10.1.0.0/16"; empty for none
   bool apps_hooks = true;     // whether hooks of the application repository run here
   std::string containers;     // what the networks of containers are cut from: "10.240.0.0/13"; empty for no containers
+  std::string proxy_image;    // of HAProxy; empty for the default
   std::string instance;
   std::string address;
   std::string account;

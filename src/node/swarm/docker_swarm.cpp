@@ -161,10 +161,12 @@ Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
   if (!node.ok()) co_return Failure{node.error().message};
   // Preserves the fields and labels that others have set.
   Json spec = object_at(*node, "Spec");
+  const bool was_handing_over = text_at(object_at(spec, "Labels"), kHandoverLabel) == "true";
   for (const auto& [key, value] : entry.labels) spec["Labels"][key] = value;
   spec["Role"] = entry.promoted ? "manager" : "worker";
   const bool is_drained = text_at(spec, "Availability") == "drain";
-  if (entry.drained != is_drained) spec["Availability"] = entry.drained ? "drain" : "active";
+  if (entry.drained != is_drained || entry.is_handing_over() != was_handing_over)
+    spec["Availability"] = entry.drained ? "drain" : entry.is_handing_over() ? "pause" : "active";
   const std::string version = std::to_string(number_at(object_at(*node, "Version"), "Index"));
   co_return co_await post(path + "/update?version=" + version, std::move(spec));
 }

@@ -465,7 +465,7 @@ SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view) {
   step.needs_confirmation = true;
   if (step.kind == Kind::kWorkers) {
     // Draining is always safe, and must not wait for AWS.
-    std::erase_if(step.changed, [](const SwarmEntry& each) { return !each.drained; });
+    std::erase_if(step.changed, [](const SwarmEntry& each) { return !each.drained && !each.is_handing_over(); });
     step.removed.clear();
   } else {
     step.kind = Kind::kWait;

@@ -71,6 +71,9 @@ struct SwarmPeer : SwarmStatus {
   bool is_etcd() const { return role == "etcd"; }
 };
 
+// The label of an entry that is paused, with the value "true", while its public services move to other nodes.
+inline constexpr const char* kHandoverLabel = "handover";
+
 // An entry in Docker's list of swarm nodes.
 struct SwarmEntry {
   std::string id;
@@ -82,6 +85,7 @@ struct SwarmEntry {
   bool manager = false;   // is a member of raft
   bool reachable = false;
   bool leader = false;
+  bool is_handing_over() const { return labels.contains(kHandoverLabel) && labels.at(kHandoverLabel) == "true"; }
 };
 
 // The state of Docker's engine on this node.
@@ -110,6 +114,7 @@ struct SwarmPolicy {
   Duration stuck_timeout = std::chrono::minutes(10);
   Duration max_poll_gap = std::chrono::seconds(60);  // a longer gap between polls restarts all timers
   Duration drain_timeout = std::chrono::minutes(4);
+  Duration handover_timeout = std::chrono::minutes(2);  // half of it for a spot interruption
   Duration spot_timeout = std::chrono::seconds(90);
   Duration reboot_timeout = std::chrono::minutes(2);
 
@@ -150,10 +155,11 @@ struct SwarmView {
   bool is_confirmed = false;   // the state and the groups were just read from AWS, and not from a cache
 
   // Only etcd nodes know the following.
-  std::vector<SwarmPeer> peers;      // the instances of all groups, and this node
-  std::set<std::string> gone;        // etcd instances that are terminated, or missing for the grace period
-  std::set<std::string> terminated;  // those of them that EC2 calls terminated
-  uint64_t reported_generation = 0;  // the newest in the registry, unless the bucket has the state; not trusted
+  std::vector<SwarmPeer> peers;        // the instances of all groups, and this node
+  std::set<std::string> gone;          // etcd instances that are terminated, or missing for the grace period
+  std::set<std::string> terminated;    // those of them that EC2 calls terminated
+  uint64_t reported_generation = 0;    // the newest in the registry, unless the bucket has the state; not trusted
+  std::set<std::string> handing_over;  // entries of leaving nodes that must not be drained yet
 
   // How long each condition has held over consecutive polls (SwarmTimers).
   Duration without_managers{0};   // no etcd node reports that it is a manager
@@ -234,6 +240,9 @@ SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view);
 
 // Returns the next step of the swarm leader (swarm_leader.cpp).
 SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view);
+
+// Returns the entries of the workers that are leaving and not drained.
+std::map<std::string, Leaving> leaving_entries(const SwarmView& view);
 
 // Returns the demotion of a manager that AWS lists in another group than etcd's, if there is one to make.
 std::optional<SwarmStep> demote_stranger(const SwarmPolicy& policy, const SwarmView& view);

@@ -90,6 +90,10 @@ Task<SwarmView> SwarmAgent::observe_cluster(SwarmView view, bool confirm) {
   store_.fill(&view);
   if (peers_) co_await peers_->complete(&view);
   timers_.observe(policy_, parts_.loop.clock().monotonic(), &view);
+  if (parts_.hand_over && view.engine.leads()) {
+    Task<std::set<std::string>> moving = parts_.hand_over(leaving_entries(view));
+    view.handing_over = co_await moving;
+  }
   co_return view;
 }
 

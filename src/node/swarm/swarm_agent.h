@@ -48,6 +48,8 @@ class SwarmAgent {
     // Reconciles the applications while this node leads a healthy swarm. The argument is true on the first call after
     // it became the leader.
     std::function<Task<void>(bool)> applications;
+    // Moves public services off leaving_entries(). Returns SwarmView::handing_over.
+    std::function<Task<std::set<std::string>>(std::map<std::string, Leaving>)> hand_over = {};
   };
   SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address);
 

@@ -111,12 +111,16 @@ class SwarmLeader {
   }
 
   // Returns the entry with the labels and the availability of its node, or nullopt if it has them.
-  static std::optional<SwarmEntry> relabeled(const SwarmEntry& entry, const SwarmPeer& peer) {
+  std::optional<SwarmEntry> relabeled(const SwarmEntry& entry, const SwarmPeer& peer) const {
     SwarmEntry desired = entry;
     desired.labels["instance"] = peer.instance;
     desired.labels["role"] = peer.role;
     if (!peer.zone.empty()) desired.labels["zone"] = peer.zone;
-    desired.drained = peer.is_etcd() || peer.leaving != Leaving::kNo || (peer.may_be_leaving && entry.drained);
+    const bool hands_over = view_.handing_over.contains(entry.id);
+    if (hands_over != entry.is_handing_over()) desired.labels[kHandoverLabel] = hands_over ? "true" : "false";
+    const bool is_out_of_service = entry.drained || entry.is_handing_over();
+    const bool leaves = peer.leaving != Leaving::kNo || (peer.may_be_leaving && is_out_of_service);
+    desired.drained = peer.is_etcd() || (leaves && !hands_over);
     if (desired.labels == entry.labels && desired.drained == entry.drained) return std::nullopt;
     return desired;
   }
@@ -131,7 +135,8 @@ class SwarmLeader {
         step->removed.push_back(each.id);
         if (first.empty()) first = name_of(each) + " is removed";
       } else if (std::optional<SwarmEntry> desired = peer == nullptr ? std::nullopt : relabeled(each, *peer)) {
-        if (first.empty()) first = peer->instance + (desired->drained ? " gets no tasks" : " gets tasks");
+        if (first.empty())
+          first = peer->instance + (desired->drained || desired->is_handing_over() ? " gets no tasks" : " gets tasks");
         step->changed.push_back(std::move(*desired));
       }
     }
@@ -203,6 +208,16 @@ class SwarmLeader {
 
 SwarmStep decide_as_leader(const SwarmPolicy& policy, const SwarmView& view) {
   return SwarmLeader(policy, view).decide_as_leader();
+}
+
+std::map<std::string, Leaving> leaving_entries(const SwarmView& view) {
+  const SwarmIndex index(view);
+  std::map<std::string, Leaving> entries;
+  for (const SwarmEntry& each : view.engine.entries) {
+    const SwarmPeer* peer = each.drained ? nullptr : index.owner(each);
+    if (peer != nullptr && !peer->is_etcd() && peer->leaving != Leaving::kNo) entries[each.id] = peer->leaving;
+  }
+  return entries;
 }
 
 std::optional<SwarmStep> demote_stranger(const SwarmPolicy& policy, const SwarmView& view) {

@@ -169,7 +169,7 @@ Task<void> SwarmPeers::ask_workers(SwarmView* view) {
   const SwarmIndex index(*view);
   std::unordered_set<const SwarmPeer*> drained;
   for (const SwarmEntry& each : view->engine.entries)
-    if (each.drained) drained.insert(index.owner(each));
+    if (each.drained || each.is_handing_over()) drained.insert(index.owner(each));
   std::vector<SwarmPeer*> workers;
   for (SwarmPeer& each : view->peers) {
     if (each.is_etcd() || each.leaving != Leaving::kNo) continue;

@@ -71,6 +71,13 @@ class Volumes(cluster.AppliedCase):
         self.terrace("up", "-auto-approve", "-allow-data-loss", "-only", "worker")
         self.assertEqual(self.workers(), [])
 
+    def test_a_damaged_record_is_not_taken_for_no_volumes(self) -> None:
+        for key in "etcd/apps/status.json", "etcd/repairs.json":
+            self.s3.put_object(Bucket=BUCKET, Key=key, Body=b'{"volumes": {')
+            self.assertIn(f"{key} is damaged", self.terrace("roll", "-auto-approve", "-all", "worker", expect=1))
+            self.s3.delete_object(Bucket=BUCKET, Key=key)
+        self.assertEqual(self.workers(), [self.worker])
+
     def test_an_older_agent_does_not_say_where_volumes_are(self) -> None:
         compose = base64.b64encode(b"services: {db: {image: a, volumes: ['data:/data']}}\nvolumes: {data: }\n")
         self.put("apps/versions/shop/v1.json", files={"compose.yaml": compose.decode()})

@@ -201,9 +201,13 @@ class AppsController : public testing::Test {
   }
   ObservedState observed_{docker_, record_store(), clock_};
   VolumeLedger ledger_;
+  BucketWatch watch_{store_, clock_, activity_};
+  StackSettings stacks_;
   test::MemoryFileSystem memory_;
-  Deployer deployer_{
-      loop_, {memory_, client_, store_, docker_, settings_, observed_, ledger_, log_, root_}, desired_, observed_};
+  Deployer deployer_{loop_,
+                     {memory_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
+                     desired_,
+                     observed_};
 };
 
 TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
@@ -438,7 +442,7 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
   Applications applications(
-      {loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_, &groups_, &activity_});
+      {loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_, &groups_, &activity_, watch_});
   request("shop", "v1");
   loop_.run(applications.reconcile(true));
   loop_.run(settle());

@@ -35,6 +35,16 @@ bool AppsAccess::refuse(const std::string& what, std::string error) const {
   return false;
 }
 
+bool AppsAccess::refuse_old_agent(const std::string& feature) const {
+  return context_.refuse("The agent of the swarm's leader is too old for " + feature,
+                         "Run \"terrace upgrade\" and \"terrace up all\", then \"terrace roll etcd\".");
+}
+
+std::optional<node::StackSettings> AppsAccess::stack_settings() {
+  Result<node::StackSettings, std::string> settings = context_.loop.run(node::read_stack_settings(store()));
+  return settings.ok() ? std::optional(std::move(*settings)) : std::nullopt;
+}
+
 int64_t AppsAccess::now() const {
   return whole_seconds(context_.clock.wall());
 }

@@ -73,6 +73,8 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
   for (const node::ServiceView& each : app.services) {
+    for (const std::string& host : each.hosts)
+      context.print(visible(fmt::format("{}: https://{}/\n", each.name, host)));
     if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
     if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
   }

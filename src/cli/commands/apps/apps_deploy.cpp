@@ -15,6 +15,7 @@
 #include "node/apps/changes.h"
 #include "node/apps/deployment.h"
 #include "node/apps/parameters.h"
+#include "node/apps/public_services.h"
 
 namespace terrace::cli {
 
@@ -34,8 +35,8 @@ class Deploy {
     if (!app.ok()) return access_.refuse(app.error());
     app_ = std::move(*app);
     print_warnings(context_, app_);
-    return check_desired_state() && check_ports() && check_against_running() && check_stored_secrets() &&
-           find_changed_secrets();
+    return check_desired_state() && check_ports() && check_hosts() && check_against_running() &&
+           check_stored_secrets() && find_changed_secrets();
   }
 
   int run(const AppsWaitOptions& options) {
@@ -146,6 +147,21 @@ class Deploy {
       }
     }
     return true;
+  }
+
+  // The swarm leader repeats these checks, so a deployer need not be allowed to read the settings.
+  bool check_hosts() {
+    std::map<std::string, std::string> owners;
+    for (const node::AppReport& other : report_.applications) {
+      for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
+    }
+    const node::Composition& composition = app_.package.composition;
+    Status<node::AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
+    if (const std::optional<node::StackSettings> settings = access_.stack_settings(); settings && checked.ok())
+      checked = node::check_certificate(composition, settings->domain);
+    if (!checked.ok()) return access_.refuse(checked.error());
+    if (report_.time.empty() || report_.domain || !node::has_public_services(composition)) return true;
+    return access_.refuse_old_agent("the label terrace.https");
   }
 
   // Checks that each secret is set whose value does not come with this deploy.

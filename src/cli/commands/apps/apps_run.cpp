@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_logs.h"
 #include "cli/commands/commands.h"
+#include "cli/run/nodes.h"
 #include "node/apps/run_documents.h"
 
 namespace terrace::cli {
@@ -28,11 +29,6 @@ const node::ServiceView* find_service(Context& context, const node::AppReport& a
   context.fail(fmt::format("{} has no service {}", app.name, name),
                fmt::format("\"terrace apps status {}\" lists them.", app.name));
   return nullptr;
-}
-
-int fail_for_old_agent(Context& context, const char* command) {
-  return context.fail(fmt::format("The agent of the swarm's leader is too old for \"terrace apps {}\"", command),
-                      "Run \"terrace upgrade\" and \"terrace up all\", then \"terrace roll etcd\".");
 }
 
 // Returns what follows NAME and SERVICE.
@@ -125,7 +121,7 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   const std::optional<node::AppReport> app = report ? access.report_of(run.app) : std::nullopt;
   if (!app || find_service(context, *app, run.service) == nullptr) return 1;
   if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
-  if (!app->runs) return fail_for_old_agent(context, "run");
+  if (!app->runs && !access.refuse_old_agent("\"terrace apps run\"")) return 1;
   run.started = whole_seconds(context.clock.wall() + access.cluster().aws().client().clock_offset());
   const Status<std::string> put = context.loop.run(access.store().put(run_request_key(run), run_request_text(run)));
   if (!put.ok()) return access.fail("Sending the request", put.error());
@@ -145,8 +141,7 @@ int apps_exec_command(Context& context, const Arguments& arguments) {
               "connects to the task's node as \"terrace ssh\" does.");
   flags.passes_on();
   flags.text("node", &instance, "ID", "The instance whose task is used. Defaults to that of the first task.");
-  flags.text("identity", &identity, "FILE",
-             "The private key. Defaults to the cluster's key, if it is on this machine.");
+  with_identity(flags, &identity);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() < 2) return context.fail("Which service?", "Usage: terrace apps exec NAME SERVICE [-- COMMAND].");
@@ -156,7 +151,7 @@ int apps_exec_command(Context& context, const Arguments& arguments) {
   const std::optional<node::AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
   const node::ServiceView* service = app ? find_service(context, *app, rest[1]) : nullptr;
   if (service == nullptr) return 1;
-  if (!app->runs) return fail_for_old_agent(context, "exec");
+  if (!app->runs && !access.refuse_old_agent("\"terrace apps exec\"")) return 1;
   const auto task = instance.empty() ? service->containers.begin() : service->containers.find(instance);
   if (task == service->containers.end())
     return context.fail(fmt::format("No task of {} runs{}", service->name, instance.empty() ? "" : " on " + instance),

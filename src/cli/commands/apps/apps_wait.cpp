@@ -95,6 +95,8 @@ class Wait {
       if (!options_.json)
         context_.print(
             fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
+      for (const std::string& host : options_.json ? std::set<std::string>() : app.hosts())
+        context_.print(fmt::format("Its address: https://{}/\n", visible(host)));
       for (const node::ServiceView& each : app.services) {
         if (each.digest == "")
           context_.terminal.print_error(

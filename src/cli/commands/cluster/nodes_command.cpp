@@ -6,14 +6,18 @@
 #include <cstring>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "base/process_setup.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
+#include "cli/run/own_process.h"
 #include "cli/views/table.h"
+#include "cluster/aws_cli.h"
 #include "cluster/console.h"
 
 namespace terrace::cli {
@@ -66,6 +70,31 @@ int show_console(Context& context, ClusterAccess& access, std::string id, bool j
     context.print(*console + (console->ends_with('\n') ? "" : "\n"));
   }
   return 0;
+}
+
+// Returns ssh's ProxyCommand for a node. Prints the error and returns nullopt if there is no way through a tunnel.
+std::optional<std::string> tunnel_command(Context& context, ClusterAccess& access, const cluster::Node& node) {
+  nlohmann::json params;
+  params["Filters"][0] = {{"Name", "vpc-id"}, {"Values", nlohmann::json::array({node.vpc_id})}};
+  params["Filters"][1] = {{"Name", "state"}, {"Values", nlohmann::json::array({"create-complete"})}};
+  const aws::ApiResult found =
+      context.loop.run(access.aws().client().call_all("ec2", "DescribeInstanceConnectEndpoints", std::move(params)));
+  if (!found) {
+    access.fail("Reading the Instance Connect Endpoint", found.error());
+  } else if (list_at(*found, "InstanceConnectEndpoints").empty()) {
+    context.fail("The cluster has no Instance Connect Endpoint",
+                 "cluster.tfvars sets ssh_tunnel, but that is not applied. Run \"terrace up etcd\".");
+  } else if (find_program(context, "aws").empty()) {
+    context.fail("The AWS CLI is not installed", "With ssh_tunnel, ssh connects through it. Install its version 2.");
+  } else {
+    const std::string endpoint = text_at(found->at("InstanceConnectEndpoints")[0], "InstanceConnectEndpointId");
+    std::string command =
+        cluster::aws_command("ec2-instance-connect open-tunnel", access.values().region, access.values().profile) +
+        cluster::aws_option("instance-id", node.id) + cluster::aws_option("instance-connect-endpoint-id", endpoint);
+    RE2::GlobalReplace(&command, "%", "%%");  // ssh expands the others
+    return command;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -125,11 +154,11 @@ int ssh_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "ssh [options] ROLE|ID [COMMAND...]",
       "Opens a shell on a node, or runs a command there. The node is given by its instance ID, its address or a role; "
-      "for a role, the oldest running node is used. Runs the system's ssh with your SSH configuration.");
+      "for a role, the oldest running node is used. Runs the system's ssh with your SSH configuration. With "
+      "ssh_tunnel in cluster.tfvars, it connects through the AWS CLI and the cluster's Instance Connect Endpoint.");
   flags.passes_on();
   flags.text("user", &user, "NAME", "The user to log in as. Defaults to core.");
-  flags.text("identity", &identity, "FILE",
-             "The private key. Defaults to the cluster's key, if it is on this machine.");
+  with_identity(flags, &identity);
   flags.boolean(
       "forward-agent", &forwards_agent,
       "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
@@ -163,6 +192,12 @@ int ssh_command(Context& context, const Arguments& arguments) {
   if (forwards_agent) words.emplace_back("-A");
   if (has_terminal) words.emplace_back("-t");
   if (!identity.empty()) words.insert(words.end(), {"-i", identity});
+  if (access.values().flag("ssh_tunnel")) {
+    const std::optional<std::string> tunnel = tunnel_command(context, access, *node);
+    if (!tunnel) return 1;
+    words.insert(words.end(), {"-o", "ProxyCommand=" + *tunnel});
+    address = node->id;  // a private address is used again, by a node with another host key
+  }
   words.insert(words.end(), {"--", user + "@" + address});
   words.insert(words.end(), rest.begin() + 1, rest.end());
   std::vector<char*> argv;

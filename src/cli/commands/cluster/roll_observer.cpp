@@ -34,6 +34,7 @@ Diagnostics RollObserver::refresh(cluster::RollView& view) {
   if (Diagnostics failed = read_configured(view); failed.has_errors()) return failed;
   if (role_ == "etcd") return read_etcd(view);
   Diagnostics diagnostics = read_registry(view);
+  if (!diagnostics.has_errors()) diagnostics.append(read_targets(view));
   if (!diagnostics.has_errors()) diagnostics.append(read_applications(view));
   return diagnostics;
 }
@@ -95,6 +96,19 @@ Diagnostics RollObserver::read_registry(cluster::RollView& view) {
                                              [&](const cluster::Node& node) { return node.id == machine.id; });
   }
   if (knows_group) view.registered = std::move(registered);
+  return {};
+}
+
+Diagnostics RollObserver::read_targets(cluster::RollView& view) {
+  const Result<cluster::HttpsTargets, aws::ApiError> targets =
+      context_.loop.run(cluster::read_https_targets(access_.aws(), access_.values().name, view.group));
+  if (!targets) return request_failure("Reading the targets of the load balancer", targets.error());
+  view.routed.reset();
+  if (!targets->has_value()) return {};
+  view.routed.emplace();
+  for (const auto& [instance, health] : **targets) {
+    if (health.state == "healthy") view.routed->push_back(instance);
+  }
   return {};
 }
 

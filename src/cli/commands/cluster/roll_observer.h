@@ -39,6 +39,7 @@ class RollObserver {
   Diagnostics read_configured(cluster::RollView& view);
   Diagnostics read_etcd(cluster::RollView& view);
   Diagnostics read_registry(cluster::RollView& view);
+  Diagnostics read_targets(cluster::RollView& view);
   Diagnostics read_applications(cluster::RollView& view);
 
   Context& context_;

@@ -15,6 +15,7 @@
 #include "cli/run/health_wait.h"
 #include "cluster/console.h"
 #include "cluster/leftovers.h"
+#include "node/apps/stack_settings.h"
 
 namespace terrace::cli {
 
@@ -60,6 +61,9 @@ std::span<const SelftestChecks::Check> SelftestChecks::checks() {
       {"snapshot", &SelftestChecks::snapshot, true},
       {"restore", &SelftestChecks::restore, true},
       {"two-workers", &SelftestChecks::two_workers, false},
+      {"proxy", &SelftestChecks::proxy, false},
+      {"alarms", &SelftestChecks::alarms, false},
+      {"ssh-tunnel", &SelftestChecks::ssh_tunnel, false},
       {"load-balancer", &SelftestChecks::load_balancer, false},
       {"databases", &SelftestChecks::databases, false},
       {"second-plan", &SelftestChecks::second_plan, false},
@@ -74,6 +78,7 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   };
   if (!app_.uses_routing_mesh) add("routing-mesh", "On an emulator the port is published in host mode");
   add("registry", "A pull from the cluster's registry, and a node behind a load balancer, need an admiral node");
+  add("https", "A certificate from ACM needs a domain that is delegated to the cluster");
   add("node-roles", "That a worker cannot write another node's request needs a worker's credentials");
   add("long-term", "Memory after a day, the bill, password rotation and the end of database support take days");
   return results;
@@ -298,6 +303,46 @@ CheckResult SelftestChecks::two_workers() {
     return *failure;
   return passed(fmt::format("Containers on two workers in {} exchange 1 MiB, and the port answers on both",
                             nodes[0].zone == nodes[1].zone ? "the same zone" : "two zones"));
+}
+
+// Writes the settings of the stack https, which itself would need a domain.
+CheckResult SelftestChecks::proxy() {
+  const Json settings = {{"domain", cluster::kSelftestDomain}};
+  const Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(
+      aws::write_object(cluster_.aws(), cluster_.bucket(), node::kHttpsSettings, settings.dump(), Json::object()));
+  if (!written) return failed(written.error());
+  app_.is_public = true;
+  if (auto failure = deploy()) return *failure;
+  if (auto failure = wait_for_probes("an answer through the proxy", now_s(), [](const Lines& lines) {
+        return std::ranges::any_of(lines, &cluster::ProbeLine::proxy_answers);
+      }))
+    return *failure;
+  return passed("A worker runs HAProxy, which forwards a request to a container");
+}
+
+CheckResult SelftestChecks::alarms() {
+  const Status<FileError> set = cluster_.add_value("alarm_emails", "[\"nobody@selftest.invalid\"]");
+  if (!set) return failed(set.error().message);
+  if (auto failure = succeeds({"up", "-auto-approve", "alarms"})) return *failure;
+  created_.emplace_back("alarms");
+  const Duration end = context_.clock.monotonic() + timeout_;
+  const Doing doing(context_, "Waiting for the first metrics");
+  Json params = {{"AlarmNames", Json::array({cluster_.values().name + "-quorum"})}, {"StateValue", "OK"}};
+  while (true) {
+    const aws::ApiResult found =
+        context_.loop.run(cluster_.aws().client().call("cloudwatch", "DescribeAlarms", params));
+    if (!found) return failed(found.error());
+    if (!list_at(*found, "MetricAlarms").empty()) return passed("CloudWatch gets etcd's metrics, and sees its quorum");
+    if (context_.clock.monotonic() >= end || !cluster_.pause(kCheckPoll))
+      return failed("The quorum's alarm did not become OK within " + elapsed_text(timeout_),
+                    cluster_.run({"alarms", "list"}).output);
+  }
+}
+
+CheckResult SelftestChecks::ssh_tunnel() {
+  if (const Status<FileError> set = cluster_.add_value("ssh_tunnel", "true"); !set) return failed(set.error().message);
+  if (auto failure = succeeds({"up", "-auto-approve", "-no-wait", "etcd"})) return *failure;
+  return passed("An Instance Connect Endpoint was created at the first try");
 }
 
 CheckResult SelftestChecks::load_balancer() {

@@ -50,6 +50,9 @@ class SelftestChecks {
   CheckResult snapshot();
   CheckResult restore();
   CheckResult two_workers();
+  CheckResult proxy();
+  CheckResult alarms();
+  CheckResult ssh_tunnel();
   CheckResult load_balancer();
   CheckResult databases();
   CheckResult second_plan();

@@ -177,6 +177,12 @@ Status<FileError> SelftestCluster::set_workers(int count) {
                    (values_.profile.empty() ? "" : "profile = " + lang::quoted_literal(values_.profile) + "\n"));
 }
 
+Status<FileError> SelftestCluster::add_value(const std::string& name, const std::string& value) {
+  const Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);
+  if (!text) return Failure{text.error()};
+  return write(cluster::kValuesFile, fmt::format("{}{} = {}\n", *text, name, value));
+}
+
 CommandRun SelftestCluster::run(const Arguments& arguments) {
   CommandRun run{1, "terrace " + joined(arguments, " "), ""};
   if (is_interrupted()) return run;

@@ -111,7 +111,7 @@ class Selftest {
     const double dollars = cluster::monthly_costs(cluster::Values(), priced, true).total() / kHoursOfAMonth;
     const std::string text = fmt::format(
         "The self-test creates the cluster {} in {}, account {}:\n"
-        "  a VPC, buckets, IAM roles and a private DNS zone\n"
+        "  a VPC, buckets, IAM roles, a private DNS zone, alarms and an Instance Connect Endpoint\n"
         "  up to {} t3.micro nodes, a load balancer, and two db.t3.micro databases\n"
         "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",

@@ -174,6 +174,28 @@ std::string applications_part(const node::AppsReport& report, int64_t now) {
   return section("Applications", text + (rows.size() > 1 ? table(rows) : "<p>None yet.</p>\n"));
 }
 
+std::string https_part(const cluster::HealthFacts& facts) {
+  if (!facts.https_targets) return {};
+  Rows hosts = {{"Address", "Application"}};
+  const node::AppsReport report = facts.swarm.value_or(node::AppsReport());
+  for (const node::AppReport& app : report.applications) {
+    for (const std::string& host : app.hosts()) hosts.push_back({"https://" + host + "/", app.name});
+  }
+  Rows targets = {{"Worker", "State in the load balancer", "Reason"}};
+  for (const auto& [instance, health] : *facts.https_targets) targets.push_back({instance, health.state, health.why});
+  return section("HTTPS", (hosts.size() > 1 ? table(hosts) : "<p>No application is public.</p>\n") + table(targets));
+}
+
+std::string alarms_part(const cluster::HealthFacts& facts) {
+  if (!facts.alarm_recipients) return {};
+  Rows rows = {{"Address", "Gets the mails"}};
+  for (const std::string& address : facts.alarm_emails) {
+    const bool is_confirmed = cluster::unconfirmed_addresses({address}, *facts.alarm_recipients).empty();
+    rows.push_back({address, is_confirmed ? "yes" : "no: not confirmed"});
+  }
+  return section("Alarms", table(rows));
+}
+
 std::string costs_part(const ClusterStatus& status) {
   if (status.costs.stacks.empty()) return {};
   Rows rows = {{"Stack", "Dollars a month"}};
@@ -215,8 +237,8 @@ std::string status_page(const Context& context, const ClusterStatus& status, Pag
   if (facts.etcd) body += etcd_part(*facts.etcd, now);
   if (!facts.etcd && facts.group("etcd") != nullptr) body += section("etcd", "<p>There is no report of etcd.</p>\n");
   if (facts.swarm) body += applications_part(*facts.swarm, now);
-  body += groups_part(status, now) + stacks_part(status) + activities_part(facts) + costs_part(status) +
-          certificates_part(status);
+  body += https_part(facts) + groups_part(status, now) + alarms_part(facts) + stacks_part(status) +
+          activities_part(facts) + costs_part(status) + certificates_part(status);
   const std::string subtitle =
       html_text(fmt::format("{}, account {}, read {}", status.region, status.account, status.time));
   return page_text("Status of " + status.cluster, subtitle, body, kind);

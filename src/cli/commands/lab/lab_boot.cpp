@@ -11,6 +11,7 @@
 
 #include "base/processes.h"
 #include "base/text.h"
+#include "cli/run/own_process.h"
 #include "cluster/new_cluster.h"
 #include "lab/stand_in.h"
 
@@ -132,6 +133,15 @@ bool LabBoot::prepare() {
   std::error_code error;
   std::filesystem::create_symlink(stand_in(), scripts + "/stand-in", error);
   return !error || context_.refuse("Cannot write the lab's files", scripts + ": " + error.message());
+}
+
+bool LabBoot::make_image(const std::string& image, const std::string& program, const std::string& archive) {
+  const std::string scripts = lab::scripts_folder(lab_.directory());
+  const Status<FileError> written = lab::write_scripts(context_.files, scripts);
+  if (!written.ok()) return context_.refuse("Cannot write the lab's files", written.error().message);
+  const std::string log = scripts + "/image.log";
+  if (run_on_host({scripts + "/program-image", image, archive, program}, log)) return true;
+  return !interrupts_.noted() && context_.refuse("Cannot make an image of " + program, end_of_log(context_, log, 5));
 }
 
 bool LabBoot::kvm_works() {

@@ -85,17 +85,6 @@ std::string with_value(const std::string& text, const std::string& name, const s
   return out;
 }
 
-std::string find_program(Context& context, const std::string& name) {
-  std::string folders = directory_of(own_program()) + ":" + context.environment.get("PATH");
-  for (size_t at = 0; at <= folders.size();) {
-    const size_t colon = std::min(folders.find(':', at), folders.size());
-    const std::string path = join_path(folders.substr(at, colon - at), name);
-    at = colon + 1;
-    if (::access(path.c_str(), X_OK) == 0) return path;
-  }
-  return {};
-}
-
 bool is_root_for_lab(Context& context) {
   if (::geteuid() == 0) return true;
   context.fail("The lab needs root",
@@ -169,6 +158,8 @@ Result<int, std::string> Lab::run(const std::vector<std::string>& arguments, con
     if (!network.empty() && variable.starts_with("AWS_ENDPOINT_URL=")) variable = lab::api_variable_of_nodes();
     if (variable.starts_with("PATH=")) variable = "PATH=" + programs() + ":" + context_.environment.get("PATH");
   }
+  std::erase_if(environment, [](const std::string& each) { return each.starts_with("CURL_CA_BUNDLE="); });
+  environment.push_back("CURL_CA_BUNDLE=" + directory_ + "/ca.pem");
   if (!docker.empty()) environment.push_back("DOCKER_HOST=" + docker);
   return lab::run_inside(hub(), network, directory, arguments, environment);
 }

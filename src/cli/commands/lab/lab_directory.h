@@ -63,8 +63,6 @@ struct LabKindFlags {
 
 // Adds the options -new-account, -free-plan and -pending-verification.
 void with_account_options(Flags& flags, lab::EmulatorOptions* options);
-// Finds a program next to terrace or on PATH. Returns an empty string if there is none.
-std::string find_program(Context& context, const std::string& name);
 // Prints the error and returns false unless this process runs as root.
 bool is_root_for_lab(Context& context);
 // Returns the environment for programs in the lab: that of this process, with the emulator instead of AWS.

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/json_fields.h"
 #include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
@@ -18,6 +19,7 @@
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
+#include "node/proxy/proxy.h"
 
 namespace terrace::cli {
 
@@ -26,6 +28,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr const char* kCluster = "lab";
+constexpr const char* kLabDomain = "lab.localhost";  // curl resolves its names to 127.0.0.1
 constexpr Duration kPollInterval = std::chrono::milliseconds(300);
 constexpr Duration kStartTimeout = std::chrono::seconds(90);
 constexpr const char* kContainerNetwork = "10.240.0.0/13";
@@ -52,6 +55,7 @@ struct LabUpOptions {
   int size = 3;
   int workers = 1;
   bool containers = false;
+  bool https = false;
   bool empty = false;
   std::vector<std::string> preload;
   lab::EmulatorOptions emulator;
@@ -102,6 +106,8 @@ bool are_valid(Context& context, const LabUpOptions& options) {
   if (!options.empty && options.emulator.new_account && options.size + options.workers > kMaxNodesOfNewAccount)
     return context.refuse("The cluster is too large for a new account",
                           "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
+  if (options.https && !options.containers)
+    return context.refuse("-https needs -containers", "The load balancer leads to the containers of applications.");
   if (!options.preload.empty() && !options.containers && !options.boots())
     return context.refuse("-preload needs -containers", "Without -containers the nodes have no Docker Engine.");
   return are_image_archives(context, options.preload) && are_machine_options_valid(context, options);
@@ -126,6 +132,7 @@ class Up {
   int make() {
     if (!check()) return 1;
     if (!make_directory()) return 1;
+    if (options_.https && !add_image(node::kDefaultProxyImage, "haproxy")) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
     if (interrupts_.noted() || !start_hub()) return 1;
@@ -163,6 +170,10 @@ class Up {
       keep_ = true;
       return false;
     }
+    if (options_.https &&
+        !has_tools({"haproxy"},
+                   "With -https it is the load balancer and the workers' proxy. Install Debian's package haproxy."))
+      return false;
     const bool runs_engines = options_.containers && !options_.boots();
     if (runs_engines &&
         !has_tools({"dockerd", "docker", "containerd", "runc", "iptables"},
@@ -230,6 +241,12 @@ class Up {
       if (error) return context_.refuse("Cannot copy the image archive " + options_.preload[i], error.message());
     }
     return true;
+  }
+
+  // Lets a program of this machine stand in for an image that nodes pull.
+  bool add_image(const std::string& image, const std::string& program) {
+    options_.preload.push_back(fmt::format("{}/{}.tar", preload_folder(), program));
+    return boot_.make_image(image, find_program(context_, program), options_.preload.back());
   }
 
   bool start_hub() {
@@ -313,9 +330,10 @@ class Up {
     const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
     if (options_.containers || text.find("container_network") != std::string::npos)
       text = with_value(text, "container_network", network);
+    if (options_.https) text = with_value(with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
     const Status<FileError> written = context_.files.write_atomic(path, text);
     if (!written.ok()) return context_.refuse("The lab's cluster", written.error().message);
-    return step({"up", "-auto-approve", "etcd", "worker"}, lab_.cluster());
+    return step({"up", "-auto-approve", "etcd", options_.https ? "https" : "worker"}, lab_.cluster());
   }
 
   void show_events() {
@@ -341,8 +359,10 @@ class Up {
         return context_.fail("Cannot create a node", broken.front());
       }
       const Json& nodes = (*status)["nodes"];
-      const auto healthy =
-          std::count_if(nodes.begin(), nodes.end(), [](const Json& node) { return node["state"] == "well"; });
+      const auto healthy = std::count_if(nodes.begin(), nodes.end(), [&](const Json& node) {
+        const bool needs_proxy = options_.https && node["role"] == "worker";
+        return node["state"] == "well" && (!needs_proxy || flag_at(object_at(node["health"], "proxy"), "in_service"));
+      });
       if (options_.containers && !docker_runs(nodes)) return 1;
       if (healthy == options_.size + options_.workers && (!options_.containers || is_swarm_complete(nodes))) {
         context_.print("\n" + lab_status_text(*status, context_.terminal.color()));
@@ -423,6 +443,8 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   flags.integer("size", &options.size, "N", "Members of etcd: 1, 3, 5, 7 or 9. Defaults to 3.");
   flags.integer("workers", &options.workers, "N", "Workers. Defaults to 1.");
   flags.boolean("containers", &options.containers, "Join the nodes' Docker Engines in one swarm, for applications.");
+  flags.boolean("https", &options.https,
+                "Add public HTTPS for the names under lab.localhost, with this machine's haproxy. Needs -containers.");
   options.nodes.add_to(flags);
   flags.text("image", &options.image, "FILE",
              "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to a stand-in built from Debian.");

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Measures public HTTPS in a lab of one member and one worker: what the proxy adds to a request, and how long a deploy
+takes until the new version answers. It needs root, and TERRACE and PYTHONPATH as `./terrace-dev lab-test` sets them."""
+
+import json
+import pathlib
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+import lab  # type: ignore[import-not-found]
+import public_shop  # type: ignore[import-not-found]
+import swarm  # type: ignore[import-not-found]
+from polling import until  # type: ignore[import-not-found]
+
+DEPLOYS = 7
+# Runs in the proxy's network, and alternates between the task and the proxy. Prints both medians in milliseconds.
+TIMER = """
+import http.client, statistics, sys, time
+times = {(sys.argv[1], 8080): [], ("127.0.0.1", 9980): []}
+for _ in range(2000):
+    for address, took in times.items():
+        began = time.perf_counter()
+        connection = http.client.HTTPConnection(*address)
+        connection.request("GET", "/", headers={"Host": sys.argv[2]})
+        assert connection.getresponse().read() == b"up"
+        took.append(time.perf_counter() - began)
+        connection.close()
+print(*(1000 * statistics.median(took) for took in times.values()))
+"""
+
+
+def seconds_until_answer(cluster: swarm.Swarm, folder: pathlib.Path, version: int) -> float:
+    (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(version, replicas=1)))
+    command = [lab.TERRACE, "lab", "exec", f"-dir={cluster.directory}", "terrace", "apps", "deploy", str(folder)]
+    request = ["exec", "curl", "-sm5", f"https://{public_shop.HOST}/cgi-bin/slow"]
+    began = time.monotonic()
+    with subprocess.Popen(command, env=lab.environment(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+        until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}")
+        return time.monotonic() - began
+
+
+def request_times(cluster: swarm.Swarm) -> list[float]:
+    task = cluster.docker("worker-1", "ps", "-qf", "name=shop_web").split()[0]
+    address = cluster.docker("worker-1", "inspect", "-f", "{{.NetworkSettings.Networks.shop_https.IPAddress}}", task)
+    network = cluster.docker("worker-1", "inspect", "-f", "{{.NetworkSettings.SandboxKey}}", "terrace-proxy").strip()
+    # The node's mounts, which have that network, are those of its engine.
+    script = (
+        'for p in $(pgrep -x dockerd); do [ -e "/proc/$p/root$0" ] && exec nsenter "--net=/proc/$p/root$0" "$@"; done'
+    )
+    timer = [sys.executable, "-c", TIMER, address.strip(), public_shop.HOST]
+    return [float(each) for each in cluster.run("exec", "sh", "-c", script, network, *timer).split()]
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory(prefix="lab-") as temporary:
+        folder = pathlib.Path(temporary, "shop")
+        folder.mkdir()
+        cluster = swarm.Swarm("-size=1", "-workers=1", "-https", f"-preload={public_shop.save_image(folder.parent)}")
+        try:
+            first, *later = [seconds_until_answer(cluster, folder, version) for version in range(DEPLOYS + 1)]
+            direct, proxied = request_times(cluster)
+        finally:
+            cluster.close()
+    print(f"median request: {direct:.2f} ms to the task, {proxied:.2f} ms through the proxy")
+    print(
+        f"deploy to answer: first {first:.1f} s, then median {statistics.median(later):.1f} s, most {max(later):.1f} s"
+    )
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,1 @@
+../../shared/domain_variable.tf

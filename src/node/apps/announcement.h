@@ -1,0 +1,15 @@
+// A key in etcd with which the swarm leader tells the workers something that they may not read themselves.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "node/etcd/etcd_client.h"
+
+namespace terrace::node {
+
+// Writes the key unless it has this value. nullopt deletes it. A value that another node has forged is overwritten.
+Task<Status<std::string>> announce(EtcdClient& etcd, std::string endpoint, std::string key,
+                                   std::optional<std::string> value);
+
+}  // namespace terrace::node

@@ -1,0 +1,99 @@
+#include "node/proxy/haproxy_config.h"
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr const char* kProxySections = R"(# Written by terraced.
+global
+  maxconn 8000
+  tune.bufsize 32768
+  hard-stop-after 1h
+
+defaults
+  mode http
+  balance roundrobin
+  # Each request gets a new connection, so that only a refused connection is ever retried.
+  option http-server-close
+  option redispatch 1
+  retries 3
+  # After a reload, the load balancer's connections end with a response, and not while a request is on its way.
+  option idle-close-on-response
+  timeout connect 2s
+  # The load balancer closes idle connections after 60 seconds.
+  timeout http-keep-alive 75s
+  timeout client 75s
+  timeout server 75s
+  timeout tunnel 1h
+
+# Docker lists a task once it is healthy, and unlists it two seconds before it stops it.
+resolvers docker
+  nameserver engine 127.0.0.11:53
+  accepted_payload_size 8192
+  timeout resolve 500ms
+  timeout retry 500ms
+  hold valid 500ms
+  hold nx 3s
+  hold other 3s
+  hold refused 3s
+  hold timeout 3s
+
+frontend health
+  bind :{health_port}
+  option httpclose
+  http-request return status {status} content-type text/plain string {id}
+
+frontend public
+  bind :{port}
+  # A process that was replaced no longer resolves names.
+  use_backend successor if {{ stopping }}
+  use_backend host.%[req.hdr(host),field(1,:),lower]
+  default_backend unknown
+
+backend successor
+  server next 127.0.0.1:{port}
+
+backend unknown
+  http-request return status 404 content-type text/plain string "No application has this host.\n"
+)";
+
+// A new process has no servers until its first names are resolved, so a request waits for that once.
+constexpr const char* kProxyBackend = R"(
+backend host.{0}
+  tcp-request inspect-delay 500ms
+  tcp-request content accept if {{ nbsrv(host.{0}) gt 0 }} || WAIT_END
+)";
+
+// The name with its network can't be taken by another application's service.
+constexpr const char* kProxyServers =
+    "  server-template {service}. 64 tasks.{app}_{service}.{network}:{port} resolvers docker resolve-prefer ipv4 "
+    "init-addr none\n";
+
+std::string proxy_text(const ProxyConfig& config, const std::string& id) {
+  std::string text =
+      fmt::format(kProxySections, fmt::arg("port", kProxyPort), fmt::arg("id", id),
+                  fmt::arg("health_port", kProxyHealthPort), fmt::arg("status", config.is_ready ? 200 : 503));
+  for (const auto& [host, route] : config.routes) {
+    text += fmt::format(kProxyBackend, host);
+    for (const auto& [service, port] : route.ports)
+      text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
+                          fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string ProxyConfig::id() const {
+  return hex_encode(sha256(proxy_text(*this, "")).substr(0, 8));
+}
+
+std::string ProxyConfig::text() const {
+  return proxy_text(*this, id());
+}
+
+}  // namespace terrace::node

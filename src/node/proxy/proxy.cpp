@@ -1,0 +1,220 @@
+#include "node/proxy/proxy.h"
+
+#include <fmt/format.h>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Words = std::vector<std::string>;
+
+constexpr const char* kProxyContainer = "terrace-proxy";
+constexpr const char* kLoadedFile = "haproxy.cfg";
+constexpr const char* kCheckedFile = "next.cfg";
+constexpr Duration kProxyPollInterval = std::chrono::seconds(2);
+constexpr Duration kProxyIdleInterval = std::chrono::seconds(5);  // while HTTPS is off
+constexpr Duration kProxyPauseAfterStep = std::chrono::milliseconds(300);
+constexpr Duration kProxyRetryDelay = std::chrono::seconds(15);
+constexpr Duration kProxyCommandTimeout = std::chrono::minutes(5);  // includes a pull
+
+// HAProxy lists its version and path before the cause.
+std::string first_alert(const DockerError& error) {
+  const size_t alert = error.message.find("[ALERT]");
+  return alert == std::string::npos ? error.last_line()
+                                    : error.message.substr(alert, error.message.find('\n', alert) - alert);
+}
+
+}  // namespace
+
+Task<void> Proxy::run() {
+  changed_ = parts_.loop.clock().monotonic();
+  may_exist_ = parts_.files.exists(join_path(parts_.folder, kLoadedFile));
+  while (true) {
+    const Result<bool, std::string> acted = co_await catch_exceptions(pass());
+    warnings_.check("the proxy", acted);
+    error_ = acted.ok() ? "" : acted.error();
+    Duration pause = is_on() || !knows_routes_ ? kProxyPollInterval : kProxyIdleInterval;
+    if (acted.ok() && *acted) pause = kProxyPauseAfterStep;
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
+std::string Proxy::problem() const {
+  if (rejected_) return "The proxy did not get the current routes: " + rejected_->second.error;
+  if (!error_.empty()) return "The proxy failed: " + error_;
+  for (const auto& [network, attempt] : failed_networks_)
+    return fmt::format("The proxy cannot join the network {}: {}", network, attempt.error);
+  return {};
+}
+
+Task<Result<bool, std::string>> Proxy::pass() {
+  const Status<std::string> read = co_await read_routes();
+  warnings_.check("reading the routes", read);
+  if (!knows_routes_ || (!is_on() && !may_exist_)) co_return false;
+  const Status<std::string> observed = co_await observe();
+  if (!observed.ok()) co_return Failure{observed.error()};
+  const ProxyStep step = next_proxy_step(ProxyPolicy{}, view_);
+  // A container that was just started responds within a moment.
+  if (step.kind == ProxyStep::Kind::kNothing) co_return view_.is_running&& view_.unchanged < kProxyPollInterval;
+  const Status<std::string> done = co_await perform(step);
+  if (!done.ok()) co_return Failure{done.error()};
+  co_return true;
+}
+
+// Keeps the last routes if etcd does not respond, or if HAProxy rejects the new ones.
+Task<Status<std::string>> Proxy::read_routes() {
+  const Words endpoints = parts_.endpoints();
+  if (endpoints.empty()) co_return Status<std::string>();
+  const std::string key = kRoutesKey;
+  const Result<std::optional<KeyValue>, std::string> stored = co_await parts_.etcd.get(endpoints.front(), key);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const std::string text = *stored ? (*stored)->value : "";
+  const Duration now = parts_.loop.clock().monotonic();
+  if (rejected_ && rejected_->first == text && now - rejected_->second.time < kProxyRetryDelay)
+    co_return Failure{rejected_->second.error};
+  if (!*stored) {
+    view_.routes.reset();
+    failed_networks_.clear();
+  } else if (text != accepted_ || !is_on()) {
+    Result<Routes, std::string> routes = parse_routes(text);
+    Status<std::string> checked;
+    if (!routes.ok()) checked = Failure{routes.error()};
+    if (routes.ok()) checked = co_await check_routes(*routes);
+    if (!checked.ok()) {
+      rejected_.emplace(text, Attempt{now, checked.error()});
+      co_return checked;
+    }
+    view_.routes = std::move(*routes);
+  }
+  accepted_ = text;
+  rejected_.reset();
+  knows_routes_ = true;
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> Proxy::check_routes(Routes routes) {
+  const Status<std::string> written = write_config(kCheckedFile, ProxyConfig{std::move(routes), true});
+  if (!written.ok()) co_return written;
+  Words command = haproxy_command({"--rm", "--network=none"}, kCheckedFile);
+  command.emplace_back("-c");
+  co_return co_await docker(std::move(command));
+}
+
+Task<Status<std::string>> Proxy::observe() {
+  const std::string path = docker_path("/containers/json", {{"name", {fmt::format("^/{}$", kProxyContainer)}}});
+  const DockerEngine::Response found = co_await parts_.docker.get(path + "&all=1");
+  if (!found.ok()) co_return Failure{found.error().message};
+  const nlohmann::json container = found->is_array() && !found->empty() ? found->front() : nlohmann::json();
+  may_exist_ = view_.exists = !container.is_null();
+  view_.is_running = text_at(container, "State") == "running";
+  view_.networks.clear();
+  for (const auto& [name, settings] : object_at(object_at(container, "NetworkSettings"), "Networks").items()) {
+    if (name.ends_with(proxy_network(""))) view_.networks.insert(name);
+  }
+
+  std::optional<ProxyHealth> health;
+  if (view_.is_running) {
+    HttpRequest request;
+    request.url = fmt::format("http://{}:{}/", parts_.address, kProxyHealthPort);
+    request.connect_timeout = request.timeout = kProxyPollInterval;
+    request.use_proxy = false;
+    const HttpResult response = co_await parts_.network.send(std::move(request));
+    if (response.ok()) health = ProxyHealth{response->status == 200, response->body};
+  }
+  const auto state = [](const std::optional<ProxyHealth>& each) { return each ? 1 + int{each->is_ready} : 0; };
+  const Duration now = parts_.loop.clock().monotonic();
+  if (state(health) != state(view_.health)) changed_ = now;
+  view_.health = std::move(health);
+  view_.unchanged = now - changed_;
+
+  const std::set<std::string> wanted = proxy_networks(view_.routes.value_or(Routes()));
+  std::erase_if(failed_networks_,
+                [&](const auto& each) { return !wanted.contains(each.first) || view_.networks.contains(each.first); });
+  view_.failed_networks.clear();
+  for (const auto& [network, attempt] : failed_networks_) {
+    if (now - attempt.time < kProxyRetryDelay) view_.failed_networks.insert(network);
+  }
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> Proxy::perform(ProxyStep step) {
+  using Kind = ProxyStep::Kind;
+  if (step.kind == Kind::kStart) co_return co_await start(std::move(step.config));
+  if (step.kind == Kind::kStop) co_return co_await stop();
+  if (step.kind == Kind::kLoad) {
+    parts_.log.write(LogLevel::kInfo,
+                     fmt::format("the proxy has {}, and is {}", count_text(std::ssize(step.config.routes), "route"),
+                                 step.config.is_ready ? "ready" : "not ready"));
+    const Status<std::string> written = write_config(kLoadedFile, step.config);
+    if (!written.ok()) co_return written;
+    Words reload = {"kill", "--signal=USR2", kProxyContainer};
+    co_return co_await docker(std::move(reload));
+  }
+  Words change = {"network", step.kind == Kind::kConnect ? "connect" : "disconnect", step.network, kProxyContainer};
+  const Status<std::string> changed = co_await docker(std::move(change));
+  if (step.kind != Kind::kConnect) co_return changed;
+  warnings_.check("joining " + step.network, changed);
+  if (!changed.ok()) failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error()};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> Proxy::start(ProxyConfig config) {
+  const Status<std::string> written = write_config(kLoadedFile, config);
+  if (!written.ok()) co_return written;
+  if (view_.exists) {
+    Words logs = {"logs", "--tail=20", kProxyContainer};
+    const Result<std::string, DockerError> output = co_await parts_.docker.run(std::move(logs), kProxyCommandTimeout);
+    Words remove = {"rm", "--force", kProxyContainer};
+    const Status<std::string> removed = co_await docker(std::move(remove));
+    if (!removed.ok()) co_return removed;
+    // A start that fails at once must not be repeated without a pause, nor without a trace.
+    if (view_.unchanged < kProxyRetryDelay && output.ok() && output->find("[ALERT]") != std::string::npos)
+      co_return Failure{first_alert({DockerError::kRejected, *output})};
+  }
+  parts_.log.write(LogLevel::kInfo, "starting the proxy");
+  failed_networks_.clear();
+  Words command = haproxy_command({"--detach", fmt::format("--name={}", kProxyContainer), "--stop-signal=SIGUSR1",
+                                   fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},
+                                  kLoadedFile);
+  command.insert(command.end(), {"-W", "-db"});
+  const Status<std::string> started = co_await docker(std::move(command));
+  changed_ = parts_.loop.clock().monotonic();
+  co_return started;
+}
+
+// SIGUSR1 lets the open requests finish.
+Task<Status<std::string>> Proxy::stop() {
+  parts_.log.write(LogLevel::kInfo, "stopping the proxy");
+  Words stop = {"stop", "-t", "60", kProxyContainer};
+  const Status<std::string> stopped = co_await docker(std::move(stop));
+  if (!stopped.ok()) co_return stopped;
+  Words remove = {"rm", kProxyContainer};
+  co_return co_await docker(std::move(remove));
+}
+
+Task<Status<std::string>> Proxy::docker(Words arguments) {
+  const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kProxyCommandTimeout);
+  if (!ran.ok()) co_return Failure{first_alert(ran.error())};
+  co_return Status<std::string>();
+}
+
+Words Proxy::haproxy_command(Words options, const std::string& file) const {
+  options.insert(options.begin(), "run");
+  options.insert(options.end(), {"--user=65534:65534", "--cap-drop=ALL", "--read-only", "--entrypoint=haproxy",
+                                 "--volume=" + parts_.folder + ":/etc/terrace:ro,z", "--", parts_.image, "-f",
+                                 "/etc/terrace/" + file});
+  return options;
+}
+
+Status<std::string> Proxy::write_config(const std::string& file, const ProxyConfig& config) {
+  Status<FileError> written = parts_.files.make_directories(parts_.folder, 0755);
+  if (written.ok()) written = parts_.files.write_atomic(join_path(parts_.folder, file), config.text(), 0644);
+  if (!written.ok()) return Failure{written.error().message};
+  return {};
+}
+
+}  // namespace terrace::node

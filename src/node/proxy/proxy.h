@@ -1,0 +1,80 @@
+// Runs HAProxy on a worker, as a plain container that a drain does not stop. It forwards the load balancer's requests
+// to the tasks of public services. HAProxy continues while the agent or etcd is down.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/file_system.h"
+#include "base/loop.h"
+#include "node/etcd/etcd_client.h"
+#include "node/proxy/proxy_step.h"
+#include "node/runtime/warn_once.h"
+#include "node/swarm/docker_engine.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kDefaultProxyImage = "public.ecr.aws/docker/library/haproxy:3.2-alpine";
+
+class Proxy {
+ public:
+  struct Parts {
+    Loop& loop;
+    Network& network;
+    FileSystem& files;
+    DockerEngine& docker;
+    EtcdClient& etcd;
+    std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
+    Log& log;
+    std::string image;
+    std::string address;  // of this node
+    std::string folder;   // for the configuration
+  };
+  explicit Proxy(Parts parts) : parts_(std::move(parts)) {}
+
+  // Runs steps for ever.
+  Task<void> run();
+  // Sets whether this node is about to terminate or reboot.
+  void set_leaving(bool is_leaving) { view_.is_leaving = is_leaving; }
+
+  bool is_on() const { return view_.routes.has_value(); }
+  bool is_running() const { return view_.is_running; }
+  // Returns whether another worker may leave: see is_in_service() in proxy_step.h.
+  bool is_in_service() const { return knows_routes_ && node::is_in_service(ProxyPolicy{}, view_); }
+  // Returns one line about what does not work, or an empty string.
+  std::string problem() const;
+
+ private:
+  // Returns whether the next pass should follow at once.
+  Task<Result<bool, std::string>> pass();
+  Task<Status<std::string>> read_routes();
+  Task<Status<std::string>> check_routes(Routes routes);
+  Task<Status<std::string>> observe();
+  Task<Status<std::string>> perform(ProxyStep step);
+  Task<Status<std::string>> start(ProxyConfig config);
+  Task<Status<std::string>> stop();
+  Task<Status<std::string>> docker(std::vector<std::string> arguments);
+  std::vector<std::string> haproxy_command(std::vector<std::string> options, const std::string& file) const;
+  Status<std::string> write_config(const std::string& file, const ProxyConfig& config);
+
+  struct Attempt {
+    Duration time{0};  // monotonic
+    std::string error;
+  };
+
+  Parts parts_;
+  ProxyView view_;
+  bool knows_routes_ = false;
+  bool may_exist_ = false;  // the container; without it, Docker is not asked while HTTPS is off
+  Duration changed_{0};     // the start of ProxyView::unchanged
+  std::string accepted_;    // the value in etcd that view_.routes came from
+  std::optional<std::pair<std::string, Attempt>> rejected_;  // a later value
+  std::map<std::string, Attempt> failed_networks_;
+  std::string error_;  // of the last step
+  WarnOnce warnings_{parts_.log};
+};
+
+}  // namespace terrace::node

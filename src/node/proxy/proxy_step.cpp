@@ -1,0 +1,46 @@
+#include "node/proxy/proxy_step.h"
+
+#include <algorithm>
+
+namespace terrace::node {
+
+namespace {
+
+using ProxyMove = ProxyStep::Kind;
+
+ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view) {
+  if (!view.exists) return {};
+  if (!view.is_running || !policy.fail_health_check_first) return {ProxyMove::kStop};
+  if (view.health && view.health->is_ready) return {ProxyMove::kLoad, {view.routes.value_or(Routes()), false}};
+  return view.unchanged >= policy.balancer_delay ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
+}
+
+}  // namespace
+
+ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
+  if (!view.routes) return view.exists ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
+  if (view.is_leaving) return step_of_leaving_node(policy, view);
+  const bool hangs = !view.health && view.unchanged >= policy.silence_timeout;
+  if (!view.is_running || hangs) return {ProxyMove::kStart, {*view.routes, false}};
+  if (!view.health) return {};
+  const std::set<std::string> wanted = proxy_networks(*view.routes);
+  // One application's broken network must not take the node away from the others.
+  const bool has_any = std::ranges::any_of(wanted, [&](const auto& each) { return view.networks.contains(each); });
+  const ProxyConfig config{*view.routes, wanted.empty() || has_any};
+  const bool is_loaded = view.health->config == config.id();
+  if (!is_loaded && !policy.connect_first) return {ProxyMove::kLoad, config};
+  for (const std::string& each : wanted) {
+    if (!view.networks.contains(each) && !view.failed_networks.contains(each)) return {ProxyMove::kConnect, {}, each};
+  }
+  if (!is_loaded) return {ProxyMove::kLoad, config};
+  for (const std::string& each : view.networks) {
+    if (!wanted.contains(each)) return {ProxyMove::kDisconnect, {}, each};
+  }
+  return {};
+}
+
+bool is_in_service(const ProxyPolicy& policy, const ProxyView& view) {
+  return !view.routes || (view.health && view.health->is_ready && view.unchanged >= policy.balancer_delay);
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,59 @@
+// Decides the next step for a worker's proxy: a pure function. node/proxy/proxy.h and the simulation perform the step.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/clock.h"
+#include "node/proxy/haproxy_config.h"
+
+namespace terrace::node {
+
+// Only the simulation turns a rule off, to show that it is needed.
+struct ProxyPolicy {
+  // The load balancer changes its mind about a node after two health checks, five seconds apart.
+  Duration balancer_delay = std::chrono::seconds(15);
+  Duration silence_timeout = std::chrono::minutes(1);
+  bool connect_first = true;
+  bool fail_health_check_first = true;
+};
+
+// What the proxy's health check returns.
+struct ProxyHealth {
+  bool is_ready = false;
+  std::string config;  // ProxyConfig::id()
+};
+
+struct ProxyView {
+  std::optional<Routes> routes;  // nullopt while HTTPS is off
+  bool is_leaving = false;       // the node is about to reboot or terminate
+  bool exists = false;           // the container
+  bool is_running = false;
+  std::set<std::string> networks;         // of applications, that the container has joined
+  std::set<std::string> failed_networks;  // that it could not join a moment ago
+  std::optional<ProxyHealth> health;      // nullopt without a response
+  Duration unchanged{0};                  // since the health check last changed between ready, not ready and silent
+};
+
+struct ProxyStep {
+  enum class Kind : uint8_t {
+    kNothing,
+    kStart,       // replace the container by one with `config`
+    kConnect,     // join `network`
+    kLoad,        // reload with `config`
+    kDisconnect,  // leave `network`
+    kStop,        // finish the open requests, then remove the container
+  };
+  Kind kind = Kind::kNothing;
+  ProxyConfig config = {};
+  std::string network = {};
+};
+
+ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view);
+
+// Returns whether the load balancer has had the time to see this proxy ready, or HTTPS is off.
+bool is_in_service(const ProxyPolicy& policy, const ProxyView& view);
+
+}  // namespace terrace::node

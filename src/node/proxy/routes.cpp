@@ -1,0 +1,64 @@
+#include "node/proxy/routes.h"
+
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "node/compose/https_label.h"
+
+namespace terrace::node {
+
+namespace {
+
+Route route_in(const nlohmann::json& document) {
+  static const RE2 kName(R"([a-zA-Z0-9_][a-zA-Z0-9_-]{0,62})");
+  constexpr uint64_t kMaxPort = 65535;
+  constexpr size_t kMaxNameInDocker = 63;
+  Route route{need_text(document, "app"), {}};
+  if (!RE2::FullMatch(route.app, kName) || proxy_network(route.app).size() > kMaxNameInDocker)
+    throw std::invalid_argument("an application has an invalid name");
+  const nlohmann::json& ports = object_at(document, "ports");
+  for (const auto& [service, unused] : ports.items()) {
+    const uint64_t port = number_at(ports, service.c_str());
+    const std::string name = route.app + "_" + service;
+    if (!RE2::FullMatch(name, kName) || port == 0 || port > kMaxPort)
+      throw std::invalid_argument("a service has an invalid name or port");
+    route.ports[service] = static_cast<int>(port);
+  }
+  return route;
+}
+
+}  // namespace
+
+std::string routes_text(const Routes& routes) {
+  nlohmann::json hosts = nlohmann::json::object();
+  for (const auto& [host, route] : routes) hosts[host] = {{"app", route.app}, {"ports", route.ports}};
+  return json_text({{"version", 1}, {"hosts", std::move(hosts)}});
+}
+
+Result<Routes, std::string> parse_routes(const std::string& text) {
+  try {
+    const nlohmann::json document = need_object(text);
+    if (!document.contains("hosts") || !document["hosts"].is_object())
+      throw std::invalid_argument("\"hosts\" is missing");
+    Routes routes;
+    for (const auto& [host, route] : document["hosts"].items()) {
+      if (!compose::is_host_name(host)) throw std::invalid_argument("a host has an invalid name");
+      routes[host] = route_in(route);
+    }
+    return routes;
+  } catch (const std::exception& error) {
+    return Failure{std::string("the routes in etcd can't be read: ") + error.what()};
+  }
+}
+
+std::string proxy_network(const std::string& app) {
+  return app + "_" + compose::kHttpsNetwork;
+}
+
+std::set<std::string> proxy_networks(const Routes& routes) {
+  std::set<std::string> networks;
+  for (const auto& [host, route] : routes) networks.insert(proxy_network(route.app));
+  return networks;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,33 @@
+// The routes of public HTTPS. The swarm leader writes them to etcd, and each worker's proxy follows them. The key is
+// missing while HTTPS is off.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/result.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kRoutesKey = "terrace/routes";
+// The stack https sends requests and health checks to these ports of the workers.
+inline constexpr int kProxyPort = 9980;
+inline constexpr int kProxyHealthPort = 9981;
+
+struct Route {
+  std::string app;
+  std::map<std::string, int> ports;  // by service; there are two while a deploy renames one
+  bool operator==(const Route&) const = default;
+};
+using Routes = std::map<std::string, Route>;  // by host
+
+std::string routes_text(const Routes& routes);
+// Any node can write the key, so this fails unless every name is one that a Compose file can have.
+Result<Routes, std::string> parse_routes(const std::string& text);
+
+// Return the network on which the proxies reach an application, and those of all routes.
+std::string proxy_network(const std::string& app);
+std::set<std::string> proxy_networks(const Routes& routes);
+
+}  // namespace terrace::node

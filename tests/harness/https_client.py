@@ -1,0 +1,39 @@
+"""https_client.py HOST: sends GET and POST requests to the lab's load balancer until it is stopped, and never retries.
+Prints "ok" or the error for each. Half of the threads keep their connection alive."""
+
+import http.client
+import os
+import socket
+import ssl
+import sys
+import threading
+import time
+
+THREADS = 4
+PAUSE = 0.1
+
+
+class Connection(http.client.HTTPConnection):
+    def connect(self) -> None:
+        context = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
+        self.sock = context.wrap_socket(socket.create_connection(("127.0.0.1", 443), 20), server_hostname=self.host)
+
+
+def send(host: str, method: str, keeps_alive: bool) -> None:
+    connection = Connection(host)
+    while True:
+        try:
+            connection.request(method, "/cgi-bin/slow", b"order" if method == "POST" else None)
+            response = connection.getresponse()
+            result = "ok" if response.read().startswith(b"version") else f"status {response.status}"
+        except (OSError, http.client.HTTPException) as error:
+            result = repr(error)
+        os.write(1, f"{result if result == 'ok' else f'{time.ctime()} {method} {result}'}\n".encode())
+        if result != "ok" or not keeps_alive:
+            connection.close()
+        time.sleep(PAUSE)
+
+
+if __name__ == "__main__":
+    for number in range(THREADS):
+        threading.Thread(target=send, args=(sys.argv[1], ("GET", "POST")[number % 2], number < THREADS / 2)).start()

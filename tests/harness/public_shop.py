@@ -1,0 +1,33 @@
+"""A public application for a lab with -https."""
+
+import pathlib
+from typing import Any
+
+import swarm
+
+HOST = "shop.lab.localhost"
+SLOW = b"""#!/bin/sh
+cat >/dev/null
+sleep 0.2
+printf 'Content-Length: %s\\r\\n\\r\\nversion %s' $((8 + ${#VERSION})) "$VERSION"
+"""
+
+
+def save_image(folder: pathlib.Path) -> pathlib.Path:
+    programs = ["sh", "sleep", "cat", "httpd", "wget"]
+    return swarm.save_image(
+        folder / "shop.tar", "shop:1", programs, {"www/cgi-bin/slow": SLOW, "www/index.html": b"up"}
+    )
+
+
+def compose(version: int, replicas: int = 2, host: str = HOST) -> dict[str, Any]:
+    check = ["CMD", "wget", "-qO-", "http://127.0.0.1:8080/"]
+    web = {
+        "image": "shop:1",
+        "command": ["httpd", "-f", "-p", "8080", "-h", "/www"],
+        "environment": {"VERSION": str(version)},
+        "stop_signal": "SIGKILL",
+        "healthcheck": {"test": check, "interval": "1s", "timeout": "20s"},
+        "deploy": {"endpoint_mode": "dnsrr", "replicas": replicas, "labels": {"terrace.https": f"{host}:8080"}},
+    }
+    return {"services": {"web": web}}

@@ -1,0 +1,178 @@
+"""Public HTTPS on real Docker Engines and HAProxy. ./terrace-dev lab-test runs these cases."""
+
+import json
+import pathlib
+import sys
+import tempfile
+
+import lab
+import public_shop
+from polling import until
+from public_shop import HOST
+from swarm_apps import AppsCase
+
+CLIENT = pathlib.Path(lab.__file__).with_name("https_client.py")
+
+
+class HttpsCase(AppsCase):
+    def begin_with_shop(self, workers: int) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
+        self.begin("-size=1", f"-workers={workers}", "-https", f"-preload={public_shop.save_image(self.folder)}")
+
+    def deploy(self, version: int, replicas: int = 2, name: str = "shop", host: str = HOST, expect: int = 0) -> str:
+        folder = self.write_app(name, public_shop.compose(version, replicas, host))
+        return self.terrace("apps", "deploy", folder, expect=expect)
+
+    def get(self, url: str, *options: str) -> str:
+        return self.swarm.run("exec", "curl", "-sm10", "-w", " %{http_code}", *options, url, expect=None)
+
+    def until_version(self, version: int, host: str = HOST) -> None:
+        wanted = f"version {version} 200"
+        until(f"{host} has {wanted}", lambda: self.get(f"https://{host}/cgi-bin/slow") == wanted, 60)
+
+    def until_proxies_serve(self) -> None:
+        def serve(status: dict) -> bool:
+            workers = [each["health"] or {} for each in status["nodes"] if each["role"] == "worker"]
+            return all(each.get("proxy", {}).get("in_service") for each in workers)
+
+        self.swarm.until("all proxies are in service", serve, 240)
+
+    def counted(self, what: str, action) -> None:
+        self.swarm.start_asking("client", sys.executable, str(CLIENT), HOST)
+        action()
+        answered, lost = self.swarm.answers()
+        print(f"{what}: {answered} requests, {len(lost)} lost", flush=True)
+        with self.subTest(what):
+            self.assertEqual(lost[:10], [], self.swarm.logs())
+            self.assertGreater(answered, 0)
+
+    def lose_nothing_in_deploys(self, replicas: int) -> None:
+        self.begin_with_shop(2)
+        self.deploy(0, replicas)
+        self.until_version(0)
+        self.counted(f"{replicas}: ten deploys", lambda: [self.deploy(each, replicas) for each in range(1, 11)])
+        self.until_version(10)
+        self.counted(f"{replicas}: a rollback", lambda: self.terrace("apps", "rollback", "shop"))
+        self.until_version(9)
+
+        def add_and_remove_a_route() -> None:
+            self.deploy(7, 1, "blog", "lab.localhost")
+            self.until_version(7, "lab.localhost")
+            self.terrace("apps", "remove", "-auto-approve", "blog")
+
+        self.counted(f"{replicas}: a new route", add_and_remove_a_route)
+
+    def lose_nothing_when_nodes_leave(self, replicas: int) -> None:
+        self.begin_with_shop(2)
+        self.deploy(0, replicas)
+        self.until_version(0)
+
+        def reboot() -> None:
+            self.swarm.run("reboot", "worker")
+            until("both have rebooted", lambda: all(e["boots"] == 2 for e in self.swarm.nodes("worker").values()), 400)
+            self.until_proxies_serve()
+
+        self.counted(f"{replicas}: a reboot of both workers", reboot)
+        self.counted(f"{replicas}: a roll", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"))
+
+
+class PublicDeploys(HttpsCase):
+    def test_one_replica(self) -> None:
+        self.lose_nothing_in_deploys(1)
+
+    def test_two_replicas(self) -> None:
+        self.lose_nothing_in_deploys(2)
+
+
+class PublicRolls(HttpsCase):
+    def test_one_replica(self) -> None:
+        self.lose_nothing_when_nodes_leave(1)
+
+    def test_two_replicas(self) -> None:
+        self.lose_nothing_when_nodes_leave(2)
+
+
+class PublicFaults(HttpsCase):
+    def codes(self) -> list[str]:
+        return [each["code"] for each in json.loads(self.terrace("status", "-json", expect=None))["health"]["problems"]]
+
+    def test_hosts_faults_and_the_end(self) -> None:
+        self.begin_with_shop(1)
+        self.assertIn(f"Its address: https://{HOST}/", self.deploy(1))
+        self.until_version(1)
+        self.assertEqual(self.get("https://other.lab.localhost/"), "No application has this host.\n 404")
+        self.assertEqual(self.get(f"https://{HOST}/", "-H", f"Host: {HOST.upper()}:443"), "up 200")
+        self.assertIn(f"location: https://{HOST}/a?b", self.get(f"http://{HOST}/a?b", "-i"))
+        self.assertIn("The application shop has it", self.deploy(1, 1, "blog", expect=1))
+        self.assertIn("The certificate is for", self.deploy(1, 1, "blog", "a.b.lab.localhost", expect=1))
+
+        self.swarm.docker("worker-1", "kill", "terrace-proxy")
+        self.until_version(1)
+        self.swarm.run("kill", "-stay", "etcd-1")
+        self.counted("without a manager", lambda: self.until_proxies_serve() or self.until_version(1))
+        self.swarm.run("boot", "etcd-1")
+        self.swarm.until_joined(1)
+
+        self.terrace("apps", "scale", "shop", "web=0")
+        until("it has no tasks", lambda: self.get(f"https://{HOST}/").endswith(" 503"), 30)
+        self.swarm.docker("worker-1", "pause", "terrace-proxy")
+        until("status says so", lambda: "https_down" in self.codes(), 50)
+        until("the proxy is replaced", lambda: "https_down" not in self.codes(), 120)
+
+        self.set_value("public_https", "false")
+        self.terrace("up", "-auto-approve", "-only", "https")
+        until("the proxy is gone", lambda: not self.swarm.docker("worker-1", "ps", "-aqf", "name=terrace-proxy"), 200)
+        self.assertIn("app_not_public", self.codes())
+        self.assertIn("the cluster has no HTTPS", self.deploy(2, expect=1))
+
+
+class Tunnel(HttpsCase):
+    """A real sshd in the worker's network, behind a stand-in for the AWS CLI's tunnel."""
+
+    def write(self, name: str, text: str) -> pathlib.Path:
+        (self.folder / name).write_text(text)
+        (self.folder / name).chmod(0o700)
+        return self.folder / name
+
+    def test_exec_passes_on_arguments_input_and_the_exit_code(self) -> None:
+        self.begin_with_shop(1)
+        self.deploy(1, 1)
+        self.set_value("ssh_tunnel", "true")
+        self.terrace("up", "-auto-approve", "-only", "etcd")
+        worker, folder = self.swarm.nodes("worker")["worker-1"], self.folder
+        self.swarm.run("exec", "ssh-keygen", "-qt", "ed25519", "-N", "", "-f", f"{folder}/key")
+        self.write("passwd", pathlib.Path("/etc/passwd").read_text() + "core:*:0:0::/:/bin/sh\n")
+        self.write("sudo", '#!/bin/sh\nexec "$@"\n')
+        self.write("aws", f'#!/bin/sh\necho "$@" >{folder}/asked\nexec busybox nc {worker["address"]} 22\n')
+        self.write("ssh", f'#!/bin/sh\nexec /usr/bin/ssh -F none -o UserKnownHostsFile={folder}/known "$@"\n')
+        self.write("known", f"{worker['id']} {(folder / 'key.pub').read_text()}")
+        self.write("sshd_config", f"HostKey {folder}/key\nAuthorizedKeysFile {folder}/key.pub\nStrictModes no\n")
+        serve = (
+            'mount --bind "$0/passwd" /etc/passwd && mkdir -p /run/sshd && exec /usr/sbin/sshd -D -f "$0/sshd_config" '
+            '-o "SetEnv PATH=$0:$PATH DOCKER_HOST=$DOCKER_HOST"'
+        )
+        self.swarm.start_asking("sshd", "-node=worker-1", "unshare", "--mount", "sh", "-c", serve, str(folder))
+        listens = ["exec", "sh", "-c", f"busybox nc {worker['address']} 22 </dev/null; true"]
+        until("sshd listens", lambda: "SSH-2.0" in self.swarm.run(*listens), 30)
+
+        script = 'cat; echo "$0 $VERSION"; exit 7'
+        command = [
+            "terrace",
+            "apps",
+            "exec",
+            f"-identity={folder}/key",
+            "shop",
+            "web",
+            "--",
+            "sh",
+            "-c",
+            script,
+            "a 'b'",
+        ]
+        said = self.swarm.run("exec", "sh", "-c", 'echo in | PATH=$0:$PATH "$@"', str(folder), *command, expect=7)
+        self.assertEqual(said, "in\na 'b' 1\n")
+        self.assertIn(f"open-tunnel --region us-west-2 --instance-id {worker['id']} ", (folder / "asked").read_text())
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,0 +1,134 @@
+// Tests the label terrace.https, from a Compose file to HAProxy's configuration.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/json_fields.h"
+#include "node/apps/package.h"
+#include "node/apps/public_services.h"
+#include "node/apps/render.h"
+#include "node/proxy/proxy_step.h"
+
+namespace terrace::node {
+namespace https_test {
+
+using Json = nlohmann::json;
+using testing::HasSubstr;
+
+Result<AppPackage, AppProblem> public_web(const std::string& label, const Json& changes = Json::object()) {
+  Json document{{"services", {{"web", {{"image", "a"}, {"deploy", {{"labels", {{"terrace.https", label}}}}}}}}}};
+  document.merge_patch(changes);
+  const FileReader read = [&](const std::string& path) {
+    return path == "compose.yaml" ? std::optional(json_text(document)) : std::nullopt;
+  };
+  return package_application("shop", read, {});
+}
+
+Json in_web(const std::string& settings) {
+  return {{"services", {{"web", Json::parse(settings)}}}};
+}
+
+template <typename Outcome>
+std::string refusal(const Outcome& outcome) {
+  return outcome.ok() ? "" : outcome.error().summary + ". " + outcome.error().detail;
+}
+
+Json docker_service(const std::string& app, const std::string& name, const std::string& label, int day) {
+  const Json labels{{kStackLabel, app}, {kDeployLabel, "d"}, {"terrace.https", label}};
+  return {{"CreatedAt", fmt::format("2026-01-0{}T00:00:00Z", day)},
+          {"Spec", {{"Name", app + "_" + name}, {"Labels", labels}}}};
+}
+
+TEST(Https, APublicServiceJoinsTheProxiesAndStartsFirst) {
+  const auto package = public_web(" Shop.Example.com. : 8080, example.com:80,");
+  ASSERT_EQ(refusal(package), "");
+  const Json& document = package->composition.document;
+  EXPECT_EQ(document["services"]["web"]["deploy"]["labels"]["terrace.https"], "shop.example.com:8080,example.com:80");
+  EXPECT_EQ(document["services"]["web"]["networks"], Json::array({"default", "https"}));
+  EXPECT_EQ(document["services"]["web"]["deploy"]["update_config"]["order"], "start-first");
+  EXPECT_EQ(document["networks"]["https"], (Json{{"attachable", true}}));
+  EXPECT_THAT(package->warnings, testing::ElementsAre(HasSubstr("no healthcheck"), HasSubstr("one replica")));
+  EXPECT_FALSE(has_public_services(public_web("")->composition));
+}
+
+TEST(Https, TwoTasksNeverShareAVolumeOrAHostPort) {
+  for (const char* settings : {R"({"volumes": ["/data"]})", R"({"volumes": ["/srv:/data"]})",
+                               R"({"ports": [{"target": 1, "published": 81, "mode": "host"}]})",
+                               R"({"deploy": {"update_config": {"order": "stop-first"}}})"}) {
+    const auto package = public_web("example.com:80", in_web(settings));
+    const Json& deploy = package->composition.document["services"]["web"]["deploy"];
+    EXPECT_NE(text_at(object_at(deploy, "update_config"), "order"), "start-first") << settings;
+  }
+}
+
+TEST(Https, RefusesWhatCannotBeServed) {
+  for (const char* label : {"example.com", "https://example.com:80", "example.com:0", "example.com:65536", "web:80",
+                            "*.example.com:80", "bücher.example.com:80", "a.example.com:1,A.example.com:2"})
+    EXPECT_THAT(refusal(public_web(label)), HasSubstr("has the invalid terrace.https")) << label;
+  const std::pair<Json, const char*> cases[] = {
+      {in_web(R"({"network_mode": "host"})"), "on the host network"},
+      {in_web(R"({"labels": {"terrace.https": "a"}})"), "Move it"},
+      {in_web(R"({"deploy": {"labels": {"terrace.schedule": "@daily"}}})"), "runs to completion"},
+      {Json::parse(R"({"networks": {"https": {}}})"), "a network named https"},
+      {Json::parse(R"({"services": {"x": {"image": "a", "deploy": {"labels": ["terrace.https=example.com:1"]}}}})"),
+       "Both web and x"}};
+  for (const auto& [changes, message] : cases)
+    EXPECT_THAT(refusal(public_web("example.com:80", changes)), HasSubstr(message));
+}
+
+TEST(Https, AHostIsInTheCertificateAndBelongsToOneApplication) {
+  const auto checked = [](const char* label, const char* domain, const char* settings = "{}") {
+    return refusal(check_certificate(public_web(label, in_web(settings))->composition, domain));
+  };
+  EXPECT_EQ(checked("example.com:1,a.example.com:1", "example.com"), "");
+  for (const char* label : {"a.b.example.com:1", "myexample.com:1", "example.com.org:1"})
+    EXPECT_THAT(checked(label, "example.com"), HasSubstr("The certificate is for")) << label;
+  EXPECT_THAT(checked("example.com:1", ""), HasSubstr("has no HTTPS"));
+  EXPECT_THAT(checked("", "example.com", R"({"ports": ["9981:80"]})"), HasSubstr("can't publish port 9981"));
+  EXPECT_EQ(checked("", "", R"({"ports": ["9981:80"]})"), "");
+  const Composition composition = public_web("example.com:1")->composition;
+  EXPECT_EQ(refusal(check_hosts_are_free("shop", composition, {{"example.com", "shop"}})), "");
+  EXPECT_THAT(refusal(check_hosts_are_free("shop", composition, {{"example.com", "blog"}})), HasSubstr("blog has it"));
+}
+
+TEST(Https, TheOlderApplicationKeepsAHostAndARenamedServiceSharesIt) {
+  const Routes routes = routes_of(
+      Json::array({docker_service("blog", "web", "example.com:1", 2), docker_service("shop", "web", "example.com:2", 1),
+                   docker_service("shop", "app", "example.com:3", 3)}));
+  EXPECT_EQ(routes, (Routes{{"example.com", {"shop", {{"app", 3}, {"web", 2}}}}}));
+  EXPECT_EQ(*parse_routes(routes_text(routes)), routes);
+}
+
+TEST(Https, NamesFromEtcdStayTextInTheConfiguration) {
+  const auto words = [](const Routes& routes) {
+    return std::ranges::count_if(ProxyConfig{routes, true}.text(), [](char c) {
+      return std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '.' && c != '-' && c != '_';
+    });
+  };
+  const Routes plain = {{"a.example.com", {"shop", {{"web", 80}}}}};
+  int accepted = 0;
+  for (int byte = 0; byte < 256; ++byte) {
+    const std::string text = std::string("a") + static_cast<char>(byte) + "b";
+    for (const Routes& routes : {Routes{{text + ".com", {"shop", {{"web", 80}}}}},
+                                 Routes{{"a.com", {text, {{"web", 80}}}}}, Routes{{"a.com", {"shop", {{text, 80}}}}}}) {
+      const Result<Routes, std::string> read = parse_routes(routes_text(routes));
+      accepted += read.ok() ? 1 : 0;
+      EXPECT_TRUE(!read.ok() || words(*read) == words(plain)) << byte;
+    }
+  }
+  EXPECT_EQ(accepted, 38 + 64 + 64);
+}
+
+TEST(Https, ABrokenNetworkDoesNotTakeTheNodeFromOtherApplications) {
+  ProxyView view;
+  view.routes = Routes{{"a.example.com", {"shop", {}}}, {"b.example.com", {"blog", {}}}};
+  view.exists = view.is_running = true;
+  view.health.emplace();
+  view.failed_networks = {"blog_https", "shop_https"};
+  EXPECT_FALSE(next_proxy_step({}, view).config.is_ready);
+  view.networks = {"shop_https"};
+  EXPECT_TRUE(next_proxy_step({}, view).config.is_ready);
+}
+
+}  // namespace https_test
+}  // namespace terrace::node
