@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Measures public HTTPS in a lab of one member and one worker: what the proxy adds to a request, and how long a deploy
-takes until the new version answers. It needs root, and TERRACE and PYTHONPATH as `./terrace-dev lab-test` sets them."""
+takes until the new version answers. It needs root. TERRACE names the program."""
 
+import importlib
 import json
 import pathlib
 import statistics
@@ -9,11 +10,11 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Any
 
-import lab  # type: ignore[import-not-found]
-import public_shop  # type: ignore[import-not-found]
-import swarm  # type: ignore[import-not-found]
-from polling import until  # type: ignore[import-not-found]
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
+lab, polling, public_shop, swarm = map(importlib.import_module, ("lab", "polling", "public_shop", "swarm"))
 
 DEPLOYS = 7
 # Runs in the proxy's network, and alternates between the task and the proxy. Prints both medians in milliseconds.
@@ -32,17 +33,17 @@ print(*(1000 * statistics.median(took) for took in times.values()))
 """
 
 
-def seconds_until_answer(cluster: swarm.Swarm, folder: pathlib.Path, version: int) -> float:
+def seconds_until_answer(cluster: Any, folder: pathlib.Path, version: int) -> float:
     (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(version, replicas=1)))
     command = [lab.TERRACE, "lab", "exec", f"-dir={cluster.directory}", "terrace", "apps", "deploy", str(folder)]
     request = ["exec", "curl", "-sm5", f"https://{public_shop.HOST}/cgi-bin/slow"]
     began = time.monotonic()
     with subprocess.Popen(command, env=lab.environment(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-        until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}")
+        polling.until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}")
         return time.monotonic() - began
 
 
-def request_times(cluster: swarm.Swarm) -> list[float]:
+def request_times(cluster: Any) -> list[float]:
     task = cluster.docker("worker-1", "ps", "-qf", "name=shop_web").split()[0]
     address = cluster.docker("worker-1", "inspect", "-f", "{{.NetworkSettings.Networks.shop_https.IPAddress}}", task)
     network = cluster.docker("worker-1", "inspect", "-f", "{{.NetworkSettings.SandboxKey}}", "terrace-proxy").strip()

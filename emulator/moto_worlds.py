@@ -21,7 +21,7 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 
-from . import connect_endpoints, launches, moto_certificates, moto_more, moto_provider, shared_network, strict, terminations, tuning
+from . import connect_endpoints, launches, moto_certificates, moto_more, moto_provider, moto_records, shared_network, strict, terminations, tuning
 from .account import Account
 from .controls import Controls
 from .request import Request
@@ -184,6 +184,7 @@ def main():
     moto_certificates.keep_server_certificates()
     moto_certificates.keep_instance_protocols()
     moto_certificates.validate_by_records()
+    moto_records.correct_changes()
     launches.keep_desired_capacity()
     launches.launch_from_versions()
     launches.describe_templates()

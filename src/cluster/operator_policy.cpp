@@ -16,12 +16,11 @@ namespace {
 // nothing and reveals no secret.
 constexpr const char* kCommandReads =
     "autoscaling:DescribeAutoScalingGroups autoscaling:DescribeScalingActivities cloudwatch:DescribeAlarms "
-    "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones "
+    "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones ec2:DescribeInstanceConnectEndpoints "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
-    "elbv2:DescribeTargetHealth freetier:GetAccountPlanState iam:ListRoles route53:GetHostedZone "
-    "route53:ListHostedZones "
-    "s3:ListBuckets s3:GetObject "
+    "elbv2:DescribeTargetHealth route53:GetHostedZone "
+    "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
     "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =

@@ -28,6 +28,8 @@ struct Nameless {
   const char* filters = "Filters";
 };
 constexpr Nameless kNameless[] = {
+    {"aws_ec2_instance_connect_endpoint", "DescribeInstanceConnectEndpoints", "InstanceConnectEndpoints",
+     "InstanceConnectEndpointId"},
     {"aws_eip", "DescribeAddresses", "Addresses", "AllocationId"},
     {"aws_internet_gateway", "DescribeInternetGateways", "InternetGateways", "InternetGatewayId"},
     {"aws_nat_gateway", "DescribeNatGateways", "NatGateways", "NatGatewayId", "Filter"},
@@ -40,7 +42,7 @@ constexpr Nameless kNameless[] = {
 // Gateways and endpoints are told of for a while after their end.
 bool is_gone(const Json& object) {
   const std::string state = ascii_lower(object.value("State", ""));
-  return state == "deleting" || state == "deleted" || state == "failed";
+  return state.starts_with("delet") || state.ends_with("failed");
 }
 
 // Returns the tags that tell whose object it is. The operator's own tags may have changed since it was created.

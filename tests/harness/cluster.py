@@ -21,9 +21,9 @@ rds_skip_final_snapshot = true
 buckets_force_destroy   = true
 deployment_user         = true
 efs_backups             = false
-public_https            = true
 alarm_emails            = ["ops@example.com"]
 """
+HTTPS = "public_https = true\n"
 
 
 def node_file(directory, role, name, text):

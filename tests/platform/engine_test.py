@@ -91,7 +91,7 @@ class RefusedValuesTest(Folder):
         folder, base = self.directory / stack, self.directory
         if not folder.exists():
             folder.mkdir()
-            for path in (PLATFORM / "stacks" / stack).glob("*variables.tf"):
+            for path in (PLATFORM / "stacks" / stack).glob("*variable*.tf"):
                 shutil.copy(path, folder)
             self.directory = folder
             self.run_engine("init", "-input=false")

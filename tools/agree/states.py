@@ -20,7 +20,6 @@ STACKS = (
     "route53",
     "cloudtrail",
     "alarms",
-    "https",
     "efs",
     "rds",
     "elb-ci",
@@ -28,6 +27,7 @@ STACKS = (
     "etcd",
     "worker",
     "admiral",
+    "https",
 )
 VALUES = "-var-file=../../cluster.tfvars"
 

@@ -33,7 +33,7 @@ class Life(unittest.TestCase):
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
         cls.before = world.inventory(cls.moto.endpoint)
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING, cluster.ALL)
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS, cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.client = staticmethod(world.session(cls.moto.endpoint))
 
@@ -66,9 +66,6 @@ class Life(unittest.TestCase):
         for stack in cluster.ALL:
             self.terrace("down", "-auto-approve", stack)
             self.assertIn("taken down", next(line for line in self.terrace("status").splitlines() if line.split()[:1] == [stack]))
-            if stack in ("elb-ci", "elb-dockerhub", "rds"):
-                # moto refuses a record that its zone once had (tests/README.md): it gets another zone.
-                self.terrace("down", "-auto-approve", "route53")
             self.terrace("up", "-auto-approve", "all")
         self.in_step()
 

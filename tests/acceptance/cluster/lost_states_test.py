@@ -21,7 +21,9 @@ def objects_of(path: pathlib.Path) -> Objects:
         if resource["mode"] == "managed" and resource["type"].startswith("aws_"):
             for instance in resource["instances"]:
                 address = (resource.get("module", ""), resource["type"], resource["name"])
-                objects[(*address, str(instance.get("index_key")))] = instance["attributes"]["id"]
+                # An attachment has no ID in AWS.
+                key = "lb_target_group_arn" if resource["type"] == "aws_autoscaling_attachment" else "id"
+                objects[(*address, str(instance.get("index_key")))] = instance["attributes"][key]
     return objects
 
 
@@ -30,7 +32,7 @@ class LostStates(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.first_moto = world.Moto()
         cls.addClassCleanup(cls.first_moto.close)
-        values = cluster.EVERYTHING + 'topology = "private"\nzone_count = 2\n'
+        values = cluster.EVERYTHING + cluster.HTTPS + 'ssh_tunnel = true\ntopology = "private"\nzone_count = 2\n'
         cls.first_cluster = cluster.Cluster(cls.first_moto.endpoint, values, cluster.ALL)
         cls.addClassCleanup(cls.first_cluster.close)
         cls.first_cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"

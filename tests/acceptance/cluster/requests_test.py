@@ -76,7 +76,6 @@ class RequestsTest(unittest.TestCase):
 
     def test_a_plan_of_all_stacks_without_changes(self):
         whole = self.cluster = self.make_cluster(cluster.EVERYTHING, cluster.ALL)
-        whole.set("public_https", "false")
         whole.set("alarm_emails", "[]")  # as by default; CloudWatch lists the tags of only one alarm at a time
         self.proxy.clear()
         whole.terrace("apply", "-auto-approve", "all")

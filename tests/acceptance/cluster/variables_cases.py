@@ -25,6 +25,7 @@ class Edit:
     back_refused: str = ""  # the same for the way back
     after: str = ""  # a value that the variable gets first
     loses: str = ""  # a pattern of what the edit is meant to take from running nodes
+    back_loses: str = ""  # the same for the way back
 
 
 def values(*texts: str) -> list[Edit]:
@@ -79,7 +80,7 @@ CASES = {
     "reboot_window": values('"Sun 01:00 2h"', '""'),
     "region": [Edit('"us-east-2"', refused=world.REGION)],
     "ssh_public_key": values(f'"{KEY}A"', "null"),
-    "ssh_tunnel": values("true"),
+    "ssh_tunnel": [Edit("true", back_loses="harbor-etcd lost tcp port 22 ")],
     "tags": values('{ Owner = "platform team" }', '{ Name = "mine", Team = "" }'),
     "time_zone": values('"Europe/Berlin"'),
     "topology": values('"private"'),

@@ -176,7 +176,7 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
             assert "terrace roll " in output, "the plan does not say that running nodes need a roll"
         path.write_text(before)
         try:
-            back, output = edited.up()
+            back, output = edited.up(edit.back_loses)
             assert_refusal(name, edit.back_refused, back, output)
             assert did != REFUSED or back == NO_EFFECT, "the refused run changed something"
         except AssertionError as error:
@@ -189,7 +189,7 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
 def pair(running: Running, seed: int, edits: dict[str, Edit]) -> str:
     """Applies two edits at once. The first run is killed. Then the operator either goes on, or takes them back."""
     choose = random.Random(seed)
-    may_lose = "|".join(edit.loses for edit in edits.values() if edit.loses)
+    may_lose = "|".join(each for edit in edits.values() for each in (edit.loses, edit.back_loses) if each)
     with running.copy() as edited:
         path = edited.cluster.directory / "cluster.tfvars"
         before, results = path.read_text(), []

@@ -35,7 +35,7 @@ TEST(Tables, EveryTypeIsWholeAndNamedOnce) {
     EXPECT_EQ(has_tags, type.tags != TagStyle::kNone);
     EXPECT_EQ(has_region, type.regional);
   }
-  EXPECT_EQ(names.size(), 100U);
+  EXPECT_EQ(names.size(), 101U);
   EXPECT_EQ(data_sources().size(), 56U);
 }
 

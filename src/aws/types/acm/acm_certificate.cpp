@@ -284,7 +284,9 @@ Task<bool> remove(Context& c) {
 
 // The one with the tag of this intent, among those of its domain.
 Task<bool> recover(Context& c) {
-  if (c.token.empty()) co_return true;
+  // Many certificates can have one domain, so without a token only tags tell which is meant.
+  const Json& wanted = object_at(c.planned, "tags_all");
+  if (c.token.empty() && wanted.empty()) co_return true;
   Json params = Json::object();
   // Without these ACM lists only certificates with RSA keys of 1024 and 2048 bits.
   params["Includes"] = one_member("keyTypes", Json::array({"RSA_1024", "RSA_2048", "RSA_3072", "RSA_4096",
@@ -299,9 +301,12 @@ Task<bool> recover(Context& c) {
     if (!tags && is_code(tags.error(), {"ResourceNotFoundException"})) continue;
     if (!tags) co_return c.fail(tags.error(), "looking for");
     const Json found = tag_map(tags->value("Tags", Json::array()));
-    if (text_at(found, kIntentTag) == c.token) c.state["id"] = summary["CertificateArn"];
+    Json with_wanted = found;
+    with_wanted.update(wanted);
+    if (c.token.empty() ? with_wanted == found : text_at(found, kIntentTag) == c.token)
+      c.state["id"] = summary["CertificateArn"];
   }
-  if (!c.state["id"].is_string()) co_return true;
+  if (!c.state["id"].is_string() || c.token.empty()) co_return true;
   bool ok = co_await wait_for_records(c);
   co_return ok;
 }

@@ -107,9 +107,15 @@ Task<bool> remove(Context&) {
   co_return true;
 }
 
-// There is nothing to find: waiting again is as good.
-Task<bool> recover(Context&) {
-  co_return true;
+// After an interrupted create there is nothing to find: waiting again is as good. An import takes an issued
+// certificate.
+Task<bool> recover(Context& c) {
+  if (!c.token.empty() || text_at(c.planned, "certificate_arn").empty()) co_return true;
+  c.state["certificate_arn"] = c.planned["certificate_arn"];
+  Json certificate;
+  const bool ok = co_await describe(c, certificate);
+  if (ok && text_at(certificate, "Status") == "ISSUED") c.state["id"] = issued_at(certificate);
+  co_return ok;
 }
 
 }  // namespace

@@ -40,11 +40,6 @@ bool AppsAccess::refuse_old_agent(const std::string& feature) const {
                          "Run \"terrace upgrade\" and \"terrace up all\", then \"terrace roll etcd\".");
 }
 
-std::optional<node::StackSettings> AppsAccess::stack_settings() {
-  Result<node::StackSettings, std::string> settings = context_.loop.run(node::read_stack_settings(store()));
-  return settings.ok() ? std::optional(std::move(*settings)) : std::nullopt;
-}
-
 int64_t AppsAccess::now() const {
   return whole_seconds(context_.clock.wall());
 }

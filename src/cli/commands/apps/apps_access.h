@@ -11,7 +11,6 @@
 #include "cli/run/cluster_access.h"
 #include "node/apps/parameters.h"
 #include "node/apps/report.h"
-#include "node/apps/stack_settings.h"
 #include "node/apps/versions.h"
 #include "node/runtime/bucket_store.h"
 
@@ -36,8 +35,6 @@ class AppsAccess {
 
   // Prints that the swarm leader's agent is too old for a feature, and returns false.
   bool refuse_old_agent(const std::string& feature) const;
-  // Returns what the stacks tell the cluster, or nullopt if that cannot be read. Prints nothing.
-  std::optional<node::StackSettings> stack_settings();
 
   // Updates the desired state of `app` and returns the ID of the request. `change` edits the stored state, or returns
   // false to cancel. It is called again after a concurrent write. Prints the error and returns nullopt on failure.

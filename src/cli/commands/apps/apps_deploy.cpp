@@ -149,19 +149,23 @@ class Deploy {
     return true;
   }
 
-  // The swarm leader repeats these checks, so a deployer need not be allowed to read the settings.
+  // The swarm leader repeats these checks.
   bool check_hosts() {
+    const node::Composition& composition = app_.package.composition;
+    if (!report_.time.empty() && !report_.domain && node::has_public_services(composition))
+      return access_.refuse_old_agent("the label terrace.https");
     std::map<std::string, std::string> owners;
     for (const node::AppReport& other : report_.applications) {
       for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
     }
-    const node::Composition& composition = app_.package.composition;
     Status<node::AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
-    if (const std::optional<node::StackSettings> settings = access_.stack_settings(); settings && checked.ok())
-      checked = node::check_certificate(composition, settings->domain);
-    if (!checked.ok()) return access_.refuse(checked.error());
-    if (report_.time.empty() || report_.domain || !node::has_public_services(composition)) return true;
-    return access_.refuse_old_agent("the label terrace.https");
+    if (checked.ok() && !node::check_certificate(composition, report_.domain.value_or("")).ok()) {
+      // The report may be older than the stack https. The deployment user may not read the settings.
+      const Result<node::StackSettings, std::string> settings =
+          context_.loop.run(node::read_stack_settings(access_.store()));
+      if (settings.ok()) checked = node::check_certificate(composition, settings->domain);
+    }
+    return checked.ok() || access_.refuse(checked.error());
   }
 
   // Checks that each secret is set whose value does not come with this deploy.

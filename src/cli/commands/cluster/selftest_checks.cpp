@@ -327,7 +327,12 @@ CheckResult SelftestChecks::alarms() {
   created_.emplace_back("alarms");
   const Duration end = context_.clock.monotonic() + timeout_;
   const Doing doing(context_, "Waiting for the first metrics");
-  Json params = {{"AlarmNames", Json::array({cluster_.values().name + "-quorum"})}, {"StateValue", "OK"}};
+  // Only an evaluation after this can make it OK.
+  const std::string name = cluster_.values().name + "-quorum";
+  Json params = {{"AlarmName", name}, {"StateValue", "INSUFFICIENT_DATA"}, {"StateReason", "The self-test waits."}};
+  const aws::ApiResult reset = context_.loop.run(cluster_.aws().client().call("cloudwatch", "SetAlarmState", params));
+  if (!reset) return failed(reset.error());
+  params = {{"AlarmNames", Json::array({name})}, {"StateValue", "OK"}};
   while (true) {
     const aws::ApiResult found =
         context_.loop.run(cluster_.aws().client().call("cloudwatch", "DescribeAlarms", params));
