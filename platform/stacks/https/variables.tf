@@ -13,4 +13,9 @@ variable "public_https" {
     condition     = !var.public_https || var.container_network != null
     error_message = "public_https needs container_network, such as container_network = \"10.240.0.0/13\"."
   }
+
+  validation {
+    condition     = !var.public_https || length(var.cluster_name) <= 26
+    error_message = "public_https needs a cluster_name of at most 26 characters: it becomes part of the load balancer's name."
+  }
 }

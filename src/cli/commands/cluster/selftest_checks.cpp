@@ -332,12 +332,14 @@ CheckResult SelftestChecks::alarms() {
   Json params = {{"AlarmName", name}, {"StateValue", "INSUFFICIENT_DATA"}, {"StateReason", "The self-test waits."}};
   const aws::ApiResult reset = context_.loop.run(cluster_.aws().client().call("cloudwatch", "SetAlarmState", params));
   if (!reset) return failed(reset.error());
-  params = {{"AlarmNames", Json::array({name})}, {"StateValue", "OK"}};
+  params = {{"AlarmNames", Json::array({name})}};
   while (true) {
     const aws::ApiResult found =
         context_.loop.run(cluster_.aws().client().call("cloudwatch", "DescribeAlarms", params));
     if (!found) return failed(found.error());
-    if (!list_at(*found, "MetricAlarms").empty()) return passed("CloudWatch gets etcd's metrics, and sees its quorum");
+    const Json& listed = list_at(*found, "MetricAlarms");
+    if (!listed.empty() && text_at(listed[0], "StateValue") == "OK")
+      return passed("CloudWatch gets etcd's metrics, and sees its quorum");
     if (context_.clock.monotonic() >= end || !cluster_.pause(kCheckPoll))
       return failed("The quorum's alarm did not become OK within " + elapsed_text(timeout_),
                     cluster_.run({"alarms", "list"}).output);
