@@ -63,7 +63,9 @@ class WithThePolicyAloneTest(unittest.TestCase):
         cls.addClassCleanup(cls.moto.close)
         # Instances get loopback addresses, so that an etcd node can run here.
         values = f'vpc_cidr = "127.{251 + os.getpid() % 4}.0.0/16"\nadmiral_load_balancers = ["ci"]\n'
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS + ACCOUNT + values, cluster.ALL)
+        cls.cluster = cluster.Cluster(
+            cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS + ACCOUNT + values, cluster.ALL
+        )
         cls.addClassCleanup(cls.cluster.close)
         rules = cls.cluster.directory / "stacks/vpc/variables.tf"
         rules.write_text(rules.read_text().replace("(0|127|", "(0|"))
