@@ -141,15 +141,15 @@ class Tunnel(HttpsCase):
         self.terrace("up", "-auto-approve", "-only", "etcd")
         worker, folder = self.swarm.nodes("worker")["worker-1"], self.folder
         self.swarm.run("exec", "ssh-keygen", "-qt", "ed25519", "-N", "", "-f", f"{folder}/key")
-        self.write("passwd", pathlib.Path("/etc/passwd").read_text() + "core:*:0:0::/:/bin/sh\n")
+        self.write("passwd", "core:*:0:0::/:/bin/sh\nsshd:*:65534:65534::/:/bin/false\n")
         self.write("sudo", '#!/bin/sh\nexec "$@"\n')
         self.write("aws", f'#!/bin/sh\necho "$@" >{folder}/asked\nexec busybox nc {worker["address"]} 22\n')
         self.write("ssh", f'#!/bin/sh\nexec /usr/bin/ssh -F none -o UserKnownHostsFile={folder}/known "$@"\n')
         self.write("known", f"{worker['id']} {(folder / 'key.pub').read_text()}")
         self.write("sshd_config", f"HostKey {folder}/key\nAuthorizedKeysFile {folder}/key.pub\nStrictModes no\n")
         serve = (
-            'mount --bind "$0/passwd" /etc/passwd && mkdir -p /run/sshd && exec /usr/sbin/sshd -D -f "$0/sshd_config" '
-            '-o "SetEnv PATH=$0:$PATH DOCKER_HOST=$DOCKER_HOST"'
+            'mount --bind "$0/passwd" /etc/passwd && mkdir -p /run/sshd && exec "$(command -v sshd)" -D '
+            '-f "$0/sshd_config" -o "SetEnv PATH=$0:$PATH DOCKER_HOST=$DOCKER_HOST"'
         )
         self.swarm.start_asking("sshd", "-node=worker-1", "unshare", "--mount", "sh", "-c", serve, str(folder))
         listens = ["exec", "sh", "-c", f"busybox nc {worker['address']} 22 </dev/null; true"]
