@@ -17,7 +17,7 @@ from moto.core.utils import utcnow
 from moto.sns.models import sns_backends
 from moto.sns.responses import SNSResponse
 
-from .patching import around
+from .patching import around, operation_of
 
 COMPARISONS = {
     "GreaterThanThreshold": operator.gt,
@@ -70,6 +70,8 @@ def calculated(node: ast.expr, values: dict[str, float | None]) -> float | None:
 
 def datapoints(alarm: Any, data: list[Any], now: datetime.datetime) -> list[float] | None:
     """Returns the values of the evaluation periods that have one, or None for an alarm that can't be evaluated."""
+    if alarm.rule:
+        return None
     periods = range(int(alarm.evaluation_periods))
     if alarm.statistic in STATISTICS:
         series = statistic_by_period(alarm, alarm.statistic, int(alarm.period), data, now)
@@ -136,7 +138,17 @@ class Alarms:
         def describe_alarms(original: Any, response: Any) -> Any:
             now = utcnow()
             self.update(now, lambda alarm: now - alarm.state_updated_timestamp >= EVALUATION_INTERVAL)
-            return original(response)
+            answer, state = original(response), response._get_param("StateValue")
+            for kind in ("MetricAlarm", "CompositeAlarm"):
+                is_asked = kind in (response._get_param("AlarmTypes") or ["MetricAlarm"])
+                found = answer.result[f"{kind}s"] if is_asked else []
+                answer.result[f"{kind}s"] = [each for each in found if state in (None, each.state_value)]
+            return answer
+
+        @operation_of(CloudWatchResponse)
+        def put_composite_alarm(response: Any) -> Any:
+            """Its rule is not evaluated: SetAlarmState changes its state."""
+            return response.put_metric_alarm()
 
         @around(SNSResponse, "list_subscriptions_by_topic")
         def list_subscriptions_by_topic(original: Any, response: Any) -> Any:

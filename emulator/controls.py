@@ -14,6 +14,7 @@ from .late_answers import LateAnswers
 from .launches import Launches
 from .load_balancers import LoadBalancers
 from .moto_more import publish_image
+from .registry_tokens import RegistryTokens
 from .running_nodes import RunningNodes
 
 
@@ -23,6 +24,8 @@ class Controls:
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
         self.nodes, self.health, self.alarms = RunningNodes(), HealthChecks(), Alarms()
         self.balancers = LoadBalancers(nodes) if nodes else None
+        self.tokens = RegistryTokens()
+        self.tokens.install()
         self.alarms.install()
         self.health.install()
         self.launches.install()
@@ -43,6 +46,8 @@ class Controls:
             "/publish-image": publish_image,
             "/watch-nodes": self.nodes.watch,
             "/evaluate-alarms": self.alarms.evaluate,
+            "/expire-registry-tokens": self.tokens.expire,
+            "/registry-passwords": self.tokens.valid_passwords,
             "/unconfirmed": lambda addresses: setattr(self.alarms, "unconfirmed", set(addresses.split())),
         }
 

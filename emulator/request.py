@@ -19,6 +19,8 @@ class Request:
         self.parameters = urllib.parse.parse_qs(params, keep_blank_values=True)
         action = self.parameters.get("Action")
         self.operation = target.split(".")[-1] if target else action[0] if action else f"{method} {self._shape()}"
+        if not scope and self.operation == "AssumeRoleWithWebIdentity":  # its token replaces the signature
+            self.region, self.service = "us-east-1", "sts"
 
     def _shape(self) -> str:
         path, _, query = self.path.partition("?")

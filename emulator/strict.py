@@ -1,8 +1,8 @@
 """Rejects requests that AWS rejects and moto accepts.
 
 Each request is checked against AWS's service models (strict_models.py), AWS's documentation (strict_rules.py), the
-caller's policies (strict_policies.py) and the account's limits (account.py). A test can also turn on AWS's delays
-(strict_times.py, late_answers.py)."""
+caller's policies (strict_policies.py, trust_policies.py) and the account's limits (account.py). A test can also turn on
+AWS's delays (strict_times.py, late_answers.py)."""
 
 import collections
 import io
@@ -11,7 +11,7 @@ import ipaddress
 from moto.core.serialize import get_serializer_class
 from moto.core.utils import get_service_model
 
-from . import strict_models, strict_policies, strict_rules, strict_times
+from . import strict_models, strict_policies, strict_rules, strict_times, trust_policies
 from .calls import Call
 from .late_answers import LateAnswers
 
@@ -68,6 +68,7 @@ class Strict:
         try:
             strict_policies.check(call, request)
             strict_models.check(call)
+            trust_policies.check(call, request)
             strict_rules.check(call)
             if self.times.second:
                 self.times.check(call)

@@ -77,6 +77,20 @@ def resources(call):
         return [f"{name}/{params['Key']}" if "Key" in params else name] if "Bucket" in params else ["*"]
     if tags_instances(call):
         return [arn(call, "ec2", f"instance/{each}") for each in params["Resources"]]
+    if call.service == "iam" and "OpenIDConnectProvider" in call.operation and not call.operation.endswith("Providers"):
+        created = "oidc-provider/" + params.get("Url", "").removeprefix("https://")
+        return [params.get("OpenIDConnectProviderArn") or arn(call, "iam", created, "")]
+    if call.service in ("ecr", "logs") and "resourceArn" in params:
+        return [params["resourceArn"]]
+    if call.service == "ecr" and (params.get("repositoryName") or params.get("repositoryNames")):
+        names = params.get("repositoryNames") or [params["repositoryName"]]
+        return [arn(call, "ecr", f"repository/{name}") for name in names]
+    if call.service == "logs" and "logGroupName" in params:
+        return [arn(call, "logs", f"log-group:{params['logGroupName']}:log-stream:{params.get('logStreamName', '')}")]
+    if call.operation == "DescribeDBInstances" and params.get("DBInstanceIdentifier"):
+        return [arn(call, "rds", f"db:{params['DBInstanceIdentifier']}")]
+    if call.operation == "DescribeFileSystems":
+        return [arn(call, "elasticfilesystem", f"file-system/{params.get('FileSystemId', '*')}")]
     if call.service == "iam":
         return next(
             ([arn(call, "iam", kind + params[member], "")] for member, kind in OF_IAM if member in params), ["*"]
@@ -108,6 +122,8 @@ def resources(call):
             arn(call, "ssm", "parameter/" + name.lstrip("/"))
             for name in params.get("Names") or [params.get("Name") or params["ResourceId"]]
         ]
+    if secret := secret_of(call):
+        return [secret.arn]
     if call.service == "secretsmanager" and "SecretId" in params:
         return [
             params["SecretId"]
@@ -127,6 +143,11 @@ def tag_context(call, resource):
     tags = aws(call, "ec2").tags.get(resource.rpartition("/")[2], {})
     keys = [each.get("Key") for each in call.asked.get("Tags", [])]
     return {"aws:TagKeys": keys, **{f"aws:ResourceTag/{key}": value for key, value in tags.items()}}
+
+
+def secret_of(call):
+    is_named = call.service == "secretsmanager" and "SecretId" in call.asked
+    return aws(call, "secretsmanager").secrets.get(call.asked["SecretId"]) if is_named else None
 
 
 def group_of(call):
@@ -208,6 +229,9 @@ def needed(call):
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
     if action == "PutMetricData":
         context = {"cloudwatch:namespace": call.asked["Namespace"]}
+    if secret := secret_of(call):
+        tags = secret.tags or []
+        context = {f"{of}:ResourceTag/{tag['Key']}": tag["Value"] for tag in tags for of in ("aws", "secretsmanager")}
     own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", one, context) for one in resources(call)]
     return own + list(dependent_actions(call))
 
@@ -245,7 +269,7 @@ def condition_matches(condition, context, variables):
                 if not operator.endswith("IfExists"):
                     return False
             elif (
-                operator.startswith("StringLike")
+                operator.startswith(("StringLike", "ArnLike", "ArnEquals"))
                 and not fits(context[key], requested, variables)
                 or operator.startswith("StringEquals")
                 and context[key] not in listed(requested)
@@ -254,8 +278,9 @@ def condition_matches(condition, context, variables):
     return True
 
 
-def allowed(policies, action, resource, context, variables):
-    answer = False
+def effects(policies, action, resource, context, variables):
+    """Returns the effects of the statements that apply: "Allow", "Deny", both or none."""
+    found = set()
     for policy in policies:
         for one in listed(access_control.IAMPolicy(policy)._policy_json["Statement"]):
             if (
@@ -263,19 +288,22 @@ def allowed(policies, action, resource, context, variables):
                 and fits(resource, one["Resource"], variables)
                 and condition_matches(one.get("Condition", {}), context, variables)
             ):
-                if one["Effect"] == "Deny":
-                    return False
-                answer = True
-    return answer
+                found.add(one["Effect"])
+    return found
+
+
+def allowed(policies, action, resource, context, variables):
+    return effects(policies, action, resource, context, variables) == {"Allow"}
 
 
 CODES = {"ec2": "UnauthorizedOperation", "query": "AccessDenied", "rest-xml": "AccessDenied"}
+WITHOUT_RIGHT = ("GetCallerIdentity", "AssumeRole", "AssumeRoleWithWebIdentity")  # see trust_policies.py
 
 
 def check(call, request):
     """Raises AWS's error unless the caller's policies allow the request."""
     who = identity(call, request)
-    if not who or (call.service, call.operation) == ("sts", "GetCallerIdentity"):
+    if not who or call.service == "sts" and call.operation in WITHOUT_RIGHT:
         return
     policies, variables = who.collect_policies(), {"aws:userid": user_id(call, who)}
     for action, resource, context in needed(call):

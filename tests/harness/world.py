@@ -16,6 +16,7 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 import urllib.parse
 
 from emulator.request import Request
@@ -23,6 +24,7 @@ from emulator.request import Request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
 ACCOUNT = "123456789012"
+GITHUB = "https://token.actions.githubusercontent.com"
 AMIS = ROOT / "tests" / "fixtures" / "amis.json"
 SHARED = "TERRACE_TEST_EMULATOR"  # names the file with the port of the emulator that all tests fork
 
@@ -140,6 +142,14 @@ class Moto:
     def set_unconfirmed(self, *addresses):
         ask(self.port, "/unconfirmed", self.host, " ".join(addresses).encode())
 
+    def expire_registry_tokens(self, next_lifetime_seconds=""):
+        """ECR's tokens end now. The next ones last so long, by default 12 hours."""
+        ask(self.port, f"/expire-registry-tokens?{next_lifetime_seconds}", self.host)
+
+    def registry_passwords(self):
+        """Returns the passwords of ECR's valid tokens. Their user is AWS."""
+        return json.loads(ask(self.port, "/registry-passwords", self.host))
+
     def reset(self):
         ask(self.port, "/moto-api/reset", self.host)
 
@@ -249,6 +259,22 @@ def environment(endpoint, **more):
     kept = {k: v for k, v in os.environ.items() if not k.startswith(("AWS_", "TF_"))}
     kept.update(AWS_ACCESS_KEY_ID="AKIAIOSFODNN7EXAMPLE", AWS_SECRET_ACCESS_KEY="test-secret-key", AWS_ENDPOINT_URL=endpoint,
                 AWS_EC2_METADATA_DISABLED="true", AWS_REGION=REGION, NO_COLOR="1", HOME="/nonexistent", **more)
+    return kept
+
+
+def web_identity_token(subject, audience="sts.amazonaws.com", issuer=GITHUB, seconds=3600):
+    """Returns a token for AssumeRoleWithWebIdentity, as GitHub Actions gives one to a job."""
+    claims = {"iss": issuer, "aud": audience, "sub": subject, "exp": int(time.time() + seconds)}
+    parts = (b'{"alg":"RS256","typ":"JWT"}', json.dumps(claims).encode(), b"no signature")
+    return ".".join(base64.urlsafe_b64encode(part).decode().rstrip("=") for part in parts)
+
+
+def ci_environment(endpoint, role, subject, folder):
+    """Returns the environment of a CI job, which has only a token for `role`. The token's file is put in `folder`."""
+    token = pathlib.Path(folder, "web-identity-token")
+    token.write_text(web_identity_token(subject))
+    kept = environment(endpoint, AWS_WEB_IDENTITY_TOKEN_FILE=str(token), AWS_ROLE_ARN=f"arn:aws:iam::{ACCOUNT}:role/{role}")
+    del kept["AWS_ACCESS_KEY_ID"], kept["AWS_SECRET_ACCESS_KEY"]
     return kept
 
 

@@ -12,6 +12,7 @@ from botocore.exceptions import ClientError
 
 # These cases run with this file.
 from strict_account import GroupsTest, LateAnswersTest, NewAccountTest, ServicesTest  # noqa: F401
+from strict_roles import ApplicationServicesTest, TrustTest  # noqa: F401
 
 IMAGE, ARM = "ami-0f1a7ca4000000001", "ami-0f1a7ca4000000002"
 TRUST = json.dumps(
