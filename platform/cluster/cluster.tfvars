@@ -110,7 +110,18 @@ protect_data = "@PROTECT_DATA@"
 # The HAProxy that the workers then run.
 # proxy_image = "public.ecr.aws/docker/library/haproxy:3.2-alpine"
 
+# ---- Applications -------------------------------------------------------------------------------------------------
+
+# Applications that get an AWS role, an image repository and a log group. stacks/applications/README.md explains the keys.
+# applications = { shop = { database = true, bucket = true, github = "repo:acme@123/shop@456:ref:refs/heads/main" } }
+
+# An account can have IAM's identity provider for GitHub only once. false uses the one that exists.
+# github_provider = true
+
 # ---- Databases ----------------------------------------------------------------------------------------------------
+
+# Which servers run. Each costs about $15 a month.
+# rds_engines = ["postgres", "mysql"]
 
 # rds_instance_class = "db.t3.micro"
 # rds_storage_gib    = 20
@@ -140,7 +151,7 @@ protect_data = "@PROTECT_DATA@"
 # Tags for all resources, in addition to Cluster and Stack.
 # tags = { Owner = "platform team" }
 
-# Whether destroying the buckets deletes what is in them. Otherwise a bucket that is not empty stays.
+# Whether destroying the buckets and image repositories deletes what is in them. Otherwise one that is not empty stays.
 # buckets_force_destroy = false
 
 # How long logs are kept, in days.

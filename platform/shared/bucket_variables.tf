@@ -1,11 +1,11 @@
 variable "buckets_force_destroy" {
-  description = "Whether destroying a bucket deletes the objects in it. Otherwise a bucket that is not empty is kept. Changes a running cluster: in place."
+  description = "Whether destroying a bucket or an image repository deletes what is in it. Otherwise one that is not empty is kept. Changes a running cluster: in place."
   type        = bool
   default     = false
 }
 
 variable "logs_days" {
-  description = "Days that logs are kept, in the logs bucket and of CloudTrail. Changes a running cluster: in place."
+  description = "Days that logs are kept, in the logs bucket, of CloudTrail and of listed applications. Changes a running cluster: in place."
   type        = number
   default     = 365
 

@@ -11,7 +11,7 @@ import world
 
 # The stacks of a plain cluster, and all that the platform has.
 FIVE = ("vpc", "s3", "iam", "etcd", "worker")
-ALL = (*FIVE, "admiral", "alarms", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
+ALL = (*FIVE, "admiral", "alarms", "applications", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
 
 # What lets all be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
 EVERYTHING = """

@@ -5,7 +5,7 @@ import re
 import unittest
 
 PLATFORM = pathlib.Path(__file__).resolve().parents[2] / "platform"
-STACKS = ["vpc", "s3", "iam", "etcd", "worker", "admiral", "alarms", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53"]
+STACKS = ["vpc", "s3", "iam", "etcd", "worker", "admiral", "alarms", "applications", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53"]
 NODE_STACKS = ["etcd", "worker", "admiral"]
 FOLDERS = [path for kind in ("stacks", "modules") for path in sorted((PLATFORM / kind).iterdir())]
 BLOCK = re.compile(r'^(variable|output) "([^"]+)" \{\n(.*?)^\}', re.MULTILINE | re.DOTALL)
@@ -31,7 +31,7 @@ class FilesTest(unittest.TestCase):
     def test_shared_files_are_the_same_in_every_stack(self):
         for name, stacks in {"versions.tf": STACKS, "providers.tf": STACKS, "cluster_variables.tf": STACKS,
                              "ssh_addresses.tf": ["elb-ci", *NODE_STACKS],
-                             "node_variables.tf": NODE_STACKS, "container_variables.tf": ["alarms", "https", "iam", *NODE_STACKS], "balancer_variables.tf": ["elb-ci", "elb-dockerhub"]}.items():
+                             "node_variables.tf": NODE_STACKS, "container_variables.tf": ["alarms", "applications", "https", "iam", *NODE_STACKS], "balancer_variables.tf": ["elb-ci", "elb-dockerhub"]}.items():
             targets = {(PLATFORM / "stacks" / stack / name).resolve() for stack in stacks}
             self.assertEqual(targets, {PLATFORM / "shared" / name})
 

@@ -20,6 +20,7 @@ STACKS = (
     "route53",
     "cloudtrail",
     "alarms",
+    "applications",
     "efs",
     "rds",
     "elb-ci",

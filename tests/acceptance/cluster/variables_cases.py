@@ -24,6 +24,7 @@ class Edit:
     refused: str = ""  # the edit must be refused, with this earlier value in the message
     back_refused: str = ""  # the same for the way back
     after: str = ""  # a value that the variable gets first
+    given: tuple[tuple[str, str], ...] = ()  # other variables that get a value first
     loses: str = ""  # a pattern of what the edit is meant to take from running nodes
     back_loses: str = ""  # the same for the way back
 
@@ -35,6 +36,8 @@ def values(*texts: str) -> list[Edit]:
 DISKS = values("{ root = 20, data = 50 }", "{ docker = 30 }")
 TYPES = values('"m5.large"', '"t3.medium"')
 SWARM_PORTS = r"harbor-etcd lost (tcp|udp) port (2377|7946|9978) "
+RIGHTS = r"harbor-\w+ lost permission "
+MAY_DELETE = ("protect_data", "false")
 
 CASES = {
     "admiral_disk_gib": DISKS,
@@ -44,6 +47,7 @@ CASES = {
     "alarm_emails": values('["ops@example.com", "Night@example.org"]'),
     "allow_ssh_cidr": values('["203.0.113.0/24", "192.0.2.1/32"]', "[]", '["198.51.100.7/32", "10.0.0.0/8"]'),
     "allowed_account_ids": values(f'["{world.ACCOUNT}"]'),
+    "applications": [Edit("{ shop = { database = true, bucket = true } }", given=(MAY_DELETE,), back_loses=RIGHTS)],
     "apps_branch": values('"release/2"'),
     "apps_repository": values("null", f'"s3://{world.ACCOUNT}-harbor-config/apps/"'),
     "buckets_force_destroy": values("true"),
@@ -58,6 +62,7 @@ CASES = {
     "etcd_instance_type": TYPES,
     "etcd_size": values("5", "1"),
     "flannel_network": [Edit('"10.1.0.0/16"'), Edit('"10.2.0.0/16"', after='"10.1.0.0/16"', refused="10.1.0.0/16")],
+    "github_provider": [Edit("false", given=(("applications", '{ shop = { github = "repo:a/b:pull_request" } }'),))],
     "image_days": values("0"),
     "image_id": values('"ami-0f1a7ca4000000003"'),
     "internal_domain": values('"haven.internal"'),
@@ -71,6 +76,7 @@ CASES = {
     "public_https": values("true"),
     "rds_backup_days": values("1", "35"),
     "rds_deletion_protection": values("false"),
+    "rds_engines": [Edit('["postgres"]', given=(("rds_deletion_protection", "false"), MAY_DELETE))],
     "rds_instance_class": values('"db.t3.small"'),
     "rds_multi_az": values("true"),
     "rds_mysql_version": values('"8.0"'),

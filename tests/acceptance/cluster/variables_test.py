@@ -164,8 +164,9 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
     with running.copy() as edited:
         edited.stacks = stacks
         path = edited.cluster.directory / "cluster.tfvars"
-        if edit.after:
-            edited.cluster.set(name, edit.after)
+        if first := dict(edit.given) | ({name: edit.after} if edit.after else {}):
+            for variable, value in first.items():
+                edited.cluster.set(variable, value)
             assert edited.up()[0] != REFUSED
         before = path.read_text()
         edited.cluster.set(name, edit.value)
@@ -246,10 +247,10 @@ def main() -> None:
             for edit in CASES[name] if options.all else CASES[name][:1]:
                 title = f"`{name} = {edit.value}`"
                 jobs.append((title, lambda n=name, e=edit, s=stacks: there_and_back(running, n, e, s)))
+        direct = {name: each for name in names if (each := [e for e in CASES[name] if not e.after and not e.given])}
         for seed in range(options.seed, options.seed + options.pairs):
             choose = random.Random(seed)
-            direct = {name: [edit for edit in CASES[name] if not edit.after] for name in choose.sample(names, 2)}
-            edits = {name: choose.choice(each) for name, each in direct.items()}
+            edits = {name: choose.choice(direct[name]) for name in choose.sample(list(direct), 2)}
             title = f"seed {seed}: " + ", ".join(f"`{name} = {edit.value}`" for name, edit in edits.items())
             jobs.append((title, lambda s=seed, e=edits: pair(running, s, e)))
         failed = run(jobs)

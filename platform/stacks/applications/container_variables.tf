@@ -1,0 +1,1 @@
+../../shared/container_variables.tf

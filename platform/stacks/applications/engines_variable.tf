@@ -1,0 +1,1 @@
+../../shared/engines_variable.tf

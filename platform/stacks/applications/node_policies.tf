@@ -1,0 +1,90 @@
+# What nodes may do for listed applications. A role's inline policies may have 10,240 characters in all, so these use
+# patterns where they can.
+locals {
+  hosts = ["worker", "admiral"] # the nodes that run tasks
+
+  database_arn = "${local.arns.rds}:db:${local.database}"
+
+  keeps_databases = [
+    for statement in [
+      {
+        Sid      = "FindDatabase"
+        Effect   = "Allow"
+        Action   = ["rds:DescribeDBInstances"]
+        Resource = ["*"]
+      },
+      # RDS names the secret, and tags it with its database.
+      {
+        Sid       = "ReadAdministratorsPassword"
+        Effect    = "Allow"
+        Action    = ["secretsmanager:GetSecretValue"]
+        Resource  = ["${local.arns.secretsmanager}:secret:rds!db-*"]
+        Condition = { StringEquals = { "aws:ResourceTag/aws:rds:primaryDBInstanceArn" = local.database_arn } }
+      },
+      {
+        Sid      = "StoreDatabaseUrls"
+        Effect   = "Allow"
+        Action   = ["ssm:AddTagsToResource", "ssm:PutParameter"]
+        Resource = [for name in local.with_database : "${local.arns.ssm}:parameter/${var.cluster_name}/apps/secrets/${name}/database_url"]
+      },
+    ] : statement if length(local.with_database) > 0
+  ]
+}
+
+resource "aws_iam_role_policy" "managers" {
+  count = local.count
+
+  name = "applications"
+  role = local.iam.role_names["etcd"]
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = concat(local.keeps_databases, [
+      {
+        Sid      = "GetRegistryToken"
+        Effect   = "Allow"
+        Action   = ["ecr:GetAuthorizationToken"]
+        Resource = ["*"]
+      },
+      # Other nodes pull with the managers' token.
+      {
+        Sid      = "PullImages"
+        Effect   = "Allow"
+        Action   = ["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"]
+        Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
+      },
+      # A search by creation token names no file system.
+      {
+        Sid      = "FindFileSystem"
+        Effect   = "Allow"
+        Action   = ["elasticfilesystem:DescribeFileSystems"]
+        Resource = ["*"]
+      },
+    ])
+  })
+}
+
+resource "aws_iam_role_policy" "hosts" {
+  for_each = toset([for host in local.hosts : host if local.count > 0])
+
+  name = "applications"
+  role = local.iam.role_names[each.key]
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [
+      {
+        Sid      = "AssumeRolesOfApplications"
+        Effect   = "Allow"
+        Action   = ["sts:AssumeRole"]
+        Resource = ["arn:${local.partition}:iam::${local.account}:role/${var.cluster_name}-app-*"]
+      },
+      {
+        Sid      = "WriteLogs"
+        Effect   = "Allow"
+        Action   = ["logs:CreateLogStream", "logs:PutLogEvents"]
+        Resource = ["${local.arns.logs}:log-group:/${var.cluster_name}/apps/*"]
+      },
+    ]
+  })
+}

@@ -1,0 +1,80 @@
+variable "applications" {
+  description = "Applications that get an AWS role, an image repository and a log group, by name. Each may have database, bucket, policy, host_access and github. Removing one deletes its images, logs and bucket. Changes a running cluster: in place."
+  type = map(object({
+    database    = optional(bool, false)
+    bucket      = optional(bool, false)
+    host_access = optional(bool, false)
+    github      = optional(string)
+    policy = optional(list(object({
+      effect     = optional(string, "Allow")
+      actions    = list(string)
+      resources  = list(string)
+      conditions = optional(map(map(list(string))), {})
+    })), [])
+  }))
+  default  = {}
+  nullable = false
+
+  validation {
+    condition     = length(var.applications) == 0 || var.container_network != null
+    error_message = "applications needs container_network, such as container_network = \"10.240.0.0/13\"."
+  }
+
+  validation {
+    condition     = alltrue([for app in var.applications : app != null])
+    error_message = "Each entry of applications must be an object, such as shop = {} or shop = { bucket = true }."
+  }
+
+  # "terrace apps" takes a few more names, but ECR and S3 do not.
+  validation {
+    condition     = alltrue([for name in keys(var.applications) : length(name) <= 32 && can(regex("^[a-z0-9]+(-[a-z0-9]+)*$", name))])
+    error_message = "Each name in applications must have 1 to 32 lower-case letters and digits, with single hyphens between them."
+  }
+
+  validation {
+    condition     = alltrue([for name in keys(var.applications) : length("${var.cluster_name}-deploy-${name}") <= 64])
+    error_message = "With this cluster_name, a name in applications can have at most ${56 - length(var.cluster_name)} characters: both become part of roles' names."
+  }
+
+  validation {
+    condition     = alltrue([for name, app in var.applications : length(var.cluster_name) + length(name) <= 45 if try(app.bucket, false)])
+    error_message = "With this cluster_name, the name of an application with a bucket can have at most ${45 - length(var.cluster_name)} characters: both become part of the bucket's name."
+  }
+
+  validation {
+    condition     = alltrue([for name, app in var.applications : !can(regex("(^|-)(s3alias|an)$", name)) if try(app.bucket, false)])
+    error_message = "The name of an application with a bucket must not end in the word s3alias or an: S3 reserves these endings."
+  }
+
+  validation {
+    condition     = contains(var.rds_engines, "postgres") || !anytrue([for app in var.applications : try(app.database, false)])
+    error_message = "An application with database = true needs postgres in rds_engines."
+  }
+
+  # IAM compares the claim as text, but would read $${...} as a variable.
+  validation {
+    condition = alltrue([
+      for app in var.applications : can(regex("^repo:[\\w.@-]+/[\\w.@-]+:[^*?$]+$", app.github)) if try(app.github, null) != null
+    ])
+    error_message = "github must be the whole sub claim of the workflow's token, without wildcards, such as \"repo:acme@123/shop@456:ref:refs/heads/main\"."
+  }
+
+  validation {
+    condition = alltrue([
+      for statement in flatten([for app in var.applications : try(app.policy, [])]) : try(
+        contains(["Allow", "Deny"], statement.effect) && length(statement.actions) > 0 && length(statement.resources) > 0 &&
+        alltrue([for action in statement.actions : can(regex("^(\\*|[\\w-]+:[\\w*?]+)$", action))]) &&
+        alltrue([for resource in statement.resources : can(regex("^(\\*|arn(:[^:]*){4}:.+)$", resource))]),
+        false
+      )
+    ])
+    error_message = "Each statement of a policy needs actions, such as [\"ses:SendEmail\"], and resources, which are ARNs or \"*\". Its effect is Allow or Deny."
+  }
+}
+
+variable "github_provider" {
+  description = "Whether this stack creates IAM's identity provider for GitHub, once an application has github. An account can have only one: false uses the one that exists. Changes a running cluster: in place."
+  type        = bool
+  default     = true
+  nullable    = false
+}
