@@ -15,9 +15,9 @@ using nlohmann::json;
 
 namespace {
 
-constexpr const char* kKeys[] = {"cluster",       "role",      "bucket",      "group",      "health",
-                                 "endpoint",      "apps",      "apps_branch", "apps_hooks", "reboot_window",
-                                 "reboot_places", "time_zone", "flannel",     "containers"};
+constexpr const char* kKeys[] = {"cluster", "role",        "bucket",      "group",         "health",        "endpoint",
+                                 "apps",    "apps_branch", "apps_hooks",  "reboot_window", "reboot_places", "time_zone",
+                                 "flannel", "containers",  "proxy_image", "psql_image"};
 
 using Parsed = Result<json, SettingsError>;
 
@@ -132,6 +132,7 @@ Task<Result<Settings, SettingsError>> read_settings(InstanceMetadata& metadata, 
   settings.flannel = text_at(*given, "flannel");
   settings.containers = text_at(*given, "containers");
   settings.proxy_image = text_at(*given, "proxy_image");
+  settings.psql_image = text_at(*given, "psql_image");
   const std::string hooks = or_else("apps_hooks", "on");
   if (hooks != "on" && hooks != "off")
     co_return Answer(Failure{to_mend(node_file + ": \"apps_hooks\" must be \"on\" or \"off\"")});

@@ -25,6 +25,7 @@ struct Settings {
   bool apps_hooks = true;     // whether hooks of the application repository run here
   std::string containers;     // what the networks of containers are cut from: "10.240.0.0/13"; empty for no containers
   std::string proxy_image;    // of HAProxy; empty for the default
+  std::string psql_image;     // with PostgreSQL's client; empty for the default
   std::string instance;
   std::string address;
   std::string account;

@@ -564,7 +564,7 @@ class CommandLine(unittest.TestCase):
         with tempfile.TemporaryDirectory() as root:
             file = pathlib.Path(root, "etc/terrace/node.json")
             file.parent.mkdir(parents=True)
-            file.write_text('{"health": "127.0.0.1:1"}')
+            file.write_text('{"health": "127.0.0.1:1", "proxy_image": "haproxy:3", "psql_image": "postgres:18"}')
             result = self.run_with("status", f"-root={root}")
         self.assertEqual(result.returncode, 1)
         self.assertIn('Is "terraced run" running?', result.stderr)
