@@ -19,7 +19,7 @@ endforeach()
 terrace_embed(aws_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/models ${models})
 
 # agent_models has only the operations that the agent's sources name, because a loaded model is large.
-set(agent_services autoscaling cloudwatch ec2 rds s3 secretsmanager ssm sts partitions)
+set(agent_services autoscaling cloudwatch ec2 ecr efs rds s3 secretsmanager ssm sts partitions)
 list(TRANSFORM agent_services REPLACE "(.+)" "${PROJECT_BINARY_DIR}/agent_models/\\1.gz" OUTPUT_VARIABLE agent_models)
 add_custom_command(OUTPUT ${agent_models}
   COMMAND ${PROJECT_SOURCE_DIR}/tools/agent-models agent_models ${agent_services}

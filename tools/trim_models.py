@@ -36,6 +36,9 @@ OPERATIONS = {
         DescribeTags DescribeVpcClassicLink DetachNetworkInterface GetConsoleOutput GetIpamPoolAllocations
         ModifyAddressAttribute RebootInstances ResetAddressAttribute
     """,
+    "ecr": """
+        GetAuthorizationToken
+    """,
     "efs": """
         DescribeTags
     """,
@@ -48,6 +51,9 @@ OPERATIONS = {
     """,
     "kms": """
         CancelKeyDeletion Decrypt Encrypt GenerateDataKey
+    """,
+    "logs": """
+        FilterLogEvents
     """,
     "rds": """
         DeleteBlueGreenDeployment DescribeBlueGreenDeployments DescribeDBSnapshots RebootDBInstance

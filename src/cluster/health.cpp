@@ -440,6 +440,8 @@ class Judge {
       return problem(Level::kNotice, "app_deploying", "is being deployed", "Its new tasks are starting.");
     if (app.state == "failed")
       return problem(Level::kCritical, "app_failed", "has failed", "No version of it has run.");
+    if (app.is_degraded() && app.running() >= app.desired())
+      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks", "Its status says why.");
     if (app.is_degraded())
       return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
                      fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");

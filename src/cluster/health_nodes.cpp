@@ -60,6 +60,8 @@ constexpr ConditionText kConditionTexts[] = {
      "cannot start Docker", "terrace ssh {} journalctl -u docker"},
     {node::problem_code::kConfiguration, "node_configuration", Level::kWarning, "cannot apply its configuration",
      "cannot apply their configuration", "terrace ssh {} journalctl -u terraced"},
+    {node::problem_code::kRoles, "node_roles", Level::kWarning, "does not give its tasks their AWS roles",
+     "do not give their tasks their AWS roles", "terrace up applications"},
     {node::problem_code::kProxy, "node_proxy", Level::kWarning, "has a problem with its proxy",
      "have a problem with their proxies", "terrace ssh {} journalctl -u terraced"},
     {node::problem_code::kRebootPending, "node_reboot_pending", Level::kNotice, "has changes that wait for a reboot",

@@ -116,6 +116,7 @@ Status<std::string> Node::prepare_boot(Contained* process) {
                           "TERRACED=" + terraced,
                           "ROOT=" + disk(),
                           api_variable_of_nodes(),
+                          fmt::format("TERRACE_ROLE_ADDRESS={}", kRoleAddress),
                           "CGROUP=" + control_group_of_engine(instance().id),
                           "PRELOAD=" + options_.preload};
   return {};

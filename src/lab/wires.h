@@ -17,6 +17,9 @@ inline constexpr const char* kHubAddress = "169.254.254.1";
 // The router of a node that boots. The scripts in lab/boot know both addresses.
 inline constexpr const char* kGatewayAddress = "169.254.254.2";
 
+// Where the tasks of a node get their AWS roles, in place of ECS's address. lab/boot has it, too.
+inline constexpr const char* kRoleAddress = "169.254.254.3";
+
 enum class Wiring {
   kDirect,  // the node's processes run in the namespace of its cable
   kRouted,  // that namespace is a router, behind which each boot of the node has a new network stack

@@ -64,6 +64,7 @@ Task<void> ClientNode::keep_certificate() {
 Task<void> ClientNode::run() {
   effects_.loop.spawn(keep_certificate());
   monitor_.report(problem_code::kProxy, [this] { return containers_.proxy_problem(); });
+  monitor_.report(problem_code::kRoles, [this] { return containers_.roles_problem(); });
   if (part_ == Part::kAll) monitor_.start(registration_, certificate_, nullptr);
   co_await certified_;
   co_await members_.refresh();

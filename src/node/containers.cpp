@@ -50,9 +50,9 @@ Containers::Containers(const Parts& parts)
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{
-      effects.loop, effects.clock, effects.files, parts.client, store_, parts.etcd, docker_, parts.settings, parts.root,
-      log_, parts.groups, parts.activity, *parts.watch, [this] { return agent_.view().state_in_etcd; },
-      [this] { return swarm_name(agent_.view()); }});
+      effects.loop, effects.clock, effects.files, effects.random, processes_, parts.client, store_, parts.etcd, docker_,
+      parts.settings, parts.root, log_, parts.groups, parts.activity, *parts.watch,
+      [this] { return agent_.view().state_in_etcd; }, [this] { return swarm_name(agent_.view()); }});
 }
 
 Task<void> Containers::run() {
@@ -66,6 +66,11 @@ Task<void> Containers::run() {
                                 settings.proxy_image.empty() ? kDefaultProxyImage : settings.proxy_image,
                                 settings.address, NodePaths(parts_.root).state + "/proxy"});
     parts_.effects.loop.spawn(proxy_->run());
+  }
+  if (parts_.groups == nullptr) {
+    roles_.emplace(RoleEndpoint::Parts{parts_.effects.loop, parts_.effects.network, processes_, parts_.client, docker_,
+                                       parts_.settings, log_});
+    parts_.effects.loop.spawn(roles_->run());
   }
   parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());

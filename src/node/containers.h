@@ -20,6 +20,7 @@
 #include "node/swarm/docker_engine.h"
 #include "node/swarm/docker_swarm.h"
 #include "node/swarm/etcd_swarm_registry.h"
+#include "node/swarm/role_endpoint.h"
 #include "node/swarm/swarm_agent.h"
 
 namespace terrace::node {
@@ -54,6 +55,8 @@ class Containers final : public Reporter {
   bool is_in_service() const { return !proxy_ || proxy_->is_in_service(); }
   // Returns one line about what the proxy can't do, or an empty string.
   std::string proxy_problem() const { return proxy_ ? proxy_->problem() : ""; }
+  // The same about the AWS roles of tasks.
+  std::string roles_problem() const { return roles_ ? roles_->problem() : ""; }
   // Returns whether the swarm tolerates the temporary loss of one manager.
   bool can_spare_one() const;
   // Returns whether this node must leave the swarm's managers before it leaves etcd.
@@ -81,6 +84,7 @@ class Containers final : public Reporter {
   Exporter exporter_;
   std::optional<Applications> applications_;  // only on nodes that can lead the swarm
   std::optional<Proxy> proxy_;                // only on workers, once run() was called
+  std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;

@@ -74,6 +74,10 @@ struct Program::Impl {
       Result<Settings, SettingsError> read = co_await read_settings(metadata_, effects_.files, node_file);
       if (read.ok()) {
         settings_ = std::move(*read);
+        if (const std::string* address = aws::environment_value(environment_, "TERRACE_ROLE_ADDRESS"))
+          settings_.role_address = *address;
+        if (const std::string* folder = aws::environment_value(environment_, "TERRACE_SHARED_FOLDER"))
+          settings_.shared_folder = *folder;
         co_return Status<std::string>();
       }
       if (!read.error().passing) co_return Failure{read.error().message};

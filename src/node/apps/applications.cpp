@@ -15,13 +15,14 @@ Applications::Applications(const Parts& parts)
                 parts.clock),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
-                  platform_variables(parts.settings.cluster, parts.settings.account, parts.settings.region)),
+                  parts.settings, stacks_.settings()),
       volumes_(parts.store, *parts.groups, parts.docker, observed_, parts.log),
-      deployer_(parts.loop,
-                {parts.files, parts.client, parts.store, parts.docker, parts.settings, observed_, volumes_.ledger(),
-                 stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
-                desired_, observed_),
-      logins_(parts.client, parts.docker, observed_, parts.settings.cluster, parts.log),
+      deployer_(
+          parts.loop,
+          {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
+           observed_, volumes_.ledger(), stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
+          desired_, observed_),
+      logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       workers_(
@@ -55,7 +56,8 @@ Task<void> Applications::reconcile(bool became_leader) {
     logins_.reset();
   }
   co_await run_stage("reading the settings of the stacks", stacks_.refresh(reloaded.ok() && *reloaded));
-  if (has_repository_) co_await run_stage("the applications of the repository", repository_.reconcile());
+  if (has_repository_ && stacks_.is_current())
+    co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.
   co_await run_stage("reading the runs", runs_.load());
   // What Docker says during a step is outdated when that step has ended.
@@ -71,7 +73,7 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (!was_busy && stacks_.is_current()) co_await run_stage("the applications", deployer_.reconcile(runs));
   if (!was_busy && !deployer_.is_busy()) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
-    co_await run_stage("updating registry logins", logins_.reconcile());
+    if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
   }
   co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
@@ -91,6 +93,7 @@ Task<Status<std::string>> Applications::publish() {
 
 AppsReport Applications::report() const {
   AppsReport report = build_report(desired_, observed_, volumes_.ledger());
+  logins_.add_to(report);
   report.domain = stacks_.settings().domain;
   if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);

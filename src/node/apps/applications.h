@@ -26,6 +26,8 @@ class Applications {
     Loop& loop;
     Clock& clock;
     FileSystem& files;
+    Random& random;
+    Processes& processes;
     aws::Client& client;
     BucketStore& store;
     EtcdClient& etcd;

@@ -226,15 +226,18 @@ Result<Composition, AppProblem> read_composition(const std::string& app, const A
   return read_composition(app, read, variables);
 }
 
-std::set<int> published_tcp_ports(const Json& service) {
-  static const RE2 kShort(R"((\d{1,5})(?:-(\d{1,5}))?:[\d-]+(?i:/tcp)?)");
+std::set<int> published_ports(const Json& service, std::string_view protocol) {
+  static const RE2 kShort(R"((\d{1,5})(?:-(\d{1,5}))?:[\d-]+(?:/(\w+))?)");
+  const auto matches = [&](const std::string& given) { return ascii_lower(given.empty() ? "tcp" : given) == protocol; };
   std::set<int> ports;
   for (const Json& port : list_at(service, "ports")) {
-    if (port.is_object() && port.contains("published") && text_at(port, "protocol") != "udp")
+    if (port.is_object() && port.contains("published") && matches(text_at(port, "protocol")))
       ports.insert(static_cast<int>(number_at(port, "published")));
     int first = 0;
-    std::string last;
-    if (!port.is_string() || !RE2::FullMatch(port.get_ref<const std::string&>(), kShort, &first, &last)) continue;
+    std::string last, given;
+    if (!port.is_string() || !RE2::FullMatch(port.get_ref<const std::string&>(), kShort, &first, &last, &given))
+      continue;
+    if (!matches(given)) continue;
     for (int each = first, end = last.empty() ? first : std::stoi(last); each <= end; ++each) ports.insert(each);
   }
   return ports;

@@ -31,8 +31,8 @@ Result<Composition, AppProblem> read_composition(const std::string& app, const F
 Result<Composition, AppProblem> read_composition(const std::string& app, const AppFiles& files,
                                                  const Variables& variables);
 
-// Returns the TCP ports that a service of a composition opens on the nodes.
-std::set<int> published_tcp_ports(const nlohmann::json& service);
+// Returns the ports that a service of a composition opens on the nodes. `protocol` is "tcp" or "udp".
+std::set<int> published_ports(const nlohmann::json& service, std::string_view protocol);
 
 // Validate the name of an application and the key of a secret.
 Status<AppProblem> check_app_name(const std::string& name);

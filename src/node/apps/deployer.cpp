@@ -17,6 +17,11 @@ int64_t Deployer::now() const {
   return whole_seconds(loop_.clock().wall());
 }
 
+std::string Deployer::listing_of(const std::string& app) const {
+  const ListedApp* listed = stacks_.find(app);
+  return listed == nullptr ? "" : listed->revision();
+}
+
 // Returns an alarm of the application's services that has fired since the rollout began, or an empty string.
 Task<std::string> Deployer::firing_alarm(std::string app) {
   const AppRecord* record = observed_.record(app);
@@ -28,6 +33,7 @@ Task<std::string> Deployer::firing_alarm(std::string app) {
   if (names.empty()) co_return std::string();
   const Duration since = std::chrono::seconds(record->since);
   nlohmann::json params{{"AlarmNames", std::move(names)}, {"StateValue", "ALARM"}};
+  params["AlarmTypes"] = nlohmann::json::array({"MetricAlarm", "CompositeAlarm"});
   const std::string service = "cloudwatch";
   const std::string operation = "DescribeAlarms";
   const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
@@ -70,6 +76,7 @@ Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
     view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);
     view.now = now();
+    view.listing = listing_of(app);
     if (const AppRecord* record = observed_.record(app)) {
       view.record = *record;
       const SecretVersions* versions = desired_.secret_versions(app);
@@ -124,6 +131,7 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
 }
 
 Task<void> Deployer::deploy(std::string app, AppRecord record) {
+  record.listing = listing_of(app);  // also if the deploy fails, so that it is not repeated
   const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, record);
   errors_.erase(app);
   if (!deployed.ok() && deployed.error().is_retryable) {

@@ -19,6 +19,7 @@ class Deployer {
         client_(parts.client),
         store_(parts.store),
         docker_(parts.docker),
+        stacks_(parts.stacks),
         deployment_(parts),
         desired_(desired),
         observed_(observed),
@@ -40,11 +41,13 @@ class Deployer {
   Task<void> remove(std::string app);
   Task<void> finish_removal(std::string app);
   int64_t now() const;
+  std::string listing_of(const std::string& app) const;
 
   Loop& loop_;
   aws::Client& client_;
   BucketStore& store_;
   DockerEngine& docker_;
+  const StackSettings& stacks_;
   AppDeployment deployment_;
   DesiredState& desired_;
   ObservedState& observed_;

@@ -8,6 +8,8 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/changes.h"
+#include "node/apps/confinement.h"
+#include "node/apps/ecr_login.h"
 #include "node/apps/images.h"
 #include "node/apps/migrations.h"
 #include "node/apps/parameters.h"
@@ -73,30 +75,67 @@ bool is_still_open(const DockerView& docker, const std::set<std::string>& volume
 
 }  // namespace
 
-Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region) {
-  return {{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
+Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
+                             const std::string& bucket) {
+  Variables variables{{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
+  if (!bucket.empty()) variables["TERRACE_BUCKET"] = bucket;
+  return variables;
+}
+
+Variables platform_variables(const Settings& settings, const ListedApp* listed) {
+  return platform_variables(settings.cluster, settings.account, settings.region,
+                            listed == nullptr ? "" : listed->bucket);
 }
 
 Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
   Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
   if (!stored.ok()) co_return Failure{retryable(stored.error())};
   if (!*stored) co_return Failure{DeploymentError{"version " + version + " is missing or damaged in the bucket"}};
-  const Settings& settings = parts_.settings;
-  Result<Composition, AppProblem> composition = read_composition(
-      app, (*stored)->version.files, platform_variables(settings.cluster, settings.account, settings.region));
+  const ListedApp* listed = parts_.stacks.find(app);
+  Result<Composition, AppProblem> composition =
+      read_composition(app, (*stored)->version.files, platform_variables(parts_.settings, listed));
   if (!composition.ok()) co_return Failure{permanent(composition.error())};
-  co_return Loaded{std::move(**stored), std::move(*composition), {}};
+  co_return Loaded{
+      std::move(**stored), std::move(*composition), listed == nullptr ? std::nullopt : std::optional(*listed), {}};
 }
 
 Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::string app, std::string version) {
   Result<Loaded, DeploymentError> loaded = co_await read(app, version);
   if (!loaded.ok()) co_return loaded;
+  // The digests are part of the stored version, too.
+  Composition pinned = loaded->composition;
+  const PinnedImages images = loaded->stored.version.images.value_or(PinnedImages());
+  for (const auto& [name, image] : images) {
+    if (pinned.document["services"].contains(name)) pinned.document["services"][name]["image"] = image;
+  }
+  const ListedApp* listed = loaded->listed ? &*loaded->listed : nullptr;
+  const Status<AppProblem> checked = check_listed(app, pinned, listed);
+  if (!checked.ok()) co_return Failure{permanent(checked.error())};
   std::set<std::string> registries = registries_of(loaded->composition);
   Result<Logins, std::string> logins =
       co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
   if (!logins.ok()) co_return Failure{retryable(logins.error())};
   loaded->logins = std::move(*logins);
+  const auto is_own = [&](const Json& service) { return listed->is_in_cluster_registry(text_at(service, "image")); };
+  if (listed == nullptr || std::ranges::none_of(pinned.document["services"], is_own)) co_return loaded;
+  Result<Login, std::string> token = co_await read_ecr_login(parts_.client);
+  if (!token.ok()) co_return Failure{retryable(token.error())};
+  loaded->logins[registry_of(listed->repository)] = std::move(*token);
   co_return loaded;
+}
+
+Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded& loaded, AppRecord& record) {
+  if (!loaded.listed) co_return Status<DeploymentError>();
+  std::vector<std::string> folders = shared_folders(app, loaded.composition);
+  const Result<SharedStorage, DeploymentError> storage = co_await shared_.create(std::move(folders));
+  if (!storage.ok()) co_return Failure{storage.error()};
+  if (record.credentials_id.empty()) record.credentials_id = parts_.random.uuid();
+  const Settings& settings = parts_.settings;
+  apply_listing(app,
+                {*loaded.listed, settings.region, settings.role_address, record.credentials_id,
+                 parts_.client.config().endpoint_url, *storage},
+                loaded.composition.document);
+  co_return Status<DeploymentError>();
 }
 
 Status<DeploymentError> AppDeployment::check_hosts(const std::string& app, const Composition& composition) const {
@@ -331,6 +370,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (record.phase != AppPhase::kRollingBack) done = co_await check_against_running(app, name, composition);
   // A version that has run must still get a new secret or a new swarm after the domain has changed.
   if (done.ok() && name != record.good.version) done = check_hosts(app, composition);
+  if (done.ok()) done = co_await add_listing(app, *loaded, record);
   if (!done.ok()) co_return Failure{done.error()};
   AppVersion& version = loaded->stored.version;
   if (!version.images) {  // an older command has stored it
@@ -342,9 +382,11 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   for (const auto& [key, secret] : composition.secrets) {
     if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
   }
+  const bool needs_database = loaded->listed && loaded->listed->database && keys.contains(kDatabaseSecret);
   Result<SecretVersions, std::string> current =
       co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
   if (!current.ok()) co_return Failure{retryable(current.error())};
+  if (needs_database && !current->contains(kDatabaseSecret)) co_return Failure{retryable("its database is not ready")};
   SecretVersions secrets = version.secrets;
   secrets.insert(current->begin(), current->end());
   const Scales& scales = record.target.scales;

@@ -10,6 +10,7 @@
 #include "base/file_system.h"
 #include "node/apps/logins.h"
 #include "node/apps/observed_state.h"
+#include "node/apps/shared_folders.h"
 #include "node/apps/stack_settings.h"
 #include "node/apps/versions.h"
 #include "node/apps/volumes.h"
@@ -18,15 +19,12 @@
 
 namespace terrace::node {
 
-struct DeploymentError {
-  std::string why;
-  bool is_retryable = false;  // an AWS service or the swarm leader did not respond
-};
-
 class AppDeployment {
  public:
   struct Parts {
     FileSystem& files;
+    Random& random;
+    Processes& processes;
     aws::Client& client;
     BucketStore& store;
     DockerEngine& docker;
@@ -37,7 +35,8 @@ class AppDeployment {
     Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
   };
-  explicit AppDeployment(Parts parts) : parts_(std::move(parts)) {}
+  explicit AppDeployment(Parts parts)
+      : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}
 
   // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
@@ -51,12 +50,14 @@ class AppDeployment {
   struct Loaded {
     StoredVersion stored;
     Composition composition;
+    std::optional<ListedApp> listed;
     Logins logins;
   };
-  // Both return a version; only load() reads its logins.
+  // Both return a version; only load() checks it against its listing, and reads its logins.
   Task<Result<Loaded, DeploymentError>> read(std::string app, std::string version);
   Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
   Status<DeploymentError> check_hosts(const std::string& app, const Composition& composition) const;
+  Task<Status<DeploymentError>> add_listing(std::string app, Loaded& loaded, AppRecord& record);
   Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
   Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);
@@ -72,10 +73,13 @@ class AppDeployment {
   ServiceAdditions additions(const std::string& app, const Loaded& loaded, const Scales& scales) const;
 
   Parts parts_;
+  SharedFolders shared_;
   std::optional<bool> detaches_;  // whether `docker stack deploy` has the flag --detach
 };
 
-// Returns the variables that every Compose file may use without setting them in .env.
-Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region);
+// Returns the variables that every Compose file may use without setting them in .env. `bucket` may be empty.
+Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
+                             const std::string& bucket = "");
+Variables platform_variables(const Settings& settings, const ListedApp* listed);
 
 }  // namespace terrace::node

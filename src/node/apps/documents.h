@@ -91,6 +91,8 @@ struct AppRecord {
   std::string why;
   AppStage stage = AppStage::kWhole;
   std::vector<std::string> migrations = {};  // of the target, in their order
+  std::string listing = {};         // ListedApp::revision() at the last deploy; empty if the application was not listed
+  std::string credentials_id = {};  // with which its tasks get their role
   bool operator==(const AppRecord&) const = default;
 };
 std::string to_text(const AppRecord& record);

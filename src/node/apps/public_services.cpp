@@ -89,8 +89,9 @@ Status<AppProblem> check_certificate(const Composition& composition, const std::
         return Failure{AppProblem{fmt::format("{} can't have the host {}", name, host.name),
                                   fmt::format("The certificate is for {0} and *.{0}. Use one of these.", domain)}};
     }
+    const std::set<int> published = published_ports(service, "tcp");
     for (const int port : {kProxyPort, kProxyHealthPort}) {
-      if (!domain.empty() && published_tcp_ports(service).contains(port))
+      if (!domain.empty() && published.contains(port))
         return Failure{AppProblem{fmt::format("{} can't publish port {}/tcp", name, port),
                                   "The workers use it for HTTPS. Publish another port; the container's can stay."}};
     }

@@ -27,7 +27,8 @@ Result<AppPackage, AppProblem> read_stack(const std::string& checkout, const std
 
 }  // namespace
 
-RepositoryView read_repository(FileSystem& files, const std::string& folder, const Variables& variables) {
+RepositoryView read_repository(FileSystem& files, const std::string& folder,
+                               const std::function<Variables(const std::string& app)>& variables) {
   RepositoryView view;
   view.exists = files.exists(folder);
   const std::string stacks = join_path(folder, kStacks);
@@ -36,7 +37,7 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder, con
   for (const DirectoryEntry& each : *entries) {
     if (!each.is_directory || each.name.starts_with('.')) continue;
     FolderReader reader(files, join_path(stacks, each.name));
-    const Result<AppPackage, AppProblem> package = read_stack(folder, each.name, reader, variables);
+    const Result<AppPackage, AppProblem> package = read_stack(folder, each.name, reader, variables(each.name));
     if (package.ok()) {
       view.applications[each.name] = package->files;
       view.revisions[each.name] = version_of(reader.taken());

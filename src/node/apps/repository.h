@@ -2,6 +2,7 @@
 // The swarm leader turns them into versions in the bucket, as if an operator had deployed them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -21,7 +22,8 @@ struct RepositoryView {
 };
 
 // Reads the checkout. `folder` is the symbolic link to its current version.
-RepositoryView read_repository(FileSystem& files, const std::string& folder, const Variables& variables);
+RepositoryView read_repository(FileSystem& files, const std::string& folder,
+                               const std::function<Variables(const std::string& app)>& variables);
 
 // One change of the desired state that makes the cluster follow the repository.
 struct RepositoryChange {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "node/apps/deployment.h"
 #include "node/apps/repository.h"
 #include "node/apps/versions.h"
 
@@ -28,7 +29,8 @@ Task<Status<std::string>> RepositorySync::reconcile() {
   if (!desired_.is_loaded() || !is_due) co_return Status<std::string>();
   synced_ = now;
   release_ = release;
-  const RepositoryView view = read_repository(files_, checkout_, variables_);
+  const RepositoryView view = read_repository(
+      files_, checkout_, [this](const std::string& app) { return platform_variables(settings_, stacks_.find(app)); });
   problems_ = view.problems;
   const std::vector<RepositoryChange> changes =
       changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);

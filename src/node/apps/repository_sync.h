@@ -7,6 +7,8 @@
 
 #include "base/file_system.h"
 #include "node/apps/desired_state.h"
+#include "node/apps/stack_settings.h"
+#include "node/runtime/settings.h"
 
 namespace terrace::node {
 
@@ -14,13 +16,14 @@ class RepositorySync {
  public:
   // `checkout` is the symbolic link to the repository's current version.
   RepositorySync(FileSystem& files, const Clock& clock, DurableStore& store, DesiredState& desired,
-                 std::string checkout, Variables variables)
+                 std::string checkout, const Settings& settings, const StackSettings& stacks)
       : files_(files),
         clock_(clock),
         store_(store),
         desired_(desired),
         checkout_(std::move(checkout)),
-        variables_(std::move(variables)) {}
+        settings_(settings),
+        stacks_(stacks) {}
 
   // Stores new versions and their desired state, when the checkout has changed and once a minute.
   Task<Status<std::string>> reconcile();
@@ -35,7 +38,8 @@ class RepositorySync {
   DurableStore& store_;
   DesiredState& desired_;
   std::string checkout_;
-  Variables variables_;
+  const Settings& settings_;
+  const StackSettings& stacks_;
   Duration leader_since_{0};  // both times are monotonic
   std::optional<Duration> synced_;
   std::string release_;  // the target of the link at that time

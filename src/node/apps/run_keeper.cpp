@@ -108,8 +108,7 @@ Task<Status<std::string>> RunKeeper::create(Run run, Duration decided) {
   const nlohmann::json* service = service_named(run.app + "_" + run.service);
   if (service == nullptr) co_return Failure{run.service + " is gone"};
   nlohmann::json spec = run_spec(run, *service);
-  const std::string image = image_of(*service);
-  const Result<std::string, std::string> auth = co_await parts_.logins.auth_for(image);
+  const Result<std::string, std::string> auth = co_await parts_.logins.auth_for(*service);
   if (!auth.ok()) co_return Failure{auth.error()};
   if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<std::string>();
   const std::string path = "/services/create";

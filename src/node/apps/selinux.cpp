@@ -4,10 +4,6 @@
 
 namespace terrace::node {
 
-namespace {
-constexpr const char* kSelinuxLabel = "terrace.selinux";
-}  // namespace
-
 void mark_unlabeled(nlohmann::json& service) {
   for (const nlohmann::json& option : list_at(service, "security_opt")) {
     if (option != "label=disable" && option != "label:disable") continue;

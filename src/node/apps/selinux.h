@@ -8,6 +8,8 @@
 
 namespace terrace::node {
 
+inline constexpr const char* kSelinuxLabel = "terrace.selinux";
+
 // Replaces the security_opt of a Compose service by the mark, if it disables SELinux labels.
 void mark_unlabeled(nlohmann::json& service);
 // Takes a service from Docker's list. Returns its updated spec if it is marked and still has SELinux labels.

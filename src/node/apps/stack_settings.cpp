@@ -1,6 +1,9 @@
 #include "node/apps/stack_settings.h"
 
+#include <fmt/format.h>
+
 #include "base/json_fields.h"
+#include "node/apps/files.h"
 
 namespace terrace::node {
 
@@ -8,15 +11,48 @@ namespace {
 
 constexpr Duration kStackSettingsInterval = std::chrono::minutes(1);
 
+// Throws std::invalid_argument if the object is damaged.
+std::map<std::string, ListedApp> listed_applications(const std::string& text) {
+  const nlohmann::json document = need_object(text);
+  std::map<std::string, ListedApp> apps;
+  for (const auto& [name, app] : object_at(document, "applications").items()) {
+    apps[name] = {need_text(app, "role"), need_text(app, "repository"), need_text(app, "log_group"),
+                  text_at(app, "bucket"), flag_at(app, "database"),     flag_at(app, "host_access")};
+  }
+  if (apps.empty()) throw std::invalid_argument("it lists no application");
+  return apps;
+}
+
 }  // namespace
+
+bool ListedApp::is_in_cluster_registry(const std::string& image) const {
+  return image.starts_with(repository.substr(0, repository.rfind('/') + 1));
+}
+
+std::string ListedApp::revision() const {
+  return short_hash(fmt::format("{} {} {} {} {}", role, repository, log_group, bucket, host_access));
+}
+
+const ListedApp* StackSettings::find(const std::string& app) const {
+  const auto found = applications.find(app);
+  return found == applications.end() ? nullptr : &found->second;
+}
 
 Task<Result<StackSettings, std::string>> read_stack_settings(DurableStore& store) {
   StackSettings settings;
-  const std::string key = kHttpsSettings;
-  const Result<std::optional<StoredObject>, std::string> object = co_await store.get(key);
+  std::string key = kHttpsSettings;
+  Result<std::optional<StoredObject>, std::string> object = co_await store.get(key);
   if (!object.ok()) co_return Failure{object.error()};
   if (*object) settings.domain = text_at(checked_json((*object)->body), "domain");
   if (*object && settings.domain.empty()) co_return Failure{key + " is damaged"};
+  key = kApplicationSettings;
+  object = co_await store.get(key);
+  if (!object.ok()) co_return Failure{object.error()};
+  try {
+    if (*object) settings.applications = listed_applications((*object)->body);
+  } catch (const std::exception& error) {
+    co_return Failure{fmt::format("{} is damaged: {}", key, error.what())};
+  }
   co_return settings;
 }
 
@@ -39,7 +75,7 @@ Task<Status<std::string>> StackSettingsCache::refresh(bool has_request) {
     etags_ = std::move(etags);
   }
   error_.clear();
-  is_current_ = true;
+  is_current_ = was_read_ = true;
   co_return Status<std::string>();
 }
 

@@ -11,9 +11,31 @@ namespace terrace::node {
 
 inline constexpr const char* kStackSettingsFolder = "etcd/settings/";
 inline constexpr const char* kHttpsSettings = "etcd/settings/https.json";
+inline constexpr const char* kApplicationSettings = "etcd/settings/applications.json";
+// The secret that the swarm leader writes for an application with a database.
+inline constexpr const char* kDatabaseSecret = "database_url";
+
+// An entry of the variable `applications`.
+struct ListedApp {
+  std::string role;        // its ARN
+  std::string repository;  // "ACCOUNT.dkr.ecr.REGION.amazonaws.com/CLUSTER/NAME"
+  std::string log_group;
+  std::string bucket;  // may be empty
+  bool database = false;
+  bool host_access = false;
+
+  // Returns whether an image is in one of this cluster's repositories.
+  bool is_in_cluster_registry(const std::string& image) const;
+  // Returns a hash of what its rendering depends on.
+  std::string revision() const;
+};
 
 struct StackSettings {
   std::string domain;  // of public HTTPS; empty while that is off
+  std::map<std::string, ListedApp> applications = {};
+
+  // Returns null if the application is not listed.
+  const ListedApp* find(const std::string& app) const;
 };
 
 // A damaged object is an error, so that it turns nothing off.
@@ -30,6 +52,8 @@ class StackSettingsCache {
   void reset() { is_current_ = false; }
   // Returns whether the settings are newer than the last request.
   bool is_current() const { return is_current_; }
+  // Returns whether they were ever read.
+  bool was_read() const { return was_read_; }
   // Returns why the changed objects can't be read, or an empty string.
   const std::string& error() const { return error_; }
   const StackSettings& settings() const { return settings_; }
@@ -40,6 +64,7 @@ class StackSettingsCache {
   const Clock& clock_;
   Duration read_{0};  // monotonic
   bool is_current_ = false;
+  bool was_read_ = false;
   std::map<std::string, std::string> etags_;  // by key
   StackSettings settings_;
   std::string error_;

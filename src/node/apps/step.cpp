@@ -171,10 +171,13 @@ AppStep next_step(const AppView& view) {
     return watch(view);
   }
   if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
-  // A failed version is not retried, unless it ran before and the swarm is new.
-  if (record.phase == AppPhase::kFailed && (record.good != record.target || !view.services.empty())) return {};
+  const bool has_new_listing = record.listing != view.listing;
+  // A failed version is not retried, unless it ran before, and the swarm or its listing is new.
+  if (record.phase == AppPhase::kFailed &&
+      (record.good != record.target || (!view.services.empty() && !has_new_listing)))
+    return {};
   const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
-  if (is_in_docker(record, view.services) && !has_new_secret)
+  if (is_in_docker(record, view.services) && !has_new_secret && !has_new_listing)
     return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
   const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
   return deploy(record, record.target, phase, view.now);

@@ -26,6 +26,14 @@ void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);
 void translate_networks(Project& project);
 
+// Returns whether the nodes' own programs use a port.
+bool is_node_port(int port, std::string_view protocol);
+
+// A shared volume is a folder on the cluster's file system.
+inline constexpr const char* kSharedLabel = "terrace.shared";
+bool is_shared_volume(const nlohmann::json& volume);
+Status<AppProblem> check_shared_volume(const std::string& name, const nlohmann::json& volume);
+
 // Returns whether a volume has data that matters on the disk of the node that mounts it.
 bool is_local_volume(const nlohmann::json& volume);
 

@@ -2,6 +2,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/file_system.h"
 #include "base/json_fields.h"
@@ -113,13 +114,42 @@ class MountTranslator {
 
 }  // namespace
 
+bool is_shared_volume(const Json& volume) {
+  return text_at(object_at(volume, "labels"), kSharedLabel) == "true";
+}
+
+Status<AppProblem> check_shared_volume(const std::string& name, const Json& volume) {
+  static const RE2 kFolderName(R"([[:alnum:]][\w.-]{0,127})");
+  if (!RE2::FullMatch(name, kFolderName))
+    return Failure{AppProblem{fmt::format("Invalid name \"{}\" of a shared volume", name),
+                              "It must begin with a letter or digit, and have up to 128 of these, dots, hyphens and "
+                              "underscores."}};
+  for (const auto& [key, value] : volume.items()) {
+    if (key != "labels" && !(key == "driver" && value == "local"))
+      return Failure{AppProblem{fmt::format("The volume {} is shared, and can't use {}", name, key),
+                                "terrace names a shared volume, and sets its driver and options. Remove that key."}};
+  }
+  return {};
+}
+
 bool is_local_volume(const Json& volume) {
+  if (is_shared_volume(volume)) return false;
   const std::string type = text_at(object_at(volume, "driver_opts"), "type");
   if (text_at(object_at(volume, "labels"), "terrace.disposable") == "true") return false;
   return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
 }
 
 void translate_mounts(Project& project, Budget& budget) {
+  for (auto& [name, volume] : project.document["volumes"].items()) {
+    if (!object_at(volume, "labels").contains(kSharedLabel)) continue;
+    Json& label = volume["labels"][kSharedLabel];
+    label = ascii_lower(label.get<std::string>());
+    if (label != "true" && label != "false")
+      throw AppProblem{fmt::format("The volume {} has an invalid {}", name, kSharedLabel),
+                       R"(Write "true" or "false".)"};
+    const Status<AppProblem> checked = label == "true" ? check_shared_volume(name, volume) : Status<AppProblem>();
+    if (!checked.ok()) throw AppProblem{checked.error()};
+  }
   MountTranslator translator(project, budget);
   for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
   translator.warn_of_local_data();

@@ -131,6 +131,11 @@ class PortTranslator {
 
 }  // namespace
 
+bool is_node_port(int port, std::string_view protocol) {
+  return std::ranges::any_of(kNodePorts,
+                             [&](const NodePort& each) { return each.port == port && each.protocol == protocol; });
+}
+
 void translate_ports(Project& project, Budget& budget) {
   PortTranslator translator(project, budget);
   for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);

@@ -65,17 +65,26 @@ PageRequest parse_head(std::string_view head) {
   return request;
 }
 
+Task<Page> ready_page(Page page) {
+  co_return page;
+}
+
 }  // namespace
 
 struct HttpServer::Service {
   Loop& loop;
   Readiness& readiness;
-  Answer answer;
+  SlowAnswer answer;
   std::unique_ptr<Listener> listener;
   bool ended = false;
 };
 
 HttpServer::HttpServer(Loop& loop, Readiness& readiness, Answer answer)
+    : HttpServer(loop, readiness, SlowAnswer([answer = std::move(answer)](const PageRequest& request) {
+                   return ready_page(answer(request));
+                 })) {}
+
+HttpServer::HttpServer(Loop& loop, Readiness& readiness, SlowAnswer answer)
     : service_(std::make_shared<Service>(Service{loop, readiness, std::move(answer), nullptr, false})) {}
 
 HttpServer::~HttpServer() {
@@ -126,7 +135,8 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
   if (service->ended) co_return;
   Page page{500, "text/plain", "internal error\n"};
   try {
-    page = service->answer(head);
+    Task<Page> pending = service->answer(head);
+    page = co_await pending;
   } catch (const std::exception& error) {
     page.body = fmt::format("unexpected fault: {}\n", error.what());
   }

@@ -28,7 +28,9 @@ struct PageRequest {
 class HttpServer {
  public:
   using Answer = std::function<Page(const PageRequest&)>;
+  using SlowAnswer = std::function<Task<Page>(PageRequest)>;
   HttpServer(Loop& loop, Readiness& readiness, Answer answer);
+  HttpServer(Loop& loop, Readiness& readiness, SlowAnswer answer);
   // Nothing is answered any more.
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;

@@ -27,6 +27,7 @@ inline constexpr const char* kEtcdStart = "etcd_start";            // etcd exits
 inline constexpr const char* kConfiguration = "configuration";     // the newest configuration is not fully applied
 inline constexpr const char* kRebootPending = "reboot_pending";    // changes take effect at the next reboot
 inline constexpr const char* kCertificateDue = "certificate_due";  // its renewal is overdue
+inline constexpr const char* kRoles = "roles";                     // tasks do not get their AWS roles
 inline constexpr const char* kProxy = "proxy";                     // HAProxy does not run, or lacks routes
 }  // namespace problem_code
 

@@ -26,6 +26,8 @@ struct Settings {
   std::string containers;     // what the networks of containers are cut from: "10.240.0.0/13"; empty for no containers
   std::string proxy_image;    // of HAProxy; empty for the default
   std::string psql_image;     // with PostgreSQL's client; empty for the default
+  std::string role_address = "169.254.170.2";  // where tasks get their AWS roles; the SDKs allow ECS's address
+  std::string shared_folder;                   // holds the shared volumes in place of EFS; may be empty
   std::string instance;
   std::string address;
   std::string account;

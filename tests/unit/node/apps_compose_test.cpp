@@ -244,7 +244,7 @@ TEST_F(FolderReaderTest, ReadsTheRepositoryAsTheCommandDoes) {
                 files_.write_atomic(folder + "/compose.yaml", compose, 0644).ok());
   ASSERT_TRUE(files_.write_atomic(stacks + "/ssh/compose.override.yaml", "services: {web: {ports: ['22:22']}}", 0644));
   std::filesystem::create_directory_symlink(folder_, stacks + "/outside");
-  const RepositoryView view = read_repository(files_, folder_ + "/app", {});
+  const RepositoryView view = read_repository(files_, folder_ + "/app", [](const std::string&) { return Variables(); });
   EXPECT_THAT(view.problems, testing::ElementsAre(HasSubstr("outside the repository"), HasSubstr("port 22/tcp")));
   // An old agent has recorded the hash of the folder's files.
   std::map<std::string, DesiredApp> desired;

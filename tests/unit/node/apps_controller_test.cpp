@@ -204,10 +204,11 @@ class AppsController : public testing::Test {
   BucketWatch watch_{store_, clock_, activity_};
   StackSettings stacks_;
   test::MemoryFileSystem memory_;
-  Deployer deployer_{loop_,
-                     {memory_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
-                     desired_,
-                     observed_};
+  Deployer deployer_{
+      loop_,
+      {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
+      desired_,
+      observed_};
 };
 
 TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
@@ -441,8 +442,8 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
 }
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
-  Applications applications(
-      {loop_, clock_, files_, client_, store_, etcd_, docker_, settings_, root_, log_, &groups_, &activity_, watch_});
+  Applications applications({loop_, clock_, files_, random_, fake_, client_, store_, etcd_, docker_, settings_, root_,
+                             log_, &groups_, &activity_, watch_});
   request("shop", "v1");
   loop_.run(applications.reconcile(true));
   loop_.run(settle());

@@ -1,0 +1,64 @@
+// Serves the AWS roles of listed applications to this node's tasks, as ECS does. A task's environment has a URL with a
+// random ID, and its container has that ID as a label. The endpoint needs no manager.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "aws/client.h"
+#include "base/processes.h"
+#include "node/runtime/http_server.h"
+#include "node/runtime/settings.h"
+#include "node/runtime/warn_once.h"
+#include "node/swarm/docker_engine.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kCredentialsLabel = "terrace.credentials";
+
+std::string credentials_url(const std::string& address, const std::string& id);
+
+class RoleEndpoint {
+ public:
+  struct Parts {
+    Loop& loop;
+    Readiness& readiness;
+    Processes& processes;
+    aws::Client& client;
+    DockerEngine& docker;
+    const Settings& settings;
+    Log& log;
+  };
+  explicit RoleEndpoint(const Parts& parts);
+
+  // Listens, and renews credentials, for ever.
+  Task<void> run();
+  // Returns one line about why a task of this node lacks its role, or an empty string.
+  std::string problem() const;
+
+  // The parts of run().
+  Task<Page> respond(PageRequest request);
+  Task<Status<std::string>> renew();
+
+ private:
+  struct Role {
+    std::string document;  // the credentials, as tasks get them
+    Duration expires{0};   // both times are monotonic
+    Duration retry_at{0};
+    std::string error;  // of the last attempt
+  };
+
+  Task<Status<std::string>> listen();
+  // Returns the applications with a local container that matches a filter on labels.
+  Task<Result<std::set<std::string>, std::string>> applications_with(std::string label);
+  Task<void> assume_role(std::string app);
+
+  Parts parts_;
+  HttpServer server_;
+  std::map<std::string, Role> roles_;  // by application
+  std::string listen_error_;           // only while a task needs the endpoint
+  WarnOnce warnings_{parts_.log};
+};
+
+}  // namespace terrace::node
