@@ -67,6 +67,8 @@ class DocsTest(unittest.TestCase):
         metrics = re.findall(r'\b(?:gauge|counter)\("(\w+)"', "".join(sources.values()))
         [keys] = re.findall(r"kKeys\[\] = \{(.*?)\}", sources["settings.cpp"], re.DOTALL)
         self.assertGreater(len(metrics), 10)
+        read = re.findall(r'(?:text_at\(\*?given, |or_else\()"(\w+)"', sources["settings.cpp"])
+        self.assertCountEqual(set(read), re.findall(r'"(\w+)"', keys), "the agent accepts each setting that it reads")
         for name in [*(f"terraced_{metric}" for metric in metrics), *re.findall(r'"(\w+)"', keys)]:
             with self.subTest(name):
                 self.assertIn(f"`{name}`", page)

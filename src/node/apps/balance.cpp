@@ -26,7 +26,7 @@ bool is_quiet(const Json& service) {
 // update_config, or a node has room for only one.
 Json rescheduled(const Json& service) {
   Json spec = service["Spec"];
-  spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
+  force_update(spec);
   if (!spec.contains("UpdateConfig") && max_tasks_per_node(service) > 1)
     spec["UpdateConfig"] = {{"Order", "start-first"}, {"Parallelism", 1}};
   return spec;

@@ -304,8 +304,7 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
     }
     ports.merge(host_ports(service));
     Json spec = unlabeled_spec(service).value_or(object_at(service, "Spec"));
-    Json& task = spec["TaskTemplate"];
-    if (task == abandoned[name_in_stack(service)]) task["ForceUpdate"] = number_at(task, "ForceUpdate") + 1;
+    if (spec["TaskTemplate"] == abandoned[name_in_stack(service)]) force_update(spec);
     if (spec == object_at(service, "Spec")) continue;
     path = update_path(service);
     const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));

@@ -2,6 +2,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/observed_state.h"
+#include "node/apps/placement.h"
 #include "node/apps/public_services.h"
 #include "node/runtime/background_task.h"
 
@@ -27,7 +28,7 @@ Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::se
   HandoverStep step = next_handover_step(*docker, leaving, clock_.wall());
   for (const nlohmann::json& service : step.moved) {
     nlohmann::json spec = object_at(service, "Spec");
-    spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
+    force_update(spec);
     log_.write(LogLevel::kInfo, text_at(spec, "Name") + " moves, because all of its tasks are on leaving nodes");
     const std::string path = update_path(service);
     const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));

@@ -1,5 +1,7 @@
 #include "node/apps/listing.h"
 
+#include <array>
+
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
@@ -27,9 +29,11 @@ void set_pair(Json& pairs, const std::string& name, const std::string& value) {
 
 void add_role(const Listing& listing, Json& service) {
   Json& environment = service["environment"];
-  // boto3 reads only the second.
-  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
-    if (!environment.contains(name)) set_pair(environment, name, listing.region);
+  constexpr std::array kNames = {"AWS_DEFAULT_REGION", "AWS_REGION"};  // boto3 reads only the first
+  std::string region = listing.region;
+  for (const char* name : kNames) region = environment.contains(name) ? text_at(environment, name) : region;
+  for (const char* name : kNames) {
+    if (!environment.contains(name)) set_pair(environment, name, region);
   }
   set_pair(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI",
            credentials_url(listing.role_address, listing.credentials_id));

@@ -85,6 +85,10 @@ bool is_global(const Json& service) {
   return mode.contains("Global") || mode.contains("GlobalJob");
 }
 
+void force_update(nlohmann::json& spec) {
+  spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
+}
+
 bool is_schedulable(const Json& node) {
   return text_at(object_at(node, "Spec"), "Availability") == "active" &&
          text_at(object_at(node, "Status"), "State") == "ready";

@@ -17,6 +17,9 @@ bool allows(const nlohmann::json& service, const nlohmann::json& node);
 // Returns whether the service has one task on each node, also as a job.
 bool is_global(const nlohmann::json& service);
 
+// Changes a service's Spec so that Docker replaces its tasks, and places them again.
+void force_update(nlohmann::json& spec);
+
 // Returns whether the node is active and ready.
 bool is_schedulable(const nlohmann::json& node);
 

@@ -21,9 +21,6 @@ constexpr size_t kMaxLabelShown = 100;
 // Returns the hosts of a service, and writes its label in its plain form. An empty label, as from a variable, is
 // removed.
 std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
-  if (object_at(service, "labels").contains(kHttpsLabel))
-    throw AppProblem{fmt::format("{} has {} among the labels of its containers", name, kHttpsLabel),
-                     "Move it to the labels under \"deploy\"."};
   if (!object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel)) return {};
   Json& labels = service["deploy"]["labels"];
   const std::string text = text_at(labels, kHttpsLabel);

@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/compose/cron.h"
+#include "node/compose/https_label.h"
 #include "node/compose/stack.h"
 
 namespace terrace::node::compose {
@@ -27,7 +28,7 @@ bool is_replicated(const Json& service) {
 
 void check_run_labels(const std::string& name, const Json& service) {
   const Json& labels = deploy_labels(service);
-  for (const char* label : {kScheduleLabel, kTimeoutLabel}) {
+  for (const char* label : {kScheduleLabel, kTimeoutLabel, kHttpsLabel}) {
     if (object_at(service, "labels").contains(label))
       throw AppProblem{fmt::format("{} has {} among the labels of its containers", name, label),
                        "Move it to the labels under \"deploy\"."};

@@ -211,6 +211,17 @@ Task<Status<std::string>> EtcdClient::unlock(std::string endpoint, uint64_t leas
   return revoke(std::move(endpoint), lease);
 }
 
+Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get_from_any(std::vector<std::string> endpoints,
+                                                                            std::string key) {
+  std::string error = "etcd is not known yet";
+  for (const std::string& endpoint : endpoints) {
+    Result<std::optional<KeyValue>, std::string> stored = co_await get(endpoint, key);
+    if (stored.ok()) co_return stored;
+    error = stored.error();
+  }
+  co_return Failure{error};
+}
+
 Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get(std::string endpoint, std::string key) {
   Json range{{"key", base64_encode(key)}};
   Result<std::vector<KeyValue>, std::string> found = co_await read_range(std::move(endpoint), std::move(range));

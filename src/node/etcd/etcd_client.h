@@ -41,6 +41,8 @@ class EtcdClient final : public EtcdCluster {
 
   // Returns one key, or nullopt if it is missing.
   Task<Result<std::optional<KeyValue>, std::string>> get(std::string endpoint, std::string key);
+  // Asks the endpoints in turn, until one responds.
+  Task<Result<std::optional<KeyValue>, std::string>> get_from_any(std::vector<std::string> endpoints, std::string key);
   // The keys that begin with `prefix`, after a linearizable read. Fails if the response exceeds 16 MiB.
   Task<Result<std::vector<KeyValue>, std::string>> list(std::string endpoint, std::string prefix);
   // `lease` 0 for none.

@@ -70,7 +70,7 @@ Task<Status<std::string>> Proxy::read_routes() {
   const Words endpoints = parts_.endpoints();
   if (endpoints.empty()) co_return Status<std::string>();
   const std::string key = kRoutesKey;
-  const Result<std::optional<KeyValue>, std::string> stored = co_await parts_.etcd.get(endpoints.front(), key);
+  const Result<std::optional<KeyValue>, std::string> stored = co_await parts_.etcd.get_from_any(endpoints, key);
   if (!stored.ok()) co_return Failure{stored.error()};
   const std::string text = *stored ? (*stored)->value : "";
   const Duration now = parts_.loop.clock().monotonic();

@@ -11,7 +11,7 @@ using ProxyMove = ProxyStep::Kind;
 ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view) {
   if (!view.exists) return {};
   if (!view.is_running || !policy.fail_health_check_first) return {ProxyMove::kStop};
-  if (view.health && view.health->is_ready) return {ProxyMove::kLoad, {view.routes.value_or(Routes()), false}};
+  if (view.health && view.health->is_ready) return {ProxyMove::kLoad, {*view.routes, false}};
   return view.unchanged >= policy.balancer_delay ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
 }
 

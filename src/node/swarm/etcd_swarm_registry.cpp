@@ -15,15 +15,11 @@ constexpr Duration kStatusTimeout = std::chrono::seconds(3);
 }  // namespace
 
 Task<Result<SwarmRegistry::Key, std::string>> EtcdSwarmRegistry::read_key() {
-  std::string error = kNoEtcdEndpoint;
   const std::vector<std::string> endpoints = endpoints_();
   const std::string key = kSwarmKey;
-  for (const std::string& endpoint : endpoints) {
-    const Result<std::optional<KeyValue>, std::string> stored = co_await etcd_.get(endpoint, key);
-    if (stored.ok()) co_return *stored ? Key{(*stored)->value, (*stored)->mod_revision} : Key{};
-    error = stored.error();
-  }
-  co_return Failure{error};
+  const Result<std::optional<KeyValue>, std::string> stored = co_await etcd_.get_from_any(endpoints, key);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  co_return *stored ? Key{(*stored)->value, (*stored)->mod_revision} : Key{};
 }
 
 Task<Result<bool, std::string>> EtcdSwarmRegistry::write_key(std::string text, uint64_t revision) {

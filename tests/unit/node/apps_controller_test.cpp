@@ -262,7 +262,7 @@ TEST_F(AppsController, ObservedStateSurvivesAFailedPoll) {
 }
 
 TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) {
-  RepositorySync sync(files_, clock_, store_, desired_, root_, {});
+  RepositorySync sync(files_, clock_, store_, desired_, root_, settings_, stacks_);
   const auto version_after = [&](Duration later) {
     refresh_after(later);
     EXPECT_TRUE(loop_.run(sync.reconcile()).ok());
