@@ -97,14 +97,18 @@ endif()
 # The agent, and the archive in which nodes get it with its libraries.
 add_executable(terraced src/terraced.cpp)
 target_link_libraries(terraced PRIVATE node agent_models)
-add_custom_command(OUTPUT terraced.tar.gz
-  COMMAND ${PROJECT_SOURCE_DIR}/tools/pack-agent $<TARGET_FILE:terraced> terraced.tar.gz
+set(agent_archive terraced.tar.gz)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  set(agent_archive terraced-arm64.tar.gz)
+endif()
+add_custom_command(OUTPUT ${agent_archive}
+  COMMAND ${PROJECT_SOURCE_DIR}/tools/pack-agent $<TARGET_FILE:terraced> ${agent_archive} ${CMAKE_SYSROOT}
   DEPENDS terraced tools/pack-agent VERBATIM)
-add_custom_target(agent ALL DEPENDS terraced.tar.gz)
+add_custom_target(agent ALL DEPENDS ${agent_archive})
 
 install(TARGETS terrace)
 install(TARGETS terraced RUNTIME COMPONENT terraced)
-install(FILES ${PROJECT_BINARY_DIR}/terraced.tar.gz DESTINATION share/terrace OPTIONAL)
+install(FILES ${PROJECT_BINARY_DIR}/${agent_archive} DESTINATION share/terrace OPTIONAL)
 install(FILES LICENSE DESTINATION share/doc/terrace RENAME copyright)
 # Man pages and completion come from the program's own help. A cross build names a program that runs here.
 set(TERRACE_HERE $<TARGET_FILE:terrace> CACHE STRING "A terrace that this machine can run")

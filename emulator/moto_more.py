@@ -193,7 +193,8 @@ def date_images():
 def publish_image(name):
     """Adds a release of Flatcar under this name, newer than all others. Returns its id."""
     backend = ec2_backends[DEFAULT_ACCOUNT_ID][REGION]
-    image = Ami(backend, random_id("ami"), name=name, owner_id="075585003325", public=True, architecture="x86_64",
+    architecture = "arm64" if "-arm64-" in name else "x86_64"
+    image = Ami(backend, random_id("ami"), name=name, owner_id="075585003325", public=True, architecture=architecture,
                 virtualization_type="hvm", root_device_type="ebs", root_device_name="/dev/xvda")
     backend.amis[image.id] = image
     return image.id

@@ -43,7 +43,8 @@ protect_data = "@PROTECT_DATA@"
 
 # ---- The nodes ----------------------------------------------------------------------------------------------------
 
-# AWS's Free plan launches only t3.micro, t3.small, c7i-flex.large and m7i-flex.large.
+# AWS's Free plan launches only t3.micro, t3.small, t4g.micro, t4g.small, c7i-flex.large and m7i-flex.large.
+# With a Graviton type, such as t4g.small, a group's nodes are arm64, and its containers need images for that.
 
 # Number of etcd members: 1, 3, 5, 7 or 9. With three, one may fail; with one, none.
 # etcd_size          = 1

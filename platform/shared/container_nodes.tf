@@ -37,6 +37,7 @@ module "node_config" {
   cluster_name     = var.cluster_name
   role             = local.role
   os               = var.os
+  architecture     = module.nodes.architecture
   update_channel   = var.update_channel
   cloudinit_bucket = data.terraform_remote_state.s3.outputs.bucket_names["cloudinit"]
   registries       = formatlist("dockerhub.%s", compact([var.internal_domain, var.domain]))

@@ -110,8 +110,9 @@ Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std:
     Json versions = answer->value("LaunchTemplateVersions", Json::array());
     if (versions.empty()) continue;
     group.template_version = std::to_string(number_of(versions[0], "VersionNumber"));
-    if (versions[0].contains("LaunchTemplateData"))
-      group.image_id = text_at(versions[0]["LaunchTemplateData"], "ImageId");
+    const Json& data = object_at(versions[0], "LaunchTemplateData");
+    group.image_id = text_at(data, "ImageId");
+    group.instance_type = text_at(data, "InstanceType");
   }
   co_return true;
 }

@@ -10,6 +10,7 @@
 #include "base/json_fields.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cluster/agent_archives.h"
 
 namespace terrace::cluster {
 
@@ -48,7 +49,7 @@ bool is_plan_input(const std::string& path, const RE2& skipped) {
   static const RE2 kNodeFile("nodes/[^/]+/(?:files/(.+)|units/([^/]+))");
   std::string file, unit;
   if (RE2::FullMatch(path, kNodeFile, &file, &unit)) return !RE2::PartialMatch(file + unit, skipped);
-  return path == kAgentArchive || RE2::FullMatch(path, kConfiguration) || RE2::FullMatch(path, kVariables);
+  return is_agent_path(path) || RE2::FullMatch(path, kConfiguration) || RE2::FullMatch(path, kVariables);
 }
 
 // Applies the lines of a .gitignore to one path. The last line that matches decides.
@@ -114,7 +115,7 @@ IgnoredFiles find_ignored_files(FileSystem& files, aws::ProcessRunner& processes
   }
   for (const std::string& path : lines_in(files, join_path(root, kIgnoredFilesRecord))) {
     // A plan downloads a missing agent.
-    if (path != kAgentArchive && !files.exists(join_path(root, path))) ignored.missing.insert(path);
+    if (!is_agent_path(path) && !files.exists(join_path(root, path))) ignored.missing.insert(path);
   }
   return ignored;
 }

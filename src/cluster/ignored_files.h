@@ -10,7 +10,6 @@
 
 namespace terrace::cluster {
 
-inline constexpr const char* kAgentArchive = "nodes/terraced.tar.gz";
 // Lists the ignored files that were applied, a path on each line. It is committed, so a clone knows what it lacks.
 inline constexpr const char* kIgnoredFilesRecord = ".terrace/ignored-files";
 

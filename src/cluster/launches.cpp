@@ -51,6 +51,8 @@ std::string to_text(const RollRecord& record) {
   Json text = Json::object();
   if (record.before)
     text["before"] = {{"template", record.before->template_version}, {"configuration", record.before->configuration}};
+  if (record.before && record.before->architecture != node::Architecture::kAmd64)
+    text["before"]["architecture"] = node::to_string(record.before->architecture);
   if (record.usual) text["usual"] = size_json(*record.usual);
   if (record.grown) text["grown"] = size_json(*record.grown);
   return text.dump();
@@ -62,7 +64,9 @@ RollRecord parse_roll_record(const std::string& text) {
   if (!read.is_object()) return record;
   const auto before = read.find("before");
   if (before != read.end() && before->is_object())
-    record.before = Launch{text_at(*before, "template"), text_at(*before, "configuration")};
+    record.before =
+        Launch{text_at(*before, "template"), text_at(*before, "configuration"),
+               node::parse_architecture(text_at(*before, "architecture")).value_or(node::Architecture::kAmd64)};
   record.usual = size_of(read, "usual");
   record.grown = size_of(read, "grown");
   return record;
@@ -71,7 +75,7 @@ RollRecord parse_roll_record(const std::string& text) {
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations) {
   const auto had = std::find_if(configurations.begin(), configurations.end(),
                                 [&](const Configuration& each) { return each.changed_s <= node.launched_s; });
-  return {node.template_version, had == configurations.end() ? std::string() : had->version_id};
+  return {node.template_version, had == configurations.end() ? std::string() : had->version_id, node.architecture()};
 }
 
 std::string roll_record_key(const std::string& role) {

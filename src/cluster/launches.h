@@ -21,6 +21,7 @@ struct Configuration {
 struct Launch {
   std::string template_version;
   std::string configuration;  // the S3 version ID; empty if unknown
+  node::Architecture architecture = node::Architecture::kAmd64;
   bool operator==(const Launch&) const = default;
 };
 

@@ -158,14 +158,14 @@ Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewClus
     }
   }
   outputs.push_back({kPlatformRecord, pack(platform)});
-  if (!cluster.agent.empty()) {
-    Result<std::string, FileError> agent = files.read(cluster.agent);
+  for (const auto& [architecture, path] : cluster.agents) {
+    Result<std::string, FileError> agent = files.read(path);
     if (!agent) {
       result.diagnostics.error("Cannot read the agent of the nodes",
                                fmt::format("{}. Install terrace again.", agent.error().message));
       return result;
     }
-    outputs.push_back({"nodes/terraced.tar.gz", std::move(*agent)});
+    outputs.push_back({agent_path(architecture), std::move(*agent)});
   }
   // cluster.tfvars says that the directory is whole, so it is written when all else is.
   std::stable_partition(outputs.begin(), outputs.end(), [](const Output& o) { return o.path != kValuesFile; });

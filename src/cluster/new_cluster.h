@@ -11,6 +11,7 @@
 #include "base/file_system.h"
 #include "base/network.h"
 #include "base/task.h"
+#include "cluster/agent_archives.h"
 #include "diag/diagnostic.h"
 
 namespace terrace::cluster {
@@ -23,7 +24,7 @@ struct NewCluster {
   std::string name;       // the cluster's: prefix of buckets, roles and groups
   std::string region;
   std::vector<std::string> allow_ssh_cidrs;  // empty: SSH stays closed
-  std::string agent;                         // the archive of terraced that nodes get; empty for none
+  AgentArchives agents;
 };
 
 // What is wrong with a new cluster's name, which AWS gets in the names of buckets, roles, load balancers, databases,

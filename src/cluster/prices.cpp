@@ -32,8 +32,10 @@ constexpr double kMetricRequest = 0.00001;  // etcd's leader sends one each minu
 
 // The hourly price of the size "large" in each family. Other sizes are multiples of it.
 const std::map<std::string, double, std::less<>> kLarge = {
-    {"t2", 0.0928}, {"t3", 0.0832}, {"t3a", 0.0752}, {"m5", 0.096},        {"m6i", 0.096},      {"m7i", 0.1008},
-    {"c5", 0.085},  {"c6i", 0.085}, {"r5", 0.126},   {"c7i-flex", 0.0848}, {"m7i-flex", 0.0958}};
+    {"t2", 0.0928},  {"t3", 0.0832},  {"t3a", 0.0752},  {"m5", 0.096},        {"m6i", 0.096},       {"m7i", 0.1008},
+    {"c5", 0.085},   {"c6i", 0.085},  {"r5", 0.126},    {"c7i-flex", 0.0848}, {"m7i-flex", 0.0958}, {"t4g", 0.0672},
+    {"m6g", 0.077},  {"m7g", 0.0816}, {"m8g", 0.08976}, {"c6g", 0.068},       {"c7g", 0.0725},      {"c8g", 0.07976},
+    {"r6g", 0.1008}, {"r7g", 0.1071}, {"r8g", 0.11782}};
 const std::map<std::string, double, std::less<>> kSizes = {
     {"nano", 1.0 / 16}, {"micro", 1.0 / 8}, {"small", 1.0 / 4}, {"medium", 1.0 / 2}, {"large", 1},
     {"xlarge", 2},      {"2xlarge", 4},     {"4xlarge", 8},     {"8xlarge", 16},     {"9xlarge", 18},

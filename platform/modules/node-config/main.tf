@@ -19,11 +19,12 @@ locals {
 
   # The agent is stored in the bucket under the hash of its content: a node whose configuration names one archive never
   # gets another, and the one that running groups were made with stays until they have been told of the next.
-  agent_path   = "${local.nodes}/terraced.tar.gz"
+  agent_name   = { x86_64 = "terraced", arm64 = "terraced-arm64" }[var.architecture]
+  agent_path   = "${local.nodes}/${local.agent_name}.tar.gz"
   agent_sha512 = fileexists(local.agent_path) ? filesha512(local.agent_path) : null
   agent = local.agent_sha512 == null ? null : {
     path   = local.agent_path
-    key    = "${var.role}/terraced-${substr(local.agent_sha512, 0, 16)}.tar.gz"
+    key    = "${var.role}/${local.agent_name}-${substr(local.agent_sha512, 0, 16)}.tar.gz"
     sha512 = local.agent_sha512
   }
 
@@ -31,6 +32,8 @@ locals {
     cluster_name   = var.cluster_name
     role           = var.role
     os             = var.os
+    architecture   = var.architecture
+    loader         = { x86_64 = "ld-linux-x86-64.so.2", arm64 = "ld-linux-aarch64.so.1" }[var.architecture]
     update_channel = var.update_channel
     flannel        = try(coalesce(var.settings["flannel"]), "")
     containers     = try(coalesce(var.settings["containers"]), "")
@@ -74,5 +77,12 @@ locals {
     files   = local.files
     fetched = local.fetched
     units   = local.units
+  })
+  document = jsondecode(local.ignition)
+
+  # After a change of the architecture, the old nodes must not take this configuration and its agent when they reboot.
+  # A link names the architecture, because agents that know nothing of arm64 refuse a configuration with a link.
+  arm64_storage = merge(local.document.storage, {
+    links = [{ path = "/etc/terrace/architecture", target = "arm64", overwrite = true }]
   })
 }

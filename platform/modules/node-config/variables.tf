@@ -14,6 +14,12 @@ variable "os" {
   default     = "flatcar"
 }
 
+variable "architecture" {
+  description = "Architecture of the node, x86_64 or arm64. It chooses the agent's archive."
+  type        = string
+  default     = "x86_64"
+}
+
 variable "update_channel" {
   description = "Channel that the node takes its updates from."
   type        = string

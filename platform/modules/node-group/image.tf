@@ -28,7 +28,7 @@ data "aws_ami_ids" "published" {
 
   filter {
     name   = "architecture"
-    values = ["x86_64"]
+    values = [local.architecture]
   }
 
   filter {

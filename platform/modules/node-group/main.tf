@@ -16,12 +16,21 @@ locals {
     for key in keys(local.node_tags) : can(regex("^[A-Za-z0-9+=.,_:@-]+$", key)) && !contains([".", "..", "_index"], key)
   ])
 
+  # The instance type decides. Graviton types are a1, and those with a g after their generation.
+  architectures = {
+    for type in distinct(concat([var.instance_type], var.spot == null ? [] : var.spot.instance_types)) :
+    type => can(regex("^(a1[.]|[a-z]+[0-9]+g)", type)) ? "arm64" : "x86_64"
+  }
+  architecture = local.architectures[var.instance_type]
+  is_arm       = local.architecture == "arm64"
+  other_types  = [for type, architecture in local.architectures : type if architecture != local.architecture]
+
   # Who publishes the images, and what they are called. The third number of a release of Fedora CoreOS is its channel's.
   version        = var.os_version == null ? "*" : var.os_version
   fedora_version = var.os_version == null ? "*.*.${lookup({ next = 1, testing = 2 }, var.update_channel, 3)}.*" : var.os_version
   image = {
-    flatcar       = { owner = "075585003325", name = "Flatcar-${var.update_channel}-${local.version}-hvm" }
-    fedora-coreos = { owner = "125523088429", name = "fedora-coreos-${local.fedora_version}-x86_64" }
+    flatcar       = { owner = "075585003325", name = "Flatcar-${var.update_channel}-${local.version}${local.is_arm ? "-arm64" : ""}-hvm" }
+    fedora-coreos = { owner = "125523088429", name = "fedora-coreos-${local.fedora_version}-${local.is_arm ? "aarch64" : "x86_64"}" }
   }[var.os]
 
   is_burstable = alltrue([
@@ -116,8 +125,18 @@ resource "aws_launch_template" "this" {
     }
 
     precondition {
-      condition     = alltrue([for type in data.aws_ec2_instance_type.this : contains(type.supported_architectures, local.chosen_image.architecture)])
-      error_message = "The image ${local.chosen_image.name} is for ${local.chosen_image.architecture}, and instances of ${join(", ", keys(data.aws_ec2_instance_type.this))} can't run that. Choose an x86-64 type, such as t3.micro."
+      condition     = length(local.other_types) == 0
+      error_message = "The instance types of ${var.role} nodes have different architectures. ${var.role}_instance_type is ${var.instance_type}, which is ${local.architecture}, and ${var.role}_spot has ${join(", ", local.other_types)}. Use only Graviton types in both, or only x86-64 types."
+    }
+
+    precondition {
+      condition     = length(local.other_types) > 0 || alltrue([for type in data.aws_ec2_instance_type.this : contains(type.supported_architectures, local.chosen_image.architecture)])
+      error_message = "The image ${local.chosen_image.name} is for ${local.chosen_image.architecture}, and instances of ${join(", ", keys(data.aws_ec2_instance_type.this))} can't run that. ${var.image_id == null ? "Choose another type, such as t3.micro or t4g.small." : "image_id applies to all groups. To pin a release for both architectures, set os_version instead."}"
+    }
+
+    precondition {
+      condition     = !local.is_arm || var.agent != null
+      error_message = "The agent for Graviton nodes is missing. ${var.instance_type} needs nodes/terraced-arm64.tar.gz, which the packages of terrace have. Install one, and run \"terrace upgrade\"."
     }
   }
 }

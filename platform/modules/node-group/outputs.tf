@@ -22,3 +22,8 @@ output "node_config_url" {
   description = "Where a node finds its Ignition configuration."
   value       = local.config_url
 }
+
+output "architecture" {
+  description = "Architecture of the next node: x86_64 or arm64."
+  value       = local.architecture
+}

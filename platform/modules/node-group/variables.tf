@@ -57,7 +57,7 @@ variable "size" {
 }
 
 variable "instance_type" {
-  description = "Instance type of the nodes, x86-64."
+  description = "Instance type of the nodes. It decides their architecture."
   type        = string
 }
 

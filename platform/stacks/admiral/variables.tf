@@ -19,18 +19,13 @@ variable "admiral_size" {
 }
 
 variable "admiral_instance_type" {
-  description = "Instance type of the admiral nodes, x86-64. Changes a running cluster: with a roll."
+  description = "Instance type of the admiral nodes, x86-64 or Graviton. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.small"
 
   validation {
     condition     = can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", var.admiral_instance_type))
     error_message = "admiral_instance_type must be an instance type, such as t3.micro."
-  }
-
-  validation {
-    condition     = !can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", var.admiral_instance_type))
-    error_message = "admiral_instance_type must be an x86-64 type, such as t3.micro: the images are not for ARM."
   }
 }
 

@@ -10,18 +10,13 @@ variable "etcd_size" {
 }
 
 variable "etcd_instance_type" {
-  description = "Instance type of the etcd nodes, x86-64. Changes a running cluster: with a roll."
+  description = "Instance type of the etcd nodes, x86-64 or Graviton. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.micro"
 
   validation {
     condition     = can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", var.etcd_instance_type))
     error_message = "etcd_instance_type must be an instance type, such as t3.micro."
-  }
-
-  validation {
-    condition     = !can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", var.etcd_instance_type))
-    error_message = "etcd_instance_type must be an x86-64 type, such as t3.micro: the images are not for ARM."
   }
 }
 

@@ -25,18 +25,13 @@ variable "worker_size" {
 }
 
 variable "worker_instance_type" {
-  description = "Instance type of the workers, x86-64. Changes a running cluster: with a roll."
+  description = "Instance type of the workers, x86-64 or Graviton. Changes a running cluster: with a roll."
   type        = string
   default     = "t3.micro"
 
   validation {
     condition     = can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", var.worker_instance_type))
     error_message = "worker_instance_type must be an instance type, such as t3.micro."
-  }
-
-  validation {
-    condition     = !can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", var.worker_instance_type))
-    error_message = "worker_instance_type must be an x86-64 type, such as t3.micro: the images are not for ARM."
   }
 }
 
@@ -75,8 +70,8 @@ variable "worker_spot" {
   }
 
   validation {
-    condition     = var.worker_spot == null ? true : alltrue([for type in var.worker_spot.instance_types : can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", type)) && !can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type))])
-    error_message = "worker_spot must name x86-64 instance types, such as t3.medium."
+    condition     = var.worker_spot == null ? true : alltrue([for type in var.worker_spot.instance_types : can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", type))])
+    error_message = "worker_spot must name instance types, such as t3.medium."
   }
 }
 

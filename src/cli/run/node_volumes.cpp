@@ -5,10 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "aws/objects.h"
 #include "base/json_fields.h"
-#include "node/apps/deployment.h"
-#include "node/apps/report.h"
+#include "cli/run/stored_apps.h"
+#include "node/apps/volumes.h"
 
 namespace terrace::cli {
 
@@ -16,39 +15,14 @@ namespace {
 
 constexpr size_t kMaxNodesListed = 20;
 
-// Leaves `document` empty for a missing object. Prints the error and returns false if it cannot be read or is damaged.
-template <typename Document>
-bool read_document(Context& context, ClusterAccess& access, const std::string& key,
-                   Result<Document, std::string> (*parse)(const std::string&), std::optional<Document>* document) {
-  const auto object = context.loop.run(aws::read_object(access.aws(), access.bucket("cloudinit"), key));
-  if (!object) return access.refuse("Reading which nodes have volumes", object.error());
-  if (!object->has_value()) return true;
-  Result<Document, std::string> parsed = parse((*object)->body);
-  if (!parsed.ok())
-    return context.refuse("Cannot tell which nodes have volumes",
-                          fmt::format("s3://{}/{} is damaged: {}. Restore its previous version. If no node has data "
-                                      "that you need, delete the object instead.",
-                                      access.bucket("cloudinit"), key, visible(parsed.error())));
-  *document = std::move(*parsed);
-  return true;
-}
-
 // An older agent does not report where volumes are, so each may be on any node that runs tasks.
-std::optional<node::NodeVolumes> possible_volumes(Context& context, ClusterAccess& access,
-                                                  const node::AppsReport& report) {
-  const node::Variables variables =
-      node::platform_variables(access.values().name, access.account(), access.values().region);
+std::optional<node::NodeVolumes> possible_volumes(StoredApps& stored, const node::AppsReport& report) {
+  const std::optional<std::vector<RunningVersion>> versions = stored.running_versions(report);
+  if (!versions) return std::nullopt;
   node::NodeVolumes volumes;
-  for (const node::AppReport& app : report.applications) {
-    std::optional<node::AppVersion> version;
-    if (!read_document(context, access, node::version_key(app.name, app.version), node::parse_app_version, &version))
-      return std::nullopt;
-    if (!version) continue;
-    const Result<node::Composition, node::AppProblem> read =
-        node::read_composition(app.name, version->files, variables);
-    if (!read.ok()) continue;
-    for (const nlohmann::json& service : object_at(read->document, "services")) {
-      for (const std::string& name : node::data_mounts_in(app.name, read->document, service)) {
+  for (const RunningVersion& each : *versions) {
+    for (const nlohmann::json& service : object_at(each.composition.document, "services")) {
+      for (const std::string& name : node::data_mounts_in(each.app, each.composition.document, service)) {
         for (const std::string& instance : report.instances) volumes[instance].insert("perhaps " + name);
       }
     }
@@ -61,13 +35,14 @@ std::optional<node::NodeVolumes> possible_volumes(Context& context, ClusterAcces
 std::optional<node::NodeVolumes> volumes_on(Context& context, ClusterAccess& access,
                                             const std::vector<cluster::Node>& nodes) {
   if (nodes.empty()) return node::NodeVolumes();
+  StoredApps stored(context, access, "which nodes have volumes");
   std::optional<node::AppsReport> report;
   std::optional<node::RepairRecord> repairs;
-  if (!read_document(context, access, node::kAppsStatus, node::parse_apps_report, &report) ||
-      !read_document(context, access, node::kRepairsObject, node::parse_repair_record, &repairs))
+  if (!stored.read(node::kAppsStatus, node::parse_apps_report, &report) ||
+      !stored.read(node::kRepairsObject, node::parse_repair_record, &repairs))
     return std::nullopt;
   std::optional<node::NodeVolumes> volumes = node::NodeVolumes();
-  if (report) volumes = report->volumes ? report->volumes : possible_volumes(context, access, *report);
+  if (report) volumes = report->volumes ? report->volumes : possible_volumes(stored, *report);
   if (!volumes) return std::nullopt;
   if (repairs) {
     for (auto& [instance, names] : repairs->volumes) (*volumes)[instance].merge(names);

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/nodes.h"
+#include "cluster/agent_archives.h"
 #include "cluster/ignored_files.h"
 #include "cluster/site_certificate.h"
 #include "cluster/state_values.h"
@@ -245,17 +246,19 @@ class StackFiles::View final : public ForwardingFileSystem {
 
   Task<void> choose_agent(const state::State& state) {
     const nlohmann::json applied = module_object(state, "aws_s3_object", "agent[0]");
-    if (applied.is_null() || disk().exists(join_path(root_, cluster::kAgentArchive))) co_return;
+    const bool is_arm = text_at(applied, "key").find("/terraced-arm64-") != std::string::npos;
+    const std::string path = cluster::agent_path(is_arm ? node::Architecture::kArm64 : node::Architecture::kAmd64);
+    if (applied.is_null() || disk().exists(join_path(root_, path))) co_return;
     auto reading = aws::read_object(*aws_, text_at(applied, "bucket"), text_at(applied, "key"));
     auto object = co_await reading;
     if (object && object->has_value()) {
-      replace(cluster::kAgentArchive, std::move((*object)->body));
+      replace(path, std::move((*object)->body));
       co_return;
     }
     findings_.error("The agent of the nodes is missing",
                     fmt::format("{} is not on this machine, and can't be read from the cloudinit bucket. Restore it "
                                 "from git, or run \"terrace upgrade\".",
-                                cluster::kAgentArchive));
+                                path));
   }
 
   Shared& shared_;

@@ -51,6 +51,7 @@ std::string to_text(const AppVersion& version) {
   if (!version.sources.empty()) document["sources"] = version.sources;
   if (!version.secrets.empty()) document["secrets"] = version.secrets;
   if (version.images) document["images"] = *version.images;
+  if (version.architectures) document["architectures"] = *version.architectures;
   return json_text(document, 2) + "\n";
 }
 
@@ -65,6 +66,8 @@ Result<AppVersion, std::string> parse_app_version(const std::string& text) {
     for (const Json& each : list_at(document, "sources")) version.sources.push_back(each.get<std::string>());
     version.secrets = object_at(document, "secrets").get<SecretVersions>();
     if (document.contains("images")) version.images = object_at(document, "images").get<PinnedImages>();
+    if (document.contains("architectures"))
+      version.architectures = object_at(document, "architectures").get<ImageArchitectures>();
     return version;
   });
 }

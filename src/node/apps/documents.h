@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,8 +32,10 @@ inline std::string desired_app_key(const std::string& app) {
 
 // Images with their digests, by service.
 using PinnedImages = std::map<std::string, std::string>;
+// The architectures that each service's image is built for, as its registry names them. An unknown image has no entry.
+using ImageArchitectures = std::map<std::string, std::set<std::string>>;
 
-// One version of an application. What it holds never changes, but older commands left out `secrets` and `images`.
+// One version of an application. What it holds never changes, but older programs left out the last three members.
 struct AppVersion {
   AppFiles files;
   std::string who;
@@ -40,6 +43,7 @@ struct AppVersion {
   std::vector<std::string> sources = {};    // names of the files that an operator built it from
   SecretVersions secrets = {};              // of those that came with the deploy; the others follow their parameters
   std::optional<PinnedImages> images = {};  // nullopt until the swarm leader has looked them up
+  std::optional<ImageArchitectures> architectures = {};  // the same
 };
 std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);

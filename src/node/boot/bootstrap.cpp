@@ -107,6 +107,9 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
   }
   Result<NodeConfiguration, std::string> parsed = parse_ignition(source.text);
   if (!parsed.ok()) co_return Failure{"the configuration cannot be used: " + parsed.error()};
+  if (parsed->architecture != kOwnArchitecture)
+    co_return Failure{fmt::format("the configuration is for {} nodes, and \"terrace roll\" must replace this one",
+                                  to_string(parsed->architecture))};
   source.configuration = std::move(*parsed);
   co_return source;
 }

@@ -114,6 +114,16 @@ ConfiguredUser user_of(const Json& object, const std::string& place) {
   return user;
 }
 
+// The only link that is accepted is the one by which the module node-config names an architecture other than x86-64.
+Architecture architecture_in(const Json& storage) {
+  const Json& links = checked_list(storage, "links", "storage");
+  if (links.empty()) return Architecture::kAmd64;
+  const std::optional<Architecture> named = parse_architecture(text_at(links[0], "target"));
+  if (links.size() > 1 || text_at(links[0], "path") != "/etc/terrace/architecture" || !named)
+    refuse_at("storage.links", "it can't be applied to a running node");
+  return *named;
+}
+
 Json parse_document(const std::string& text) {
   Json document = checked_json(text);
   if (!document.is_object()) throw Unusable{"it is not a JSON object"};
@@ -139,7 +149,8 @@ Result<NodeConfiguration, std::string> parse_ignition(const std::string& text) {
       only(*found, known, name);
       return *found;
     };
-    const Json& storage = section("storage", {"disks", "filesystems", "raid", "luks", "directories", "files"});
+    const Json& storage = section("storage", {"disks", "filesystems", "raid", "luks", "directories", "files", "links"});
+    configuration.architecture = architecture_in(storage);
     size_t number = 0;
     for (const Json& each : checked_list(storage, "directories", "storage")) {
       const std::string place = fmt::format("storage.directories[{}]", number++);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "node/runtime/architecture.h"
 
 namespace terrace::node {
 
@@ -40,6 +41,7 @@ struct NodeConfiguration {
   std::vector<ConfiguredFile> files;
   std::vector<ConfiguredUnit> units;
   std::vector<ConfiguredUser> users;
+  Architecture architecture = Architecture::kAmd64;  // of the agent that it installs
 };
 
 // Disks and file systems are Ignition's alone and are passed over: a change of theirs takes a new node. What else is

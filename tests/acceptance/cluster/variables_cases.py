@@ -34,7 +34,7 @@ def values(*texts: str) -> list[Edit]:
 
 
 DISKS = values("{ root = 20, data = 50 }", "{ docker = 30 }")
-TYPES = values('"m5.large"', '"t3.medium"')
+TYPES = values('"t4g.small"', '"m5.large"', '"t3.medium"')
 SWARM_PORTS = r"harbor-etcd lost (tcp|udp) port (2377|7946|9978) "
 RIGHTS = r"harbor-\w+ lost permission "
 MAY_DELETE = ("protect_data", "false")

@@ -71,9 +71,11 @@ class Running:
         for name, value in RUNNING.items():
             self.cluster.set(name, value)
         self.cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
+        (self.cluster.directory / "nodes/terraced-arm64.tar.gz").write_text("the dev build has no such agent")
         self.cluster.terrace("certs", "create")
         self.cluster.terrace("up", "-auto-approve", "all")
-        self.moto.publish_image(f"Flatcar-stable-{NEWER_RELEASE}-hvm")
+        for suffix in "hvm", "arm64-hvm":
+            self.moto.publish_image(f"Flatcar-stable-{NEWER_RELEASE}-{suffix}")
         self.cluster.terrace("plan", "-detailed-exitcode", "all")
         self.stacks = ["all"]
         nodes = self.moto.watch_nodes()["nodes"]
@@ -206,7 +208,7 @@ def pair(running: Running, seed: int, edits: dict[str, Edit]) -> str:
             results.append(did)
             expected = any(edit.back_refused if going_back else edit.refused for edit in edits.values())
             # Two valid values can exclude each other.
-            is_invalid = not going_back and "Invalid value" in output
+            is_invalid = not going_back and re.search("Invalid value|different architectures|can't run that", output)
             assert did != REFUSED or ((expected or is_invalid) and any(name in output for name in edits)), output
         return "; ".join(results)
 

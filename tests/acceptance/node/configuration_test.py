@@ -148,6 +148,14 @@ class Bootstrap(OneNode):
         self.assertEqual([line for line in asked() if "start" in line], ["restart early.service"])
         self.assertTrue(self.path("/hook").exists())
 
+    def test_a_configuration_for_another_architecture_is_refused(self):
+        self.configure([{"path": "/opt/agent", "contents": inline("x86-64")}])
+        self.assertEqual(self.bootstrap().returncode, 0)
+        self.configure([], storage={"files": [{"path": "/opt/agent", "contents": inline("arm64")}],
+                                    "links": [{"path": "/etc/terrace/architecture", "target": "arm64"}]})
+        self.assertIn("the configuration is for arm64 nodes", self.bootstrap().stderr)
+        self.assertEqual(self.path("/opt/agent").read_text(), "x86-64")
+
     def test_settings_that_would_stop_docker_are_refused(self):
         path, _ = self.systemctl()
         dockerd = pathlib.Path(self.folder.name, "bin/dockerd")

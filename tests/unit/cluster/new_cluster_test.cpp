@@ -21,7 +21,7 @@ class NewClusterTest : public testing::Test {
     char name[] = "/tmp/new_cluster_XXXXXX";
     ASSERT_NE(mkdtemp(name), nullptr);
     folder = name;
-    cluster = NewCluster{folder + "/harbor", "harbor", "us-west-2", {"198.51.100.7/32"}, ""};
+    cluster = NewCluster{folder + "/harbor", "harbor", "us-west-2", {"198.51.100.7/32"}, {}};
   }
   void TearDown() override { ASSERT_EQ(std::system(("rm -r " + folder).c_str()), 0); }
 
@@ -47,14 +47,17 @@ TEST_F(NewClusterTest, WritesTheWholePlatformWithItsValuesFilledIn) {
 
 TEST_F(NewClusterTest, TheAgentLiesAmongTheFilesOfNodes) {
   const std::string archive("\x1f\x8b\0any bytes", 12);
-  cluster.agent = folder + "/terraced.tar.gz";
-  ASSERT_TRUE(files.write_atomic(cluster.agent, archive, 0644));
+  cluster.agents = {{node::Architecture::kAmd64, folder + "/terraced.tar.gz"},
+                    {node::Architecture::kArm64, folder + "/other.tar.gz"}};
+  ASSERT_TRUE(files.write_atomic(folder + "/terraced.tar.gz", archive, 0644));
+  ASSERT_TRUE(files.write_atomic(folder + "/other.tar.gz", "for Graviton", 0644));
   ASSERT_TRUE(write_cluster(files, cluster).diagnostics.empty());
   EXPECT_EQ(read("nodes/terraced.tar.gz"), archive);
+  EXPECT_EQ(read("nodes/terraced-arm64.tar.gz"), "for Graviton");
 }
 
 TEST_F(NewClusterTest, AnAgentThatCannotBeReadIsSaidAndNothingWritten) {
-  cluster.agent = folder + "/gone.tar.gz";
+  cluster.agents = {{node::Architecture::kAmd64, folder + "/gone.tar.gz"}};
   Checked<std::vector<std::string>> written = write_cluster(files, cluster);
   ASSERT_TRUE(written.diagnostics.has_errors());
   EXPECT_THAT(written.diagnostics.items()[0].detail, HasSubstr("gone.tar.gz"));

@@ -216,6 +216,20 @@ int take_up_now(Context& context, const std::string& role) {
   return 0;
 }
 
+// The launch template has the image, so a configuration for another architecture must not go to the bucket alone.
+int check_same_architecture(Context& context, RoleConfig& config, const std::string& role) {
+  const std::string type = config.access().values().text(role + "_instance_type");
+  const auto object = config.stored();
+  if (!object) return config.fail(object.error());
+  const Result<node::NodeConfiguration, std::string> stored =
+      node::parse_ignition(object->has_value() ? (*object)->body : "");
+  if (type.empty() || !stored.ok() || stored->architecture == node::architecture_of_type(type)) return 0;
+  return context.fail("A push cannot change the architecture of " + role,
+                      fmt::format("Its nodes are {1}, and {0}_instance_type is now {2}. Nothing was changed. Run "
+                                  "\"terrace up -roll {0}\".",
+                                  role, node::to_string(stored->architecture), type));
+}
+
 int push(Context& context, const Arguments& arguments) {
   RunFlags run = only_the_object();
   Flags flags("config push [options] ROLE",
@@ -231,6 +245,7 @@ int push(Context& context, const Arguments& arguments) {
   {
     RoleConfig config(context, rest[0]);
     if (int code = config.open()) return code;
+    if (int code = check_same_architecture(context, config, rest[0])) return code;
     run.unchanged = as_the_files(config.url());
   }
   if (const int code = apply_stacks(context, run, rest, Listing::kCompact); code != 0 || !now) return code;

@@ -184,30 +184,41 @@ int image_command(Context& context, const Arguments& arguments) {
   if (std::find(system->channels.begin(), system->channels.end(), channel) == system->channels.end())
     return context.fail("Invalid channel", fmt::format("{} has no channel \"{}\". The channels are: {}.", system->name,
                                                        channel, fmt::join(system->channels, ", ")));
-  Result<std::optional<cluster::Image>, aws::ApiError> newest =
-      context.loop.run(cluster::newest_image(access.aws(), *system, channel));
-  if (!newest) return access.fail("Searching for images", newest.error());
-  if (!newest->has_value())
-    return context.fail("No image found", fmt::format("{} has no image of the channel \"{}\" in {}.", system->name,
-                                                      channel, access.values().region));
   std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
   if (!groups) return 1;
-  const cluster::Image& image = **newest;
+  std::map<node::Architecture, cluster::Image> images;
+  for (const cluster::Group& group : *groups) images[group.architecture()];
+  if (images.empty()) images[node::architecture_of_type(access.values().text("worker_instance_type"))];
+  for (auto& [architecture, image] : images) {
+    Result<std::optional<cluster::Image>, aws::ApiError> newest =
+        context.loop.run(cluster::newest_image(access.aws(), *system, channel, architecture));
+    if (!newest) return access.fail("Searching for images", newest.error());
+    if (!newest->has_value())
+      return context.fail("No image found",
+                          fmt::format("{} has no image of the channel \"{}\" in {} for {}.", system->name, channel,
+                                      access.values().region, node::to_string(architecture)));
+    image = std::move(**newest);
+  }
   auto running = [](const cluster::Group& group) {
-    std::map<std::string, int> images;
-    for (const cluster::Node& node : group.nodes) ++images[node.image_id];
-    return images;
+    std::map<std::string, int> counts;
+    for (const cluster::Node& node : group.nodes) ++counts[node.image_id];
+    return counts;
   };
   if (json) {
+    const cluster::Image& image = images.begin()->second;
     Json object = {{"channel", channel},
                    {"newest", {{"id", image.id}, {"name", image.name}, {"created", image.created}}},
                    {"groups", Json::array()}};
     for (const cluster::Group& group : *groups)
-      object["groups"].push_back({{"role", group.role}, {"configured", group.image_id}, {"running", running(group)}});
+      object["groups"].push_back({{"role", group.role},
+                                  {"configured", group.image_id},
+                                  {"running", running(group)},
+                                  {"newest", images[group.architecture()].id}});
     context.print(object.dump(2) + "\n");
     return 0;
   }
-  context.print(fmt::format("Newest image of {}: {}  {}  ({})\n", channel, image.id, image.name, image.created));
+  for (const auto& [architecture, image] : images)
+    context.print(fmt::format("Newest image of {}: {}  {}  ({})\n", channel, image.id, image.name, image.created));
   if (groups->empty()) {
     context.print("No node groups exist yet.\n");
     return 0;
@@ -218,7 +229,7 @@ int image_command(Context& context, const Arguments& arguments) {
     for (const auto& [id, count] : running(group))
       text += fmt::format("{}{} ({})", text.empty() ? "" : ", ", id, count);
     rows.push_back({group.role, group.image_id, text.empty() ? "-" : text,
-                    group.image_id == image.id ? "newest" : "update available"});
+                    group.image_id == images[group.architecture()].id ? "newest" : "update available"});
   }
   context.print("\n" + table_text(rows, context.terminal.color()));
   return 0;

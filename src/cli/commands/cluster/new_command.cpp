@@ -13,15 +13,18 @@
 
 namespace terrace::cli {
 
-std::string agent_archive(FileSystem& files) {
+cluster::AgentArchives agent_archives(FileSystem& files) {
   const std::string program = own_program();
   if (program.empty()) return {};
-  const std::string folder = directory_of(program);
-  for (const std::string& path :
-       {join_path(folder, "terraced.tar.gz"), join_path(directory_of(folder), "share/terrace/terraced.tar.gz")}) {
-    if (files.exists(path)) return path;
+  cluster::AgentArchives found;
+  const std::string own = directory_of(program);
+  for (const std::string& folder : {own, join_path(directory_of(own), "share/terrace")}) {
+    for (const node::Architecture architecture : cluster::kArchitectures) {
+      const std::string path = join_path(folder, cluster::agent_file_name(architecture));
+      if (files.exists(path)) found.emplace(architecture, path);
+    }
   }
-  return {};
+  return found;
 }
 
 std::string default_region(const Environment& environment) {
@@ -114,9 +117,9 @@ int new_command(Context& context, const Arguments& arguments) {
   std::string directory = name;
   std::size_t slash = name.find_last_of('/');
   std::string cluster = slash == std::string::npos ? name : name.substr(slash + 1);
-  const std::string agent = agent_archive(context.files);
+  const cluster::AgentArchives agents = agent_archives(context.files);
   Checked<std::vector<std::string>> written =
-      cluster::write_cluster(context.files, {directory, cluster, region, cidrs, agent});
+      cluster::write_cluster(context.files, {directory, cluster, region, cidrs, agents});
   context.show(written.diagnostics);
   if (written.diagnostics.has_errors()) return 1;
   context.print(context.style("[bold]") +
@@ -132,7 +135,7 @@ int new_command(Context& context, const Arguments& arguments) {
                     "cluster.tfvars.\n\n",
                     fmt::join(cidrs, ", ")));
   }
-  if (agent.empty()) {
+  if (!agents.contains(node::Architecture::kAmd64)) {
     context.print(
         "terraced.tar.gz, the agent for the nodes, was not found. Without it, etcd can't start. Build it with "
         "\"./terrace-dev build\" and copy it to nodes/ before you run \"terrace up\".\n\n");

@@ -4,12 +4,12 @@
 #include <string>
 
 #include "cli/context.h"
+#include "cluster/agent_archives.h"
 
 namespace terrace::cli {
 
-// Returns the path of the agent's archive: next to terrace in a build, or in share/ in an installation. Returns an
-// empty string if there is none.
-std::string agent_archive(FileSystem& files);
+// Finds the agent's archives: next to terrace in a build, or in share/ in an installation.
+cluster::AgentArchives agent_archives(FileSystem& files);
 
 // Returns the region from the environment, or us-west-2.
 std::string default_region(const Environment& environment);

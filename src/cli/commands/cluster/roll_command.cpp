@@ -10,6 +10,7 @@
 
 #include "aws/provider/advice.h"
 #include "base/age.h"
+#include "cli/commands/cluster/roll_architecture.h"
 #include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
@@ -79,9 +80,11 @@ class Roll {
       if (options_.all || options_.back) view_.to_go.push_back(node.id);
     }
     if (options_.back && (!record_.before || *record_.before == observer_.launch(view_))) return nothing_to_roll_back();
+    if (options_.back && !can_restore(*record_.before)) return refuse_other_architecture();
     const std::vector<cluster::Node> outdated = cluster::outdated_nodes(view_);
     cluster::RollStep step = cluster::next_roll_step(view_);
     if (step.kind == Kind::kRefuse) return reject(step);
+    if (!check_architecture_change(context_, access_, view_.group)) return 1;
     const std::optional<node::NodeVolumes> volumes =
         role_ == "etcd" ? node::NodeVolumes() : volumes_on(context_, access_, outdated);
     if (!volumes) return 1;
@@ -171,6 +174,16 @@ class Roll {
                                      role_));
   }
 
+  // The bucket has only the agent of the group's present architecture.
+  bool can_restore(const cluster::Launch& launch) const { return launch.architecture == view_.group.architecture(); }
+
+  int refuse_other_architecture() {
+    return context_.fail("A change of the architecture cannot be rolled back",
+                         fmt::format("The previous nodes of {0} were {1}, and their agent is no longer in the bucket. "
+                                     "Set {0}_instance_type back in cluster.tfvars, and run \"terrace up -roll {0}\".",
+                                     role_, node::to_string(record_.before->architecture)));
+  }
+
   void print_event(const Json& event, const std::string& text) {
     context_.print(options_.json ? event.dump() + "\n" : text + "\n");
   }
@@ -212,7 +225,7 @@ class Roll {
     if (outdated.empty()) return true;
     const cluster::Launch before = cluster::launch_of(outdated.back(), observer_.configurations());
     if (before == observer_.launch(view_)) return true;
-    before_ = before;
+    if (can_restore(before)) before_ = before;
     if (record_.before == before) return true;
     record_.before = before;
     return save_record();
@@ -354,7 +367,7 @@ class Roll {
               "{}, and nothing has changed for {}. No more nodes are replaced. Check them with \"terrace nodes {}\", "
               "and run the same command again when they are ready.{}",
               why, time_text(waited), role_,
-              record_.before
+              record_.before && can_restore(*record_.before)
                   ? fmt::format(" To restore the previous image and configuration, run \"terrace roll -back {}\".",
                                 role_)
                   : ""));

@@ -151,7 +151,8 @@ Diagnostics RollObserver::write_record(const cluster::RollRecord& record) {
 }
 
 cluster::Launch RollObserver::launch(const cluster::RollView& view) const {
-  return {view.group.template_version, configurations_.empty() ? std::string() : configurations_[0].version_id};
+  return {view.group.template_version, configurations_.empty() ? std::string() : configurations_[0].version_id,
+          view.group.architecture()};
 }
 
 }  // namespace terrace::cli

@@ -108,8 +108,8 @@ bool SelftestCluster::write_record() {
 
 bool SelftestCluster::create_folder(cluster::Values values) {
   values_ = std::move(values);
-  const std::string agent = agent_archive(context_.files);
-  if (agent.empty())
+  const cluster::AgentArchives agents = agent_archives(context_.files);
+  if (!agents.contains(node::Architecture::kAmd64))
     return context_.refuse("The agent for the nodes is missing",
                            "terraced.tar.gz was not found next to terrace. Install terrace from its package.");
   if (!connect()) return false;
@@ -125,7 +125,7 @@ bool SelftestCluster::create_folder(cluster::Values values) {
   owns_folder_ = true;
   if (!write_record()) return false;
   const Checked<std::vector<std::string>> written =
-      cluster::write_cluster(context_.files, {directory(), values_.name, values_.region, {}, agent});
+      cluster::write_cluster(context_.files, {directory(), values_.name, values_.region, {}, agents});
   context_.show(written.diagnostics);
   if (written.diagnostics.has_errors()) return false;
   Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);

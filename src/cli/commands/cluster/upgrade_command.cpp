@@ -22,8 +22,6 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr const char* kAgent = "nodes/terraced.tar.gz";
-
 struct FileChange {
   std::string path;
   std::string before;
@@ -59,14 +57,14 @@ class Upgrade {
     for (const std::string& path : paths) {
       if (!compare(path)) return false;
     }
-    return compare_agent();
+    return compare_agents();
   }
 
   bool is_up_to_date() const { return changes_.empty() && old_ == new_; }
 
   void show() const {
     for (const FileChange& change : changes_) {
-      if (change.path != kAgent)
+      if (!cluster::is_agent_path(change.path))
         context_.print(unified_diff(change.is_new ? "/dev/null" : "a/" + change.path,
                                     change.after ? "b/" + change.path : "/dev/null", change.before,
                                     change.after.value_or(""), context_.terminal.color()));
@@ -255,13 +253,19 @@ class Upgrade {
     return found != files.end() && found->first.starts_with(unit + "/");
   }
 
-  bool compare_agent() {
-    const std::string path = agent_archive(context_.files);
-    if (path.empty()) return true;
-    Result<std::string, FileError> agent = context_.files.read(path);
-    if (!agent) return failed(agent.error());
-    const Result<std::string, FileError> own = context_.files.read(kAgent);
-    if (!own || *own != *agent) changes_.push_back({kAgent, "", std::move(*agent), !own.ok(), 0});
+  bool compare_agents() {
+    const cluster::AgentArchives installed = agent_archives(context_.files);
+    for (const node::Architecture architecture : cluster::kArchitectures) {
+      const std::string path = cluster::agent_path(architecture);
+      const Result<std::string, FileError> own = context_.files.read(path);
+      if (!installed.contains(architecture)) {
+        if (own) notes_.push_back(path + " stays as it is, because this installation of terrace has no such agent.");
+        continue;
+      }
+      Result<std::string, FileError> agent = context_.files.read(installed.at(architecture));
+      if (!agent) return failed(agent.error());
+      if (!own || *own != *agent) changes_.push_back({path, "", std::move(*agent), !own.ok(), 0});
+    }
     return true;
   }
 

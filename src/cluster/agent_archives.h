@@ -1,0 +1,30 @@
+// The agent's archives, one for each architecture of nodes. An installation and a cluster directory name them alike.
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+
+#include "node/runtime/architecture.h"
+
+namespace terrace::cluster {
+
+inline constexpr std::array kArchitectures = {node::Architecture::kAmd64, node::Architecture::kArm64};
+
+// The paths of the archives that an installation has.
+using AgentArchives = std::map<node::Architecture, std::string>;
+
+inline std::string agent_file_name(node::Architecture architecture) {
+  return architecture == node::Architecture::kArm64 ? "terraced-arm64.tar.gz" : "terraced.tar.gz";
+}
+
+// Returns the archive's path in a cluster directory.
+inline std::string agent_path(node::Architecture architecture) {
+  return "nodes/" + agent_file_name(architecture);
+}
+
+inline bool is_agent_path(const std::string& path) {
+  return path == agent_path(node::Architecture::kAmd64) || path == agent_path(node::Architecture::kArm64);
+}
+
+}  // namespace terrace::cluster

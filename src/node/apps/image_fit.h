@@ -1,0 +1,29 @@
+// Decides which nodes can run a service's image. Docker does that only for images that it has resolved itself, and the
+// swarm leader deploys with --resolve-image=never.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/apps/documents.h"
+#include "node/runtime/architecture.h"
+
+namespace terrace::node {
+
+// Both take Docker's list of nodes. An image whose architectures are unknown fits every node.
+
+// Fails if a service's constraints allow some nodes, and its image fits none of them.
+Status<AppProblem> check_images_fit(const Composition& composition, const ImageArchitectures& architectures,
+                                    const nlohmann::json& nodes);
+// Adds constraints that keep each service off the nodes that its image does not fit.
+void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures, const nlohmann::json& nodes);
+
+// The services that may run on some nodes, and whose images are not known to fit another architecture.
+struct UnfitServices {
+  std::vector<std::string> unfit;
+  std::vector<std::string> unknown;
+};
+UnfitServices services_unfit_for(Architecture next, const Composition& composition,
+                                 const ImageArchitectures& architectures, const nlohmann::json& nodes);
+
+}  // namespace terrace::node
