@@ -4,6 +4,7 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "node/database/rotation.h"
 
 namespace terrace::node {
 
@@ -23,6 +24,9 @@ std::set<std::string> recent_failures(const AppsReport& report, int64_t now) {
       if (has_failed && run.kind == RunKind::kSchedule && now - run.ended <= kRecentFailureSeconds)
         failures.insert(run.name());
     }
+  }
+  for (const std::string& problem : report.problems) {
+    if (std::string rotation = failed_rotation_in(problem); !rotation.empty()) failures.insert(std::move(rotation));
   }
   return failures;
 }

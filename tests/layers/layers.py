@@ -11,7 +11,7 @@ import unittest
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
-    "node": ["runtime", "boot", "etcd", "swarm", "repair", "compose", "proxy", "apps", ""],
+    "node": ["runtime", "boot", "etcd", "swarm", "repair", "compose", "proxy", "database", "apps", ""],
     "cli": ["", "views", "run", "commands", "commands/apps", "commands/lab", "commands/cluster"],
 }
 NOT_IN_AGENT = {"aws_provider", "diag", "hcl", "lang", "schema"}

@@ -27,6 +27,8 @@ terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
   AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-runs MODEL simulate_runs.cpp AGENT apps/runs.cpp compose/cron.cpp)
+terrace_simulation(simulate-databases MODEL simulate_databases.cpp
+  AGENT database/rotation.cpp database/database_documents.cpp database/database_keeper.cpp)
 
 # They only compute, so they are scheduled like the computing acceptance tests.
 function(simulation_test name program)
@@ -43,3 +45,5 @@ simulation_test(repair_simulation simulate-repair 100)
 simulation_test(repair_mutations simulate-repair -mutations)
 simulation_test(runs_simulation simulate-runs 2000)
 simulation_test(runs_mutations simulate-runs -mutations)
+simulation_test(databases_simulation simulate-databases 100)
+simulation_test(databases_mutations simulate-databases -mutations)

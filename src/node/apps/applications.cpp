@@ -2,6 +2,7 @@
 
 #include "node/apps/announcement.h"
 #include "node/apps/public_services.h"
+#include "node/apps/secret_users.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -24,6 +25,9 @@ Applications::Applications(const Parts& parts)
           desired_, observed_),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
+      database_effects_({parts.client, parts.store, parts.docker, parts.files, parts.random, *parts.activity,
+                         parts.settings, join_path(parts.root, "run/terrace/psql")}),
+      databases_(parts.loop, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
@@ -46,12 +50,14 @@ Task<void> Applications::reconcile(bool became_leader) {
     repository_.reset();
     volumes_.reset();
     runs_.reset();
+    databases_.reset();
     publisher_.reset();
   }
   const Result<bool, std::string> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
     runs_.expect_requests();
+    databases_.expect_requests();
     logs_.start();
     logins_.reset();
   }
@@ -62,9 +68,11 @@ Task<void> Applications::reconcile(bool became_leader) {
   co_await run_stage("reading the runs", runs_.load());
   // What Docker says during a step is outdated when that step has ended.
   const bool was_busy = deployer_.is_busy();
+  const bool were_databases_busy = databases_.is_busy();
   const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
   if (!is_observed) co_return;
   if (stacks_.is_current()) co_await run_stage("announcing the routes", announce_routes());
+  if (stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
   rebalancer_.observe_nodes();
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
@@ -86,6 +94,19 @@ Task<Status<std::string>> Applications::announce_routes() {
   return announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
 }
 
+void Applications::reconcile_databases(bool was_deploying) {
+  std::set<std::string> apps;
+  for (const auto& [name, listed] : stacks_.settings().applications) {
+    if (listed.database) apps.insert(name);
+  }
+  // A deploy may have read a secret that Docker does not have yet.
+  databases_.reconcile(apps, [&](const std::string& app, const std::string& version) {
+    const AppRecord* record = observed_.record(app);
+    return (record != nullptr && (was_deploying || !has_ended(record->phase))) ||
+           has_secret_version(observed_.docker(), app, version);
+  });
+}
+
 Task<Status<std::string>> Applications::publish() {
   AppsReport current = report();
   co_return co_await publisher_.publish(std::move(current));
@@ -98,6 +119,7 @@ AppsReport Applications::report() const {
   if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
+  for (std::string& problem : databases_.problems()) report.problems.push_back(std::move(problem));
   if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());
   return report;
 }

@@ -1,6 +1,6 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// announces the routes, deploys, starts runs, keeps tasks with their volumes, rebalances, scales the workers and
-// publishes the status.
+// announces the routes, manages databases, deploys, starts runs, keeps tasks with their volumes, rebalances, scales the
+// workers and publishes the status.
 #pragma once
 
 #include <functional>
@@ -9,12 +9,14 @@
 #include "node/apps/deployer.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/login_updater.h"
+#include "node/apps/node_databases.h"
 #include "node/apps/publisher.h"
 #include "node/apps/rebalancer.h"
 #include "node/apps/repository_sync.h"
 #include "node/apps/run_keeper.h"
 #include "node/apps/volume_keeper.h"
 #include "node/apps/workers.h"
+#include "node/database/database_keeper.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/runtime/activity.h"
 
@@ -53,6 +55,7 @@ class Applications {
   Task<bool> run_stage(const char* subject, Task<Status<std::string>> stage);
   Task<Status<std::string>> publish();
   Task<Status<std::string>> announce_routes();
+  void reconcile_databases(bool was_deploying);
 
   EtcdClient& etcd_;
   std::string endpoint_;
@@ -65,6 +68,8 @@ class Applications {
   Deployer deployer_;
   LoginUpdater logins_;
   RunKeeper runs_;
+  NodeDatabases database_effects_;
+  DatabaseKeeper databases_;
   Rebalancer rebalancer_;
   WorkerGroup workers_;
   StatusPublisher publisher_;

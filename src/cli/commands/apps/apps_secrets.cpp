@@ -8,12 +8,14 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "cli/commands/apps/apps_access.h"
+#include "cli/commands/apps/apps_rotate.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/parameters.h"
 #include "node/apps/compose.h"
 #include "node/apps/logins.h"
 #include "node/apps/parameters.h"
+#include "node/apps/stack_settings.h"
 
 namespace terrace::cli {
 
@@ -95,7 +97,7 @@ int set(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret set NAME KEY < FILE.");
   AppsAccess access(context);
-  if (!check_names(access, rest) || !access.open(true)) return 1;
+  if (!check_names(access, rest) || !access.open(true) || !check_unmanaged(access, rest[0], rest[1])) return 1;
   const std::optional<std::string> value = read_value(context, fmt::format("Value of {}: ", rest[1]));
   if (!value) return 1;
   const std::string parameter = node::secret_parameter(access.cluster().values().name, rest[0], rest[1]);
@@ -126,7 +128,7 @@ int list(Context& context, const Arguments& arguments) {
     const std::string key = each.value("Name", "").substr(prefix.size());
     const std::string changed = each.value("LastModifiedDate", "");
     secrets.push_back({{"key", key}, {"changed", changed}});
-    const Duration when = aws::parse_timestamp(changed).value_or(Duration{0});
+    const Duration when = aws::timestamp_at(each, "LastModifiedDate");
     rows.push_back({key, age_text(whole_seconds(when), access.now()) + " ago"});
   }
   if (json) {
@@ -146,7 +148,7 @@ int remove(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret remove NAME KEY.");
   AppsAccess access(context);
-  if (!check_names(access, rest) || !access.open(true)) return 1;
+  if (!check_names(access, rest) || !access.open(true) || !check_unmanaged(access, rest[0], rest[1])) return 1;
   const std::string parameter = node::secret_parameter(access.cluster().values().name, rest[0], rest[1]);
   const Result<bool, aws::ApiError> removed =
       context.loop.run(cluster::remove_parameter(access.cluster().aws(), parameter));
@@ -154,6 +156,8 @@ int remove(Context& context, const Arguments& arguments) {
   if (!*removed)
     return context.fail(fmt::format("{} has no secret {}", rest[0], rest[1]),
                         fmt::format("\"terrace apps secret list {}\" lists them.", rest[0]));
+  // The swarm leader may now create a managed one.
+  if (rest[1] == node::kDatabaseSecret && !access.notify_leader()) return 1;
   context.print(fmt::format("{} of {} is removed.\n", rest[1], rest[0]));
   return 0;
 }
@@ -204,6 +208,7 @@ constexpr Command kSecretCommands[] = {
     {"set", "Store a value from standard input", set, true},
     {"list", "List the keys", list, true},
     {"remove", "Delete a value", remove, true},
+    {"rotate", "Give a database a new password", apps_rotate_command, true},
 };
 
 }  // namespace

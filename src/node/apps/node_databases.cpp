@@ -1,0 +1,112 @@
+#include "node/apps/node_databases.h"
+
+#include <algorithm>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/apps/documents.h"
+#include "node/apps/parameters.h"
+#include "node/apps/stack_settings.h"
+#include "node/database/database_documents.h"
+#include "node/database/login_sql.h"
+#include "node/runtime/api_error.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr size_t kPasswordBytes = 24;
+constexpr size_t kSaltBytes = 16;
+
+}  // namespace
+
+NodeDatabases::NodeDatabases(Parts parts)
+    : parts_(std::move(parts)),
+      psql_(parts_.docker, parts_.files,
+            parts_.settings.psql_image.empty() ? kDefaultPsqlImage : parts_.settings.psql_image, parts_.folder) {}
+
+std::string NodeDatabases::parameter_of(const std::string& app) const {
+  return secret_parameter(parts_.settings.cluster, app, kDatabaseSecret);
+}
+
+std::string NodeDatabases::random_bytes(size_t count) {
+  std::vector<uint8_t> bytes(count);
+  parts_.random.fill(bytes);
+  return {bytes.begin(), bytes.end()};
+}
+
+std::string NodeDatabases::new_password() {
+  return hex_encode(random_bytes(kPasswordBytes));
+}
+
+Task<Result<std::map<std::string, RotationRequest>, std::string>> NodeDatabases::read_requests(
+    std::set<std::string> apps) {
+  const std::string prefix = kRotationRequests;
+  const Result<std::vector<ListedObject>, std::string> listed = co_await parts_.store.list(prefix);
+  if (!listed.ok()) co_return Failure{listed.error()};
+  std::map<std::string, RotationRequest> requests;
+  for (const std::string& app : apps) {
+    const auto entry = std::ranges::find(*listed, rotation_request_key(app), &ListedObject::key);
+    if (entry == listed->end()) continue;
+    if (requests_[app].etag != entry->etag) {
+      const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(entry->key);
+      if (!object.ok()) co_return Failure{object.error()};
+      requests_[app] = object->value_or(StoredObject());
+    }
+    requests[app] = parse_rotation_request(requests_[app].body);
+  }
+  co_return requests;
+}
+
+Task<Result<std::map<std::string, StoredUrl>, std::string>> NodeDatabases::read_urls(std::set<std::string> apps) {
+  std::set<std::string> names;
+  for (const std::string& app : apps) names.insert(parameter_of(app));
+  const Result<SecretVersions, std::string> versions =
+      co_await read_parameter_versions(parts_.client, std::move(names));
+  if (!versions.ok()) co_return Failure{versions.error()};
+  std::map<std::string, StoredUrl> urls;
+  for (const std::string& app : apps) {
+    const std::string parameter = parameter_of(app);
+    if (!versions->contains(parameter)) continue;
+    if (urls_[app].version != versions->at(parameter)) {
+      const Result<std::optional<SecretValue>, std::string> secret = co_await read_secret(parts_.client, parameter);
+      if (!secret.ok()) co_return Failure{secret.error()};
+      if (!*secret) continue;
+      urls_[app] = describe_url(app, (*secret)->version, (*secret)->value);
+    }
+    urls[app] = urls_[app];
+  }
+  co_return urls;
+}
+
+Task<Status<UrlWriteError>> NodeDatabases::write_url(std::string app, std::string url, bool overwrite) {
+  nlohmann::json params{{"Name", parameter_of(app)},
+                        {"Type", "SecureString"},
+                        {"Value", std::move(url)},
+                        {"Description", "Database of the application " + app},
+                        {"Overwrite", overwrite}};
+  // AWS accepts tags only with a new parameter.
+  if (!overwrite) params["Tags"][0] = {{"Key", "Cluster"}, {"Value", parts_.settings.cluster}};
+  aws::CallOptions once;
+  once.max_attempts = 1;
+  const std::string service = "ssm";
+  const std::string operation = "PutParameter";
+  const aws::ApiResult put = co_await parts_.client.call(service, operation, std::move(params), std::move(once));
+  if (!put.ok() && !put.error().maybe_done) co_return Failure{UrlWriteError{error_message(put.error()), false}};
+  parts_.activity.note();
+  const std::string key = kAppsNotification;
+  const std::string text = json_text({{"id", parts_.random.uuid()}});
+  (void)co_await parts_.store.put(key, text);  // without it, DesiredState finds the secret within minutes
+  if (!put.ok()) co_return Failure{UrlWriteError{error_message(put.error())}};
+  co_return Status<UrlWriteError>();
+}
+
+Task<Result<DatabaseServer, std::string>> NodeDatabases::find_server() {
+  return find_postgres(parts_.client, parts_.settings.cluster);
+}
+
+Task<Status<std::string>> NodeDatabases::change_login(DatabaseServer server, LoginChange change) {
+  return psql_.run(std::move(server), login_script(change, random_bytes(kSaltBytes)));
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,47 @@
+// The effects of the DatabaseKeeper on a node: the bucket, SSM, RDS and psql.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/database/postgres.h"
+#include "node/runtime/activity.h"
+#include "node/runtime/bucket_store.h"
+#include "node/runtime/settings.h"
+
+namespace terrace::node {
+
+class NodeDatabases final : public DatabaseEffects {
+ public:
+  struct Parts {
+    aws::Client& client;
+    BucketStore& store;
+    DockerEngine& docker;
+    FileSystem& files;
+    Random& random;
+    Activity& activity;
+    const Settings& settings;
+    std::string folder;  // for Psql
+  };
+  explicit NodeDatabases(Parts parts);
+
+  Task<Result<std::map<std::string, RotationRequest>, std::string>> read_requests(std::set<std::string> apps) override;
+  Task<Result<std::map<std::string, StoredUrl>, std::string>> read_urls(std::set<std::string> apps) override;
+  // Also notifies the leader, so that it deploys the new secret at once.
+  Task<Status<UrlWriteError>> write_url(std::string app, std::string url, bool overwrite) override;
+  Task<Result<DatabaseServer, std::string>> find_server() override;
+  Task<Status<std::string>> change_login(DatabaseServer server, LoginChange change) override;
+  std::string new_password() override;
+
+ private:
+  std::string parameter_of(const std::string& app) const;
+  std::string random_bytes(size_t count);
+
+  Parts parts_;
+  Psql psql_;
+  // As last read, by application.
+  std::map<std::string, StoredObject> requests_;
+  std::map<std::string, StoredUrl> urls_;
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,75 @@
+// Performs the steps that node/database/rotation.h decides, one at a time and in the background. Runs on the swarm
+// leader.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/loop.h"
+#include "node/database/database_documents.h"
+#include "node/database/database_effects.h"
+#include "node/runtime/warn_once.h"
+
+namespace terrace::node {
+
+class DatabaseKeeper {
+ public:
+  // Returns whether a service, task, run or deploy of an application may have a version of its secret.
+  using IsUsed = std::function<bool(const std::string& app, const std::string& version)>;
+
+  DatabaseKeeper(Loop& loop, DurableStore& store, DatabaseEffects& effects, Log& log, DatabasePolicy policy = {})
+      : loop_(loop), store_(store), effects_(effects), log_(log), policy_(policy) {}
+
+  // Starts the next step for one of `apps`, unless a step is running. What `is_used` knows must have been observed
+  // after the last step ended.
+  void reconcile(const std::set<std::string>& apps, const IsUsed& is_used);
+  bool is_busy() const { return is_busy_; }
+  // Makes the keeper read its book, the secrets and the requests again: before its next step, or once it has none.
+  void reset() { must_read_ = true; }
+  void expect_requests() { should_read_ = true; }
+
+  // Returns whole sentences.
+  std::vector<std::string> problems() const;
+
+ private:
+  using Outcome = Task<Status<std::string>>;
+
+  int64_t now() const;
+  DatabaseRecord record_of(const std::string& app) const;
+  DatabaseView view_of(const std::string& app, const IsUsed& is_used) const;
+  void start(Outcome work);
+  Task<void> run_in_background(Outcome work);
+  Outcome read();
+  Outcome write(std::string app, DatabaseRecord record);
+  Outcome perform(std::string app, DatabaseStep step);
+  Outcome set_password(std::string app, DatabaseRecord record);
+  Outcome send_url(std::string app, std::string url);
+  Outcome remove_password(std::string app, DatabaseRecord after);
+  Outcome record_failure(std::string app, DatabaseRecord record, std::string error);
+
+  Loop& loop_;
+  DurableStore& store_;
+  DatabaseEffects& effects_;
+  Log& log_;
+  DatabasePolicy policy_;
+  WarnOnce warnings_{log_};
+
+  std::set<std::string> apps_;
+  StoredDatabaseBook stored_;
+  std::map<std::string, StoredUrl> urls_;  // these three by application
+  std::map<std::string, RotationRequest> requests_;
+  std::map<std::string, std::string> problems_;
+  int64_t read_ = 0;  // when the last successful read() began
+  bool must_read_ = true;
+  bool should_read_ = false;
+  bool is_busy_ = false;
+  // Failures that the book can't hold, because it or the secrets can't be read or written.
+  int64_t failures_ = 0;
+  int64_t retry_ = 0;
+  std::string error_;
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,108 @@
+// The databases of listed applications. Each has two logins that take turns. A pure function decides when a login gets
+// a new password and when it loses its old one; node/database/database_keeper.h acts.
+//
+// The stored password always works, also if a frozen leader wakes up:
+// - Each password has a serial, which is recorded by compare-and-swap. PostgreSQL refuses the work of an older serial.
+// - SSM has no compare-and-swap. So a password is sent there once, and that is recorded first. If it does not appear,
+//   its login gets no other password until AWS would refuse the request's signature.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace terrace::node {
+
+inline constexpr int64_t kPasswordLifetimeSeconds = int64_t{30} * 86400;
+// A keeper sends a password within this time after DatabaseRecord::sent, or not at all.
+inline constexpr int64_t kSendWithinSeconds = 60;
+
+// Returns "shop_a" and "shop_b". No application has an underscore in its name.
+std::vector<std::string> logins_of(const std::string& app);
+
+struct DatabasePassword {
+  int64_t serial = 0;  // grows with each password
+  std::string login = {};
+  std::string fingerprint = {};  // of its URL
+  bool operator==(const DatabasePassword&) const = default;
+};
+
+// Everything about an application's database that outlives a leader. It has no secret. Times are seconds since 1970.
+struct DatabaseRecord {
+  DatabasePassword current;              // its serial is 0 until the first one is stored
+  int64_t stored = 0;                    // when `current` was found in SSM
+  std::optional<DatabasePassword> next;  // is being set
+  int64_t sent = 0;                      // when `next` was sent to SSM; 0 if it was not, or if SSM refused it
+  // The login of each version of the secret whose password may still work.
+  std::map<std::string, std::string> versions;
+  std::string request;   // id of the last one that was seen
+  int64_t failures = 0;  // in a row
+  int64_t failed = 0;
+  std::string error;
+  bool operator==(const DatabaseRecord&) const = default;
+
+  // Returns the other login if it still has a password, or an empty string.
+  std::string old_login() const;
+};
+using DatabaseBook = std::map<std::string, DatabaseRecord>;  // by application
+
+// The secret as SSM has it, without its password.
+struct StoredUrl {
+  std::string version;
+  std::string login;  // empty if it names neither of the two
+  std::string fingerprint;
+
+  // Returns whether somebody other than a keeper has written it.
+  bool is_set_by_hand(const DatabaseRecord& record) const;
+};
+
+// Of `terrace apps secret rotate`.
+struct RotationRequest {
+  std::string id;
+  int64_t serial = 0;  // of the password to replace
+  bool operator==(const RotationRequest&) const = default;
+};
+
+struct DatabaseView {
+  std::string app;
+  int64_t now = 0;
+  int64_t read = 0;  // `url` is at least as new as this time
+  std::optional<StoredUrl> url = {};
+  std::optional<RotationRequest> request = {};
+  std::set<std::string> used = {};  // the record's versions that a service, task, run or deploy may have
+};
+
+// Only the simulation turns a rule off, to show that it is needed.
+struct DatabasePolicy {
+  bool wait_for_users = true;
+  bool wait_for_late_write = true;
+  bool raise_serial = true;
+  bool keep_hand_set = true;
+};
+
+struct DatabaseStep {
+  enum class Kind : uint8_t {
+    kNothing,
+    kWriteRecord,
+    kSetPassword,     // write the record, give its `next` login a password, and store the URL
+    kRemovePassword,  // of the old login; then write the record
+  };
+  Kind kind = Kind::kNothing;
+  DatabaseRecord record = {};
+};
+DatabaseStep next_database_step(const DatabasePolicy& policy, const DatabaseView& view, const DatabaseRecord& record);
+
+// Returns whether a URL that was sent may still appear after `time`.
+bool may_arrive_after(const DatabaseRecord& record, int64_t time);
+// Returns the pause after a number of failures in a row.
+int64_t back_off_seconds(int64_t failures);
+
+// Returns a sentence for AppsReport::problems, or an empty string.
+std::string database_problem(const DatabaseView& view, const DatabaseRecord& record);
+// Returns such a sentence without its cause if it reports a failed rotation, or else an empty string.
+std::string failed_rotation_in(const std::string& problem);
+
+}  // namespace terrace::node

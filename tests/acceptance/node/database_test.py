@@ -1,0 +1,249 @@
+"""The databases of listed applications: a node with real etcd and a mock Docker Engine, and a real PostgreSQL."""
+
+import base64
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+import apps_engine
+import cluster
+import nodes
+import postgres
+import world
+from polling import until
+
+ADMINISTRATOR = "postgresadmin"
+SHOP = """
+services:
+  web: {image: "shop:1", secrets: [db]}
+secrets:
+  db: {external: true, name: database_url}
+"""
+# Runs the psql of this machine in place of a container, against the test's server. Keeps each command and script.
+DOCKER = """#!{python} -IS
+import os, sys
+words = sys.argv[1:]
+if words[0] == "rm":
+    sys.exit()
+if words[0] != "run":
+    os.execv("{engine}/docker", sys.argv)
+options, arguments = words[: words.index("--")], words[words.index("--") + 2 :]
+assert words[len(options) + 1] == "my-psql:1", words
+folder, mount, _ = next(each for each in options if each.startswith("--volume="))[9:].split(":")
+environment = dict(each[6:].replace(mount, folder).split("=") for each in options if each.startswith("--env="))
+with open("{runs}/%03d" % len(os.listdir("{runs}")), "w") as file:
+    file.write("-- " + " ".join(words) + "\\n" + open(folder + "/script.sql").read())
+arguments = [each.replace(mount, folder) for each in arguments]
+os.execve("{psql}", ["psql", *arguments], dict(environment, PGHOSTADDR="127.0.0.1"))
+"""
+
+
+class Databases(unittest.TestCase):
+    programs = postgres.DEBIAN
+
+    def setUp(self):
+        self.moto = world.Moto()
+        self.addCleanup(self.moto.close)
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="database-")))
+        self.account = nodes.Account(self.moto)
+        self.account.make_group("etcd", 1)
+        ((instance, address),) = self.account.instances("etcd").items()
+        self.node = nodes.Node(
+            self.account, "etcd", instance, address, self.folder, containers="10.240.0.0/13", psql_image="my-psql:1"
+        )
+        self.addCleanup(self.node.close)
+        self.engine = apps_engine.Engine(self.node.root, address)
+        self.addCleanup(self.engine.close)
+        self.runs = self.folder / "runs"
+        self.runs.mkdir()
+        docker = self.folder / "docker"
+        docker.write_text(
+            DOCKER.format(python=sys.executable, engine=self.engine.path, runs=self.runs, psql=self.programs / "psql")
+        )
+        docker.chmod(0o755)
+        self.node.start(path=f"{self.folder}:{os.environ['PATH']}")
+        self.server = postgres.Server("127.0.0.1", postgres.free_port(), ADMINISTRATOR, "unused", self.programs)
+        self.addCleanup(self.server.close)
+        self.server.as_superuser(f"CREATE DATABASE postgresdb OWNER {ADMINISTRATOR}")
+        self.cluster = cluster.Cluster(self.moto.endpoint)
+        self.addCleanup(self.cluster.close)
+        self.ssm = self.account.client("ssm")
+        self.passwords = set()
+
+    def put(self, key, document):
+        self.account.s3.put_object(Bucket=self.account.bucket, Key=key, Body=json.dumps(document))
+        self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/apps/bell.json", Body=os.urandom(8).hex())
+
+    def list_applications(self, *names):
+        rest = {"role": "role", "repository": "registry/harbor/name", "log_group": "group"}
+        listed = {name: {**rest, "database": True} for name in names} | {"plain": {**rest, "database": False}}
+        self.put("etcd/settings/applications.json", {"applications": listed})
+
+    def create_instance(self):
+        created = self.account.client("rds").create_db_instance(
+            DBInstanceIdentifier="harbor-postgres",
+            Engine="postgres",
+            DBInstanceClass="db.t3.micro",
+            AllocatedStorage=20,
+            MasterUsername=ADMINISTRATOR,
+            ManageMasterUserPassword=True,
+            Port=self.server.port,
+        )
+        self.secret = created["DBInstance"]["MasterUserSecret"]["SecretArn"]
+
+    def change_administrators_password(self, password):
+        self.passwords.add(password)
+        self.server.set_password(password)
+        value = json.dumps({"username": ADMINISTRATOR, "password": password})
+        self.account.client("secretsmanager").put_secret_value(SecretId=self.secret, SecretString=value)
+
+    def apps(self, *words, code=0, text=""):
+        terrace = self.cluster.terrace
+        run = subprocess.run(
+            [terrace.program, "apps", *words],
+            cwd=terrace.directory,
+            env=terrace.environment,
+            input=text,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=120,
+            check=False,
+        )
+        self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.said()[-3000:]}")
+        return " ".join(run.stdout.split())
+
+    def rotate(self, name, *options, code=0):
+        return self.apps("secret", "rotate", *options, name, "database_url", code=code)
+
+    def until(self, what, condition):
+        return until(what, condition, 120, lambda: f"{self.problems()}\n{self.node.said()[-3000:]}")
+
+    def problems(self):
+        return "\n".join(json.loads(self.account.object("etcd/apps/status.json") or "{}").get("problems", []))
+
+    def record(self, name):
+        return json.loads(self.account.object("etcd/apps/databases.json") or '{"databases": {}}')["databases"].get(name)
+
+    def url(self, name):
+        """Waits for the application's first password, and returns its current URL."""
+        self.until(f"{name} has a database", lambda: (self.record(name) or {}).get("stored"))
+        parameter = self.ssm.get_parameter(Name=f"/harbor/apps/secrets/{name}/database_url", WithDecryption=True)
+        url = parameter["Parameter"]["Value"]
+        self.passwords.add(urllib.parse.urlsplit(url).password)
+        return url
+
+    def query(self, url, sql="SELECT 1"):
+        done = self.server.query(url, sql)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout.strip()
+
+    def deployed_url(self):
+        with self.engine.lock:
+            name = self.engine.stacks["my-shop"]["secrets"]["db"]["name"]
+            specs = [each["Spec"] for each in self.engine.objects["secrets"].values()]
+        return base64.b64decode(next(each["Data"] for each in specs if each["Name"] == name)).decode()
+
+    def check_creation(self):
+        self.apps("secret", "set", "user", "database_url", text="postgres://mine")
+        self.list_applications("my-shop", "user")
+        self.until("the missing instance is reported", lambda: "RDS has no instance harbor-postgres" in self.problems())
+        self.assertIn("does not exist yet", self.rotate("my-shop", code=1))
+        self.create_instance()
+        self.change_administrators_password("it's:a\\*first $one")
+        shop = self.url("my-shop")
+        self.assertRegex(shop, rf"^postgres://my-shop_a:\w{{48}}@[\w.-]+:{self.server.port}/my-shop\?sslmode=require$")
+        self.query(shop, "CREATE TABLE orders (id serial); INSERT INTO orders DEFAULT VALUES")
+
+        self.assertIn("database_url of user was set by hand", self.problems())
+        self.assertIn("set by hand", self.rotate("user", code=1))
+        self.apps("secret", "remove", "user", "database_url")
+        intruder = self.url("user").replace("/user?", "/my-shop?")
+        self.assertEqual(self.query(self.url("user"), "SELECT current_user, session_user"), "user|user_a")
+        self.assertIn("permission denied for database", self.server.query(intruder).stderr)
+
+    def check_refusals(self):
+        for verb in ("set", "remove"):
+            self.assertIn("terrace manages", self.apps("secret", verb, "my-shop", "database_url", code=1, text="x"))
+        self.assertIn("Only database_url", self.apps("secret", "rotate", "my-shop", "token", code=1))
+        for name in ("plain", "unlisted"):
+            self.assertIn("manages no database", self.rotate(name, code=1))
+
+    def check_rotation(self):
+        folder = self.cluster.directory / "my-shop"
+        folder.mkdir()
+        (folder / "compose.yaml").write_text(SHOP)
+        self.apps("deploy", "my-shop")
+        first = self.url("my-shop")
+        self.change_administrators_password("the-second-week")
+        self.assertIn("The old password no longer works", self.rotate("my-shop"))
+        second = self.url("my-shop")
+        self.assertEqual(self.deployed_url(), second)
+        changes = "ALTER TABLE orders ADD note text; INSERT INTO orders DEFAULT VALUES; SELECT count(*) FROM orders"
+        self.assertEqual(self.query(second, changes), "2")
+        self.assertIn("password authentication failed", self.server.query(first).stderr)
+
+        # The first step of a keeper that was frozen arrives late.
+        late = self.server.psql(
+            f"host={self.server.folder} port={self.server.port} user={ADMINISTRATOR} dbname=postgres",
+            (self.runs / "000").read_text(),
+        )
+        self.assertIn("a later step has changed the logins", late.stderr)
+        self.assertNotEqual(self.server.query(first).returncode, 0)
+
+    def check_failures(self):
+        old = self.url("my-shop")
+        self.server.stop()
+        self.assertIn("Connection refused", self.rotate("my-shop", code=1))
+        self.until("it is reported", lambda: "Failed to rotate the database password of my-shop" in self.problems())
+        self.engine.refuses = "invalid mount"
+        self.server.start()
+        self.assertIn("does not run with the new password", self.rotate("my-shop", code=1))
+        self.assertEqual(self.query(old), self.query(self.url("my-shop")))
+        self.engine.refuses = None
+        self.apps("deploy", "my-shop")
+        self.until("the old password is gone", lambda: self.server.query(old).returncode != 0)
+        self.query(self.deployed_url(), "DROP TABLE orders")
+
+    def check_names(self):
+        causes = {
+            "postgres": "the database postgres exists",
+            "template1": "the database template1 exists",
+            "postgresdb": "the database postgresdb exists",
+            "rdsadmin": "the role rdsadmin exists",
+            ADMINISTRATOR: "the role postgresadmin exists",
+            "public": 'role name "public" is reserved',
+            "pg": 'role name "pg_a" is reserved',
+        }
+        roles = self.server.as_superuser("SELECT * FROM pg_authid ORDER BY oid")
+        self.list_applications(*causes)
+        for name, cause in causes.items():
+            self.until(f"{name} is reported", lambda: f"database of {name}: {cause}" in self.problems())  # noqa: B023
+        self.assertEqual(self.server.as_superuser("SELECT * FROM pg_authid ORDER BY oid"), roles)
+        self.query(self.url("my-shop"))  # it is no longer listed
+        self.apps("secret", "set", "my-shop", "database_url", text="postgres://mine")
+
+    def check_secrecy(self):
+        self.node.end()
+        places = [self.server.log(), self.node.said(), *(path.read_text() for path in self.runs.iterdir())]
+        places += [self.account.object(key) for key in self.account.keys("etcd/apps/")]
+        self.assertEqual([each for each in self.passwords if each in "".join(places)], [])
+        self.assertFalse((self.node.root / "run/terrace/psql").exists())
+
+    def test_the_life_of_a_database(self):
+        self.until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"))
+        self.check_creation()
+        self.check_refusals()
+        self.check_rotation()
+        self.check_failures()
+        self.check_names()
+        self.check_secrecy()
+
+
+if __name__ == "__main__":
+    unittest.main()
