@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "aws/provider/provider.h"
+#include "aws/provider/table.h"
 #include "aws/provider/values.h"
 #include "base/encoding.h"
 #include "support/memory_file_system.h"

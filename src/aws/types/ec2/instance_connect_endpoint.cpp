@@ -27,15 +27,16 @@ constexpr const char* kTable = R"(
 const Kind kEndpoints{"ec2", "DescribeInstanceConnectEndpoints", "instance-connect-endpoint-id",
                       "",    "InstanceConnectEndpoints",         "InstanceConnectEndpointId"};
 
-// Waits while the endpoint's state is `passing`, and fails unless it then is `wanted`.
-Task<bool> settle(Context& c, std::string passing, std::string wanted, std::string what) {
+// Waits until the endpoint's state is `wanted`. Just after a deletion, AWS may still show a state of the creation.
+Task<bool> settle(Context& c, std::string wanted, std::string what) {
   const std::string id = c.text("id");
   for (Wait wait(c);;) {
     const Result<Json, ApiError> found = co_await c.describe(kEndpoints, id);
     if (!found) co_return c.fail(found.error(), "waiting for");
     const std::string state = found->is_null() ? "delete-complete" : text_at(*found, "State");
     if (state == wanted) co_return true;
-    if (state != passing) co_return c.fail(what, "its state is " + state + ". " + text_at(*found, "StateMessage"));
+    const bool is_on_the_way = wanted == "delete-complete" ? state != "delete-failed" : state == "create-in-progress";
+    if (!is_on_the_way) co_return c.fail(what, "its state is " + state + ". " + text_at(*found, "StateMessage"));
     if (wait.is_over(what, "its state is still " + state)) co_return false;
     co_await wait.pause();
   }
@@ -45,7 +46,7 @@ Task<bool> create(Context& c) {
   Json made;
   bool ok = co_await create_ec2(c, "CreateInstanceConnectEndpoint", "InstanceConnectEndpoint",
                                 "InstanceConnectEndpointId", "instance-connect-endpoint", true, made);
-  if (ok) ok = co_await settle(c, "create-in-progress", "create-complete", "creating");
+  if (ok) ok = co_await settle(c, "create-complete", "creating");
   co_return ok;
 }
 
@@ -61,7 +62,7 @@ Task<bool> remove(Context& c) {
   const std::string id = c.text("id");
   bool ok = co_await remove_ec2(c, "DeleteInstanceConnectEndpoint", "InstanceConnectEndpointId", id,
                                 "InvalidInstanceConnectEndpointId.NotFound", "IncorrectState");
-  if (ok) ok = co_await settle(c, "delete-in-progress", "delete-complete", "deleting");
+  if (ok) ok = co_await settle(c, "delete-complete", "deleting");
   co_return ok;
 }
 

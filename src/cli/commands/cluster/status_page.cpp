@@ -177,9 +177,10 @@ std::string applications_part(const node::AppsReport& report, int64_t now) {
 std::string https_part(const cluster::HealthFacts& facts) {
   if (!facts.https_targets) return {};
   Rows hosts = {{"Address", "Application"}};
-  const node::AppsReport report = facts.swarm.value_or(node::AppsReport());
-  for (const node::AppReport& app : report.applications) {
-    for (const std::string& host : app.hosts()) hosts.push_back({"https://" + host + "/", app.name});
+  if (facts.swarm) {
+    for (const node::AppReport& app : facts.swarm->applications) {
+      for (const std::string& host : app.hosts()) hosts.push_back({"https://" + host + "/", app.name});
+    }
   }
   Rows targets = {{"Worker", "State in the load balancer", "Reason"}};
   for (const auto& [instance, health] : *facts.https_targets) targets.push_back({instance, health.state, health.why});
