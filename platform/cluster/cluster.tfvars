@@ -152,7 +152,7 @@ protect_data = "@PROTECT_DATA@"
 # Tags for all resources, in addition to Cluster and Stack.
 # tags = { Owner = "platform team" }
 
-# Whether destroying the buckets and image repositories deletes what is in them. Otherwise one that is not empty stays.
+# Whether destroying the buckets deletes what is in them. Otherwise a bucket that is not empty stays.
 # buckets_force_destroy = false
 
 # How long logs are kept, in days.

@@ -1,5 +1,5 @@
 variable "buckets_force_destroy" {
-  description = "Whether destroying a bucket or an image repository deletes what is in it. Otherwise one that is not empty is kept. Changes a running cluster: in place."
+  description = "Whether destroying a bucket deletes the objects in it. Otherwise a bucket that is not empty is kept. Changes a running cluster: in place."
   type        = bool
   default     = false
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/listed_applications.h"
 #include "cluster/uses.h"
 #include "lang/members.h"
 #include "plan/provider_table.h"
@@ -54,6 +55,8 @@ std::string_view data_holder(const std::string& stack, const std::string& type) 
                                                                 {"aws_s3_bucket", "the bucket"},
                                                                 {"aws_vpc", "the VPC"}};
   if (stack == "etcd" && type == "aws_autoscaling_group") return "etcd's group";
+  if (stack == kApplicationsStack && type == "aws_ecr_repository") return "the image repository";
+  if (stack == kApplicationsStack && type == "aws_cloudwatch_log_group") return "the log group";
   return kinds.contains(type) ? kinds.at(type) : std::string_view();
 }
 

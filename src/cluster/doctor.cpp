@@ -16,6 +16,7 @@
 #include "cluster/doctor_capacity.h"
 #include "cluster/https.h"
 #include "cluster/images.h"
+#include "cluster/listed_applications.h"
 
 namespace terrace::cluster {
 
@@ -54,6 +55,8 @@ class Examination {
     // These stacks are empty unless a value turns them on.
     if (!values.flag("public_https")) stacks_.erase("https");
     if (values.texts("alarm_emails").empty()) stacks_.erase("alarms");
+    if (listed_entries(values).empty()) stacks_.erase(kApplicationsStack);
+    if (rds_engines(values).empty()) stacks_.erase("rds");
   }
 
   Task<std::vector<Finding>> run() {
@@ -70,6 +73,7 @@ class Examination {
     co_await other_trails();
     co_await domain();
     co_await recipients();
+    co_await applications();
     co_return std::move(findings_);
   }
 
@@ -363,6 +367,8 @@ class Examination {
     trials.push_back({"cloudtrail", "cloudtrail", "DescribeTrails", Json::object()});
     trials.push_back({"https", "elbv2", "DescribeLoadBalancers", Json::object()});
     trials.push_back({"alarms", "cloudwatch", "DescribeAlarms", Json::object()});
+    trials.push_back({kApplicationsStack, "ecr", "DescribeRepositories", Json::object()});
+    trials.push_back({kApplicationsStack, "logs", "DescribeLogGroups", Json::object()});
     std::set<std::string> denied;
     std::size_t tried = 0;
     for (Trial& trial : trials) {
@@ -473,7 +479,7 @@ class Examination {
   Task<void> domain() {
     if (!stacks_.contains("https")) co_return;
     const std::string name = values_.text("domain");
-    Finding finding = co_await examine_delegation(backend_, values_.name, name);
+    Finding finding = co_await examine_delegation(backend_, values_.name, name, look_up_name_servers);
     findings_.push_back(std::move(finding));
   }
 
@@ -487,6 +493,16 @@ class Examination {
     if (waiting.empty()) co_return found(Finding::Level::kOk, "alarms", "all addresses have confirmed");
     found(Finding::Level::kWarning, "alarms", fmt::format("not confirmed: {}", fmt::join(waiting, ", ")),
           "Open the link in the mail from AWS Notifications. To send it again, run \"terrace up alarms\".");
+  }
+
+  Task<void> applications() {
+    if (!stacks_.contains(kApplicationsStack)) co_return;
+    if (std::ranges::any_of(listed_entries(values_), &ListedEntry::has_database) && !created_.contains("rds"))
+      found(Finding::Level::kWarning, "database",
+            "an application has database = true, and the stack rds does not exist yet",
+            "Run \"terrace up rds\" before its first deploy.");
+    std::optional<Finding> finding = co_await examine_github_provider(backend_, values_);
+    if (finding) findings_.push_back(std::move(*finding));
   }
 
   // Checks that the names that the stacks will use are free.
@@ -517,8 +533,8 @@ class Examination {
                        "autoscaling group " + name,
                        "AutoScalingGroups"});
     }
-    for (const char* engine : {"postgres", "mysql"}) {
-      const std::string name = cluster + "-" + engine;
+    for (const std::string& engine : rds_engines(values_)) {
+      const std::string name = fmt::format("{}-{}", cluster, engine);
       names.push_back(
           {"rds", "rds", "DescribeDBInstances", {{"DBInstanceIdentifier", name}}, "database " + name, "DBInstances"});
     }
@@ -535,6 +551,20 @@ class Examination {
                      {{"Names", {balancer}}},
                      "load balancer " + balancer,
                      "LoadBalancers"});
+    for (const ListedEntry& app : listed_entries(values_)) {
+      const std::string role = cluster + "-app-" + app.name;
+      const std::string repository = cluster + "/" + app.name;
+      const std::string bucket = values_.bucket(backend_.account_id, "app-" + app.name);
+      names.push_back({kApplicationsStack, "iam", "GetRole", {{"RoleName", role}}, "role " + role, ""});
+      names.push_back({kApplicationsStack,
+                       "ecr",
+                       "DescribeRepositories",
+                       {{"repositoryNames", {repository}}},
+                       "repository " + repository,
+                       "repositories"});
+      if (app.has_bucket)
+        names.push_back({kApplicationsStack, "s3", "HeadBucket", {{"Bucket", bucket}}, "bucket " + bucket, ""});
+    }
     std::vector<std::string> taken;
     std::size_t checked = 0;
     for (Name& name : names) {

@@ -11,6 +11,7 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/emulation.h"
 
 namespace terrace::cluster {
 
@@ -92,7 +93,8 @@ Finding delegation_finding(const std::string& domain, const std::set<std::string
           fix};
 }
 
-Task<Finding> examine_delegation(aws::Backend& backend, std::string cluster, std::string domain) {
+Task<Finding> examine_delegation(aws::Backend& backend, std::string cluster, std::string domain,
+                                 decltype(&look_up_name_servers) look_up) {
   const auto unreadable = [](const aws::ApiError& error) {
     return Finding{Finding::Level::kWarning, "domain", "Cannot read the public zone: " + error.describe(),
                    "Run \"terrace doctor\" again."};
@@ -114,9 +116,9 @@ Task<Finding> examine_delegation(aws::Backend& backend, std::string cluster, std
   std::set<std::string> of_zone;
   for (const nlohmann::json& each : list_at(object_at(*zone, "DelegationSet"), "NameServers"))
     of_zone.insert(plain_name(each.get<std::string>()));
-  if (!backend.client().config().endpoint_url.empty())
+  if (is_emulated(backend))
     co_return Finding{Finding::Level::kOk, "domain", domain + " has a zone; an emulator needs no delegation", ""};
-  co_return delegation_finding(domain, of_zone, look_up_name_servers(domain));
+  co_return delegation_finding(domain, of_zone, look_up(domain));
 }
 
 }  // namespace terrace::cluster

@@ -30,6 +30,7 @@ Result<std::set<std::string>, std::string> name_servers_in(const std::string& re
 // ACM issues no certificate until the registrar or the parent zone delegates the domain to its zone in Route 53.
 Finding delegation_finding(const std::string& domain, const std::set<std::string>& of_zone,
                            const Result<std::set<std::string>, std::string>& found);
-Task<Finding> examine_delegation(aws::Backend& backend, std::string cluster, std::string domain);
+Task<Finding> examine_delegation(aws::Backend& backend, std::string cluster, std::string domain,
+                                 decltype(&look_up_name_servers) look_up);
 
 }  // namespace terrace::cluster

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "aws/provider/table.h"
+#include "cluster/listed_applications.h"
 
 namespace terrace::cluster {
 
@@ -19,13 +20,13 @@ constexpr const char* kCommandReads =
     "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones ec2:DescribeInstanceConnectEndpoints "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
-    "elbv2:DescribeTargetHealth route53:GetHostedZone "
+    "elbv2:DescribeTargetHealth iam:GetOpenIDConnectProvider route53:GetHostedZone "
     "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
     "s3:GetObjectVersion s3:HeadBucket s3:ListObjectVersions s3:ListObjectsV2 "
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =
     "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup "
-    "cloudwatch:SetAlarmState ec2:CreateTags "
+    "cloudwatch:SetAlarmState ec2:CreateTags logs:FilterLogEvents "
     "ec2:DeleteKeyPair ec2:ImportKeyPair s3:CreateBucket s3:DeleteObject s3:DeleteObjects s3:PutBucketEncryption "
     "s3:PutBucketPolicy s3:PutBucketTagging s3:PutBucketVersioning s3:PutObject s3:PutPublicAccessBlock "
     "secretsmanager:GetSecretValue ssm:DeleteParameter ssm:GetParameter ssm:GetParameters ssm:PutParameter";
@@ -49,11 +50,12 @@ void add(const std::vector<std::string>& operations, std::set<aws::Permission>& 
   }
 }
 
-// The only secrets that a command reads are the passwords that RDS keeps.
+// The only secrets that a command reads are the passwords that RDS keeps, and the only logs those of applications.
 void add_commands(const char* operations, std::set<aws::Permission>& permissions) {
   for (const std::string& operation : aws::operations_in(operations)) {
     for (aws::Permission& permission : aws::permissions_of(operation)) {
       if (permission.service == "secretsmanager") permission.through = "rds";
+      permission.is_for_applications = true;
       permissions.insert(std::move(permission));
     }
   }
@@ -167,7 +169,10 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
       add_module(*module, tables, powers == Powers::kPlan, needed, result.diagnostics);
       // This module reads only the nodes' configuration, which needs no KMS.
       if (powers == Powers::kPlan && directory.ends_with("modules/node-group")) erase_kms(needed);
-      permissions.merge(needed);
+      for (aws::Permission each : needed) {
+        each.is_for_applications = name == kApplicationsStack;
+        permissions.insert(std::move(each));
+      }
     }
   }
   result.value = document(statements_of(permissions, policy_names));

@@ -10,6 +10,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster/listed_applications.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -26,9 +28,9 @@ constexpr double kDiskMonth = 0.08;   // a GiB of gp3
 constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
-constexpr double kAlarmMonth = 0.4;         // a custom metric of CloudWatch, and an alarm on it
-constexpr double kHttpsAlarmsMonth = 0.5;   // alarms on five of AWS's own metrics
-constexpr double kMetricRequest = 0.00001;  // etcd's leader sends one each minute
+constexpr double kAlarmMonth = 0.4;           // a custom metric of CloudWatch, and an alarm on it
+constexpr double kOwnMetricAlarmMonth = 0.1;  // an alarm on one of AWS's own metrics
+constexpr double kMetricRequest = 0.00001;    // etcd's leader sends one each minute
 
 // The hourly price of the size "large" in each family. Other sizes are multiples of it.
 const std::map<std::string, double, std::less<>> kLarge = {
@@ -67,8 +69,10 @@ class Calculator {
       return kHours * (kBalancerHour + kAddressHour * values_.number("zone_count", 3));
     if (stack == "https" && values_.flag("public_https"))
       return kHours * (kApplicationBalancerHour + kAddressHour * values_.number("zone_count", 3)) +
-             (values_.texts("alarm_emails").empty() ? 0 : kHttpsAlarmsMonth);
+             (values_.texts("alarm_emails").empty() ? 0 : 5 * kOwnMetricAlarmMonth);
     if (stack == "rds") return databases();
+    if (stack == kApplicationsStack && !values_.texts("alarm_emails").empty())
+      return std::ranges::any_of(listed_entries(values_), &ListedEntry::has_database) ? kOwnMetricAlarmMonth : 0;
     if (stack == "alarms" && !values_.texts("alarm_emails").empty())
       return (values_.text("container_network").empty() ? 4 : 6) * kAlarmMonth + kHours * 60 * kMetricRequest;
     if (stack != "etcd" && stack != "worker" && stack != "admiral") return 0;
@@ -95,11 +99,17 @@ class Calculator {
   double databases() {
     const std::string type = values_.text("rds_instance_class", "db.t3.micro");
     const auto known = kDatabases.find(type);
-    if (known == kDatabases.end()) no_prices_.insert(type);
-    const double hours = known == kDatabases.end() ? 0 : known->second.first + known->second.second;
-    const bool is_double = values_.flag("rds_multi_az");
-    const double storage = 2 * values_.number("rds_storage_gib", 20) * kDatabaseDiskMonth;
-    return (is_double ? 2 : 1) * (kHours * hours + storage) + 2 * kSecretMonth;
+    const double copies = values_.flag("rds_multi_az") ? 2 : 1;
+    const double storage = values_.number("rds_storage_gib", 20) * kDatabaseDiskMonth;
+    double sum = 0;
+    for (const std::string& engine : rds_engines(values_)) {
+      if (known == kDatabases.end())
+        no_prices_.insert(type);
+      else
+        sum += copies * kHours * (engine == "postgres" ? known->second.first : known->second.second);
+      sum += copies * storage + kSecretMonth;
+    }
+    return sum;
   }
 
   double price(const std::string& type) {

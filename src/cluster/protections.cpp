@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
+#include "cluster/listed_applications.h"
 #include "lang/members.h"
 
 namespace terrace::cluster {
@@ -80,6 +81,19 @@ Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructio
     found.push_back(std::move(bucket));
   }
   co_return found;
+}
+
+std::vector<Protection> application_records(const Destructions& plans) {
+  std::vector<Protection> found;
+  const auto add = [&](const char* type, const char* why) {
+    each_destroyed(plans, type, [&](const std::string& stack, const lang::Value& object) {
+      if (stack == kApplicationsStack)
+        found.push_back({Protection::Kind::kRecords, stack, text_of(object, "name"), why});
+    });
+  };
+  add("aws_ecr_repository", "is the repository of an application's images");
+  add("aws_cloudwatch_log_group", "is the group of an application's logs");
+  return found;
 }
 
 bool destroys_bucket(const Destructions& plans, const std::string& bucket) {

@@ -1,5 +1,5 @@
 // Objects that AWS refuses to delete: databases with deletion protection, and buckets with objects that no stack
-// created. `terrace down` finds them before it changes anything.
+// created. `terrace down` and `up` find them before they change anything.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@
 namespace terrace::cluster {
 
 struct Protection {
-  enum class Kind : uint8_t { kDatabase, kBucket };
+  enum class Kind : uint8_t { kDatabase, kBucket, kRecords };
   Kind kind = Kind::kDatabase;
   std::string stack;
   std::string id;   // the database's identifier, the bucket's name
@@ -28,6 +28,10 @@ using Destructions = std::map<std::string, const plan::Plan*>;
 // error. The objects in `known` ("BUCKET/KEY") don't protect their bucket.
 Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans,
                                                std::set<std::string> known = {});
+
+// Returns the applications' image repositories and log groups that the plans destroy. AWS would delete these with all
+// that is in them, so they are only asked about.
+std::vector<Protection> application_records(const Destructions& plans);
 
 bool destroys_bucket(const Destructions& plans, const std::string& bucket);
 

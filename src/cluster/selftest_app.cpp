@@ -73,6 +73,23 @@ std::string compose_file(const SelftestApp& app) {
   return json_text({{"services", std::move(services)}}, 2) + "\n";
 }
 
+std::string listed_compose_file(const SelftestApp& app, bool has_database) {
+  Json task = service(app, fmt::format("while true; do echo {}; sleep 2; done", kListedSelftestLine), kOnWorkers);
+  task["deploy"]["endpoint_mode"] = "dnsrr";
+  // Docker stores a health check's output, so this one prints no secret.
+  std::string test = R"(wget -qO- "$$AWS_CONTAINER_CREDENTIALS_FULL_URI" | grep -q SecretAccessKey)";
+  Json file = Json::object();
+  if (has_database) {
+    test += " && grep -q ^postgres:// /run/secrets/database_url";
+    task["secrets"] = Json::array({"database_url"});
+    file["secrets"]["database_url"]["external"] = true;
+  }
+  // A new role takes a while to reach all of AWS.
+  task["healthcheck"] = {{"test", Json::array({"CMD", "sh", "-c", test})}, {"interval", "2s"}, {"start_period", "2m"}};
+  file["services"]["task"] = std::move(task);
+  return json_text(file, 2) + "\n";
+}
+
 std::vector<ProbeLine> probe_lines(const std::string& output, int64_t since_s) {
   static const RE2 kWrites(R"re("version": ?"(\d+)")re");
   static const RE2 kFree(R"(MemAvailable: +(\d+))");

@@ -9,6 +9,8 @@
 namespace terrace::cluster {
 
 inline constexpr const char* kSelftestApp = "selftest";
+inline constexpr const char* kListedSelftestApp = "listed";
+inline constexpr const char* kListedSelftestLine = "The listed application runs.";
 inline constexpr const char* kSelftestDomain = "selftest.invalid";
 inline constexpr int64_t kLargeFileBytes = 1 << 20;
 
@@ -21,6 +23,9 @@ struct SelftestApp {
 };
 
 std::string compose_file(const SelftestApp& app);
+// The application that is listed in `applications`. It logs kListedSelftestLine, and is healthy once it gets the
+// credentials of its role and, if it `has_database`, the database's URL.
+std::string listed_compose_file(const SelftestApp& app, bool has_database);
 
 // One line of a probe's log.
 struct ProbeLine {

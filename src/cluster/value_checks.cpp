@@ -244,20 +244,39 @@ class Checker {
   // Rejects attributes that the variable's type lacks. The type conversion would drop them silently.
   void check_members(const config::Variable& variable) {
     const auto line = lines_.find(variable.name);
-    const lang::Type& type = variable.constraint.type;
-    if (line == lines_.end() || type.kind() != lang::TypeKind::kObject) return;
+    if (line == lines_.end()) return;
     Diagnostics ignored;
     const std::optional<lang::Value> value = lang::constant(*line->second.expression, ignored);
-    if (!value || !value->has_content() || value->type().kind() != lang::TypeKind::kObject) return;
-    std::vector<std::string> known;
-    for (const auto& attribute : type.attributes()) known.push_back(attribute.name);
-    for (const auto& attribute : value->type().attributes()) {
-      if (std::find(known.begin(), known.end(), attribute.name) != known.end()) continue;
+    if (!value) return;
+    // Further inside, the operator's own variables may rely on that conversion.
+    const bool is_deep = variable.name == "applications";
+    check_members(variable.name, value->type(), variable.constraint.type, is_deep, line->second.range);
+  }
+
+  // `given` is the type of a literal, which consists of objects and tuples.
+  void check_members(const std::string& path, const lang::Type& given, const lang::Type& type, bool is_deep,
+                     const SourceRange& line) {
+    using lang::TypeKind;
+    if (is_deep && given.kind() == TypeKind::kTuple && type.kind() == TypeKind::kList) {
+      for (std::size_t i = 0; i < given.elements().size(); ++i)
+        check_members(fmt::format("{}[{}]", path, i), given.elements()[i], type.element(), is_deep, line);
+    }
+    if (given.kind() != TypeKind::kObject) return;
+    for (const auto& attribute : given.attributes()) {
+      const std::string inner = path + "." + attribute.name;
+      if (is_deep && type.kind() == TypeKind::kMap) check_members(inner, attribute.type, type.element(), is_deep, line);
+      if (type.kind() != TypeKind::kObject) continue;
+      if (const auto* declared = type.find_attribute(attribute.name)) {
+        if (is_deep) check_members(inner, attribute.type, declared->type, is_deep, line);
+        continue;
+      }
+      std::vector<std::string> known;
+      for (const auto& each : type.attributes()) known.push_back(each.name);
       Diagnostic wrong;
       wrong.summary = "Invalid value for variable";
-      wrong.detail = fmt::format("{} has no attribute \"{}\". Its attributes are {}.{}", variable.name, attribute.name,
+      wrong.detail = fmt::format("{} has no attribute \"{}\". Its attributes are {}.{}", path, attribute.name,
                                  fmt::join(known, ", "), hcl::did_you_mean(attribute.name, known));
-      wrong.subject = line->second.range;
+      wrong.subject = line;
       add(std::move(wrong));
     }
   }

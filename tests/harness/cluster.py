@@ -24,6 +24,7 @@ efs_backups             = false
 alarm_emails            = ["ops@example.com"]
 """
 HTTPS = "public_https = true\n"
+APPLICATIONS = 'applications = { store = { bucket = true, github = "repo:acme/store:ref:refs/heads/main" } }\n'
 
 
 def node_file(directory, role, name, text):

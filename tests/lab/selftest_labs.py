@@ -31,7 +31,7 @@ class Selftest(lab.LabCase):
         outcomes = self.outcomes(self.account.shell("terrace selftest", "yes\n"))
         self.assertEqual(
             {name for name, outcome in outcomes.items() if outcome != "passed"},
-            {"routing-mesh", "registry", "https", "node-roles", "long-term"},
+            {"routing-mesh", "registry", "ecr", "https", "task-database", "node-roles", "long-term"},
         )
         self.assertEqual(self.account.denied(), [])
 

@@ -30,6 +30,13 @@ STACKS = (
     "admiral",
     "https",
 )
+APPLICATIONS = """applications = {
+  shop = {
+    database = true, bucket = true, github = "repo:acme/shop:ref:refs/heads/main"
+    policy = [{ actions = ["ses:SendEmail"], resources = ["*"] }]
+  }
+}
+"""
 VALUES = "-var-file=../../cluster.tfvars"
 
 
@@ -141,6 +148,7 @@ def roots_of(terrace: Program, folder: pathlib.Path, kinds: list[str], use: str)
     with open(folder / "harbor" / "cluster.tfvars", "a") as file:
         file.write('\ndomain = "example.com"\ndeployment_user = true\nalarm_emails = ["ops@example.com"]\n')
         file.write("public_https = true\nssh_tunnel = true\n")
+        file.write(APPLICATIONS)
     terrace.text(folder / "harbor", "certs", "create")
     roots = [Root(folder / "harbor" / "stacks" / name, name) for name in STACKS]
     for root in roots:

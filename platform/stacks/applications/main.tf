@@ -41,12 +41,12 @@ data "terraform_remote_state" "iam" {
   }
 }
 
-# It has no lifecycle policy, which could delete the image that runs.
+# It has no lifecycle policy, which could delete the image that runs. terrace asks before it deletes a repository.
 resource "aws_ecr_repository" "this" {
   for_each = var.applications
 
   name         = "${var.cluster_name}/${each.key}"
-  force_delete = var.buckets_force_destroy
+  force_delete = true
 }
 
 resource "aws_cloudwatch_log_group" "this" {

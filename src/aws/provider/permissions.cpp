@@ -227,9 +227,22 @@ constexpr Narrowing kScopes[] = {
     // The others belong to a cluster that `terrace selftest` creates.
     {"ssm", "Parameters",
      "arn:{p}:ssm:{r}:{a}:parameter/{c}/* arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/etcd/ca "
-     "arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/state-bucket",
+     "arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/state-bucket arn:{p}:ssm:{r}:{a}:parameter/{c}-st0??\?/apps/secrets/*",
      "AddTagsToResource DeleteParameter GetParameter GetParameters ListTagsForResource PutParameter "
      "RemoveTagsFromResource"},
+};
+// The same for the objects of listed applications only: repositories and log groups of other stacks have any names.
+// {c}-st0 begins the name of a self-test's cluster.
+constexpr Narrowing kApplicationScopes[] = {
+    {"ecr", "Applications", "arn:{p}:ecr:{r}:{a}:repository/{c}/* arn:{p}:ecr:{r}:{a}:repository/{c}-st0*",
+     "CreateRepository DeleteRepository PutImageScanningConfiguration PutImageTagMutability TagResource UntagResource"},
+    {"logs", "Applications", "arn:{p}:logs:{r}:{a}:log-group:/{c}/apps/* arn:{p}:logs:{r}:{a}:log-group:/{c}-st0*",
+     "AssociateKmsKey CreateLogGroup DeleteLogGroup DeleteRetentionPolicy DisassociateKmsKey FilterLogEvents "
+     "PutLogGroupDeletionProtection PutRetentionPolicy TagResource UntagResource"},
+    {"iam", "GitHub", "arn:{p}:iam::{a}:oidc-provider/token.actions.githubusercontent.com",
+     "AddClientIDToOpenIDConnectProvider CreateOpenIDConnectProvider DeleteOpenIDConnectProvider "
+     "RemoveClientIDFromOpenIDConnectProvider TagOpenIDConnectProvider UntagOpenIDConnectProvider "
+     "UpdateOpenIDConnectProviderThumbprint"},
 };
 // The secrets that RDS makes are called after it.
 constexpr std::string_view kSecretsOfAService = "arn:{p}:secretsmanager:{r}:{a}:secret:{t}!*";
@@ -326,11 +339,13 @@ Scope scope_of(const Permission& permission, const PolicyNames& names) {
   const std::string& through = permission.through;
   std::string_view action = std::string_view(permission.action).substr(permission.action.find(':') + 1);
   Scope scope{sid_word(permission.service), {"*"}, "", "", ""};
-  for (const Narrowing& row : kScopes) {
-    if (row.service != permission.service || !has_word(row.actions, action)) continue;
+  const auto narrow = [&](const Narrowing& row) {
+    if (row.service != permission.service || !has_word(row.actions, action)) return;
     scope.sid += row.sid;
     scope.resources = resources_of(row.resources, names, through);
-  }
+  };
+  std::ranges::for_each(kScopes, narrow);
+  if (permission.is_for_applications) std::ranges::for_each(kApplicationScopes, narrow);
   if (through.empty()) return scope;
   scope.sid += "For" + sid_word(through);
   if (permission.service == "kms") {

@@ -17,6 +17,7 @@ struct Permission {
   std::string action;   // as IAM names it: "elasticloadbalancing:CreateLoadBalancer"
   // The service that does it on the caller's behalf, or that gets the role: "rds". Empty where the caller acts itself.
   std::string through;
+  bool is_for_applications = false;  // for the objects of the stack applications, whose names are known
 
   auto operator<=>(const Permission&) const = default;
 };

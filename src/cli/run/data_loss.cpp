@@ -1,11 +1,14 @@
 #include "cli/run/data_loss.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/run/node_volumes.h"
 #include "cli/run/nodes.h"
+#include "cli/run/signals.h"
 
 namespace terrace::cli {
 
@@ -39,6 +42,21 @@ std::string loss_advice(const std::vector<cluster::DataLoss>& losses) {
                      tainted->name, tainted->stack, tainted->address);
 }
 
+// Else the apply would stop at such an object, after it has deleted its names, rules and policies.
+void refuse_protected(const std::vector<cluster::Protection>& protections, Diagnostics& diagnostics) {
+  std::string lines;
+  std::set<std::string> settings;
+  for (const cluster::Protection& each : protections) {
+    lines += fmt::format("  {}: {} {}\n", each.stack, each.id, each.why);
+    const bool is_database = each.kind == cluster::Protection::Kind::kDatabase;
+    settings.insert(is_database ? "rds_deletion_protection = false" : "buckets_force_destroy = true");
+  }
+  diagnostics.error("This plan deletes objects that are protected",
+                    fmt::format("{}\nNothing was changed. To delete them, undo the edit, apply {}, and make the edit "
+                                "again. In a stack of your own, set deletion_protection or force_destroy instead.",
+                                lines, fmt::join(settings, " and ")));
+}
+
 // Returns whether the group has nodes. Prints the error and returns nullopt if AWS cannot be read.
 std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access, const std::string& name) {
   if (!access.connect()) return std::nullopt;
@@ -52,6 +70,12 @@ std::optional<bool> etcd_group_has_nodes(Context& context, ClusterAccess& access
 
 std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access, const cluster::Plans& plans) {
   PlannedLosses losses{cluster::data_losses(plans)};
+  if (!losses.objects.empty()) {
+    if (!access.connect()) return std::nullopt;
+    auto protections = run_until_signal(context, cluster::find_protections(access.aws(), plans));
+    if (!protections) return std::nullopt;
+    losses.protections = std::move(*protections);
+  }
   const std::vector<std::string> shrinking = cluster::shrinking_groups(plans);
   if (shrinking.empty()) return losses;
   const auto groups = access.connect() ? groups_of(context, access, "") : std::nullopt;
@@ -78,6 +102,10 @@ bool approve_data_loss(Context& context, ClusterAccess& access, PlannedLosses lo
                        Diagnostics& diagnostics) {
   const Diagnostics warning = data_loss_warning(losses);
   if (losses.empty()) return true;
+  if (!losses.protections.empty()) {
+    refuse_protected(losses.protections, diagnostics);
+    return false;
+  }
   const std::string& name = access.values().name;
   if (!flags.auto_approve) {
     context.show(warning);

@@ -5,6 +5,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/run_flags.h"
 #include "cluster/data_holders.h"
+#include "cluster/protections.h"
 #include "node/repair/repair_record.h"
 
 namespace terrace::cli {
@@ -12,7 +13,8 @@ namespace terrace::cli {
 // What plans delete.
 struct PlannedLosses {
   std::vector<cluster::DataLoss> objects;
-  node::NodeVolumes volumes = {};  // on the nodes of groups that get smaller
+  node::NodeVolumes volumes = {};                     // on the nodes of groups that get smaller
+  std::vector<cluster::Protection> protections = {};  // those of `objects` that AWS would not delete
   bool empty() const { return objects.empty() && volumes.empty(); }
 };
 // Prints the error and returns nullopt if AWS cannot be read.
@@ -21,8 +23,9 @@ std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access
 // Returns the warning that ends a plan which deletes data; nothing for other plans.
 Diagnostics data_loss_warning(const PlannedLosses& losses);
 
-// Asks for the cluster's name if there are `losses`. With -auto-approve, requires -allow-data-loss if the cluster has
-// protect_data. Returns false if the plans must not be applied; an error is then in `diagnostics`, or has been printed.
+// Refuses to delete protected objects, and otherwise asks for the cluster's name if there are `losses`. With
+// -auto-approve, requires -allow-data-loss if the cluster has protect_data. Returns false if the plans must not be
+// applied; an error is then in `diagnostics`, or has been printed.
 bool approve_data_loss(Context& context, ClusterAccess& access, PlannedLosses losses, const RunFlags& flags,
                        Diagnostics& diagnostics);
 

@@ -6,12 +6,12 @@
 #include <nlohmann/json.hpp>
 
 #include "base/encoding.h"
-#include "base/url.h"
 #include "cli/activity.h"
 #include "cli/run/signals.h"
 #include "cli/views/health_view.h"
 #include "cli/views/run_view.h"
 #include "cluster/console.h"
+#include "cluster/emulation.h"
 #include "cluster/health.h"
 
 namespace terrace::cli {
@@ -219,22 +219,16 @@ bool has_nodes(ClusterAccess& access, const std::vector<std::string>& stacks) {
 
 }  // namespace
 
-bool is_emulated(aws::Backend& backend) {
-  // VPC endpoints and FIPS endpoints are custom endpoints, too, but are in AWS's own domains.
-  const std::string origin = origin_of(aws::custom_endpoint(backend.client().config(), "autoscaling", "auto_scaling"));
-  const std::string host = origin.substr(0, origin.rfind(':'));
-  return !origin.empty() && !host.ends_with("." + backend.partition().dns_suffix) && !host.ends_with(".api.aws");
-}
-
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options) {
   if (!has_nodes(access, options.stacks)) return 0;
   if (!access.connect()) return 1;
-  if (!options.also_emulated && is_emulated(access.aws())) return 0;
+  if (!options.also_emulated && cluster::is_emulated(access.aws())) return 0;
   return ClusterWait(context, access, options).run();
 }
 
 void show_missing_nodes(Context& context, ClusterAccess& access, const HealthWait& options) {
-  if (has_nodes(access, options.stacks) && access.connect() && (options.also_emulated || !is_emulated(access.aws())))
+  if (has_nodes(access, options.stacks) && access.connect() &&
+      (options.also_emulated || !cluster::is_emulated(access.aws())))
     ClusterWait(context, access, options).show_missing_nodes();
 }
 

@@ -16,9 +16,6 @@ struct HealthWait {
   bool json = false;
 };
 
-// Returns whether requests go to something other than AWS, where instances usually do not boot.
-bool is_emulated(aws::Backend& backend);
-
 // Prints each node's progress and changes nothing. Returns the exit code: 1 after the timeout or an interrupt. Does not
 // wait if none of the stacks has nodes.
 int wait_for_cluster(Context& context, ClusterAccess& access, const HealthWait& options);

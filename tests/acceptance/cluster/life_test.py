@@ -33,7 +33,7 @@ class Life(unittest.TestCase):
         cls.moto = world.Moto()
         cls.addClassCleanup(cls.moto.close)
         cls.before = world.inventory(cls.moto.endpoint)
-        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS, cluster.ALL)
+        cls.cluster = cluster.Cluster(cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS + cluster.APPLICATIONS, cluster.ALL)
         cls.addClassCleanup(cls.cluster.close)
         cls.client = staticmethod(world.session(cls.moto.endpoint))
 

@@ -279,6 +279,7 @@ class AnswersTest(Operator):
         log = pathlib.Path(self.cluster.folder.name, "log")
         noisy = world.Terrace(self.cluster.directory, {**self.cluster.terrace.environment, "TF_LOG": "trace", "TF_LOG_PATH": str(log)})
         self.assertRegex(noisy("rds-passwords"), rf"harbor-postgres +postgresadmin +{re.escape(password)} +\S+:5432\n")
+        self.assertIn("every seven days", self.terrace("rds-passwords"))
         self.assertIn("GetSecretValue", log.read_text())
         found = json.loads(self.terrace("rds-passwords", "-json"))
         self.assertEqual({each["name"]: each["password"] for each in found}, {"harbor-postgres": password, "harbor-mysql": password})

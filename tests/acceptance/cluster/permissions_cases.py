@@ -160,7 +160,7 @@ def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, st
 def on_terminal(_: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
     with contextlib.closing(menu_test.Terminal(terrace.directory, terrace.environment)) as terminal:
         terminal.keys(f"{terrace.program} {line}; echo code $? of it", "Enter")
-        screen = terminal.until("15 of 15")
+        screen = terminal.until("16 of 16")
         terminal.keys("q")
         terminal.until("code 0 of it")
         return 0, screen

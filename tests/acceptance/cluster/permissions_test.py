@@ -64,7 +64,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
         # Instances get loopback addresses, so that an etcd node can run here.
         values = f'vpc_cidr = "127.{251 + os.getpid() % 4}.0.0/16"\nadmiral_load_balancers = ["ci"]\n'
         cls.cluster = cluster.Cluster(
-            cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS + ACCOUNT + values, cluster.ALL
+            cls.moto.endpoint, cluster.EVERYTHING + cluster.HTTPS + cluster.APPLICATIONS + ACCOUNT + values, cluster.ALL
         )
         cls.addClassCleanup(cls.cluster.close)
         rules = cls.cluster.directory / "stacks/vpc/variables.tf"
@@ -181,6 +181,9 @@ class WithThePolicyAloneTest(unittest.TestCase):
             ("s3:GetObject", "arn:aws:s3:::123456789012-other-config/keypairs/other"),
             ("s3:DeleteBucket", "arn:aws:s3:::123456789012-harbour-logs"),
             ("iam:PutRolePolicy", arn("iam", "role/other-worker", "")),
+            ("ecr:DeleteRepository", arn("ecr", "repository/other/shop")),
+            ("logs:DeleteLogGroup", arn("logs", "log-group:/other/apps/shop")),
+            ("iam:DeleteOpenIDConnectProvider", arn("iam", "oidc-provider/login.example.com", "")),
             ("rds:DeleteDBInstance", arn("rds", "db:other-postgres")),
             ("ssm:GetParameter", arn("ssm", "parameter/other/etcd/ca")),
             (

@@ -6,6 +6,7 @@
 
 #include "cluster/health_https.h"
 #include "cluster/roll.h"
+#include "unit/aws/scripted_aws.h"
 
 namespace terrace::cluster {
 namespace https_test {
@@ -61,6 +62,33 @@ TEST(Https, ComparesTheNameServersOfADnsResponseWithTheZone) {
   EXPECT_THAT(delegation_finding("a.org", {"ns.aws.example"}, std::set<std::string>()).text,
               HasSubstr("not delegated"));
   for (size_t size = 0; size < response.size(); ++size) EXPECT_FALSE(name_servers_in(response.substr(0, size)).ok());
+}
+
+using DelegationTest = aws::ProviderTest;
+
+Result<std::set<std::string>, std::string> no_name_servers(const std::string&) {
+  return std::set<std::string>();
+}
+
+TEST_F(DelegationTest, OnlyAnEmulatorNeedsNoLookup) {
+  network.otherwise([](const HttpRequest&) -> HttpResult {
+    return HttpResponse{200,
+                        {},
+                        "<Response><HostedZones><HostedZone><Id>/hostedzone/Z</Id><Name>a.org.</Name><Config><Comment>"
+                        "Public names of cluster harbor</Comment></Config></HostedZone></HostedZones></Response>"};
+  });
+  for (const auto& [endpoint, text] :
+       {std::pair("", "not delegated"), std::pair("https://vpce-1.amazonaws.com", "not delegated"),
+        std::pair("http://emulator.test:4566", "an emulator needs no delegation")}) {
+    aws::ProviderPool own({loop, network, files, random, models, processes, log}, {{"AWS_ACCESS_KEY_ID", "a"},
+                                                                                   {"AWS_SECRET_ACCESS_KEY", "b"},
+                                                                                   {"AWS_REGION", "eu-west-1"},
+                                                                                   {"AWS_ENDPOINT_URL", endpoint}});
+    const std::shared_ptr<aws::Backend> backend = loop.run(own.open(block)).value;
+    ASSERT_NE(backend, nullptr);
+    EXPECT_THAT(loop.run(examine_delegation(*backend, "harbor", "a.org", no_name_servers)).text, HasSubstr(text))
+        << endpoint;
+  }
 }
 
 }  // namespace https_test

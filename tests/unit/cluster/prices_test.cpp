@@ -42,6 +42,18 @@ TEST(Costs, FollowSizesTypesDisksAndTopology) {
   EXPECT_EQ(cost("a-stack-of-my-own"), 0);
 }
 
+TEST(Costs, FollowTheDatabaseEngines) {
+  const auto with = [](std::vector<lang::Value> engines) {
+    Values values;
+    values.all.emplace("rds_engines", lang::Value::list(lang::Type::string(), std::move(engines)));
+    return cost("rds", values);
+  };
+  EXPECT_NEAR(cost("rds"), 30.95, 0.01);
+  EXPECT_NEAR(with({lang::Value::string("postgres")}), 15.84, 0.01);
+  EXPECT_NEAR(with({lang::Value::string("mysql")}), 15.11, 0.01);
+  EXPECT_EQ(with({}), 0);
+}
+
 TEST(Costs, ATypeWithoutAPriceIsNamed) {
   Values values;
   values.all.emplace("etcd_instance_type", lang::Value::string("x2iedn.xlarge"));

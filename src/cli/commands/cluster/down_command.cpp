@@ -77,6 +77,8 @@ class Down {
         run_until_signal(context_, cluster::find_protections(access_.aws(), plans, copies));
     if (!found) return false;
     protections = std::move(*found);
+    if (!access_.values().flag("buckets_force_destroy"))
+      std::ranges::move(cluster::application_records(plans), std::back_inserter(protections));
     if (!protections.empty() && !force_ && flags_.auto_approve) return reject(shown, protections);
     snapshots_ = cluster::final_snapshots(plans);
     if (!flags_.json && !protections.empty())
@@ -87,7 +89,8 @@ class Down {
         protections.empty() || force_ ||
         approve(context_, "Do you want to destroy the protected objects and everything in them?",
                 "  This removes the databases' deletion protection and deletes all objects in the buckets, in all "
-                "versions.\n  Only 'yes' will be accepted. Any other answer cancels the command, and nothing is "
+                "versions, and the applications' images and logs.\n  Only 'yes' will be accepted. Any other answer "
+                "cancels the command, and nothing is "
                 "changed.") ||
         reject(shown, protections);
     return is_approved && remove_stored_copies(context_, access_, copies);
@@ -210,7 +213,8 @@ int down_command(Context& context, const Arguments& arguments) {
               "Destroys stacks and the stacks that depend on them. Lists everything that will be destroyed and asks "
               "for confirmation.");
   run.add_to(flags, false, true);
-  flags.boolean("force", &force, "Also destroy databases with deletion protection, and buckets that are not empty.");
+  flags.boolean("force", &force,
+                "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   run.destroy = true;

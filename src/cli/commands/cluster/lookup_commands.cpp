@@ -122,7 +122,7 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("rds-passwords [options]",
               "Prints the current passwords of the cluster's databases from Secrets Manager. terrace neither stores "
-              "them nor prints them anywhere else.");
+              "them nor prints them anywhere else. RDS changes them every seven days.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
@@ -154,11 +154,17 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
     context.print(list.dump(2) + "\n");
     return 0;
   }
+  if (found.empty() && access.was_created("rds"))
+    return context.fail("The cluster has no database", "Name one in rds_engines, and run \"terrace up rds\".");
   if (found.empty()) return access.never_created("rds");
   std::vector<std::vector<std::string>> rows = {{"DATABASE", "USER", "PASSWORD", "ENDPOINT"}};
   for (const Database& one : found)
     rows.push_back({one.name, one.user, one.secret.empty() ? "(in the configuration)" : one.password, one.endpoint});
   context.print(table_text(rows, context.terminal.color()));
+  if (std::ranges::any_of(found, [](const Database& one) { return !one.secret.empty(); }))
+    context.terminal.print_error(
+        "\nRDS changes an administrator's password every seven days, so a copy stops working.\nFor an application, set "
+        "database = true in applications: see docs/database.md.\n");
   return 0;
 }
 

@@ -12,8 +12,8 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/activity.h"
-#include "cli/run/health_wait.h"
 #include "cluster/console.h"
+#include "cluster/emulation.h"
 #include "cluster/leftovers.h"
 #include "node/apps/stack_settings.h"
 
@@ -43,7 +43,10 @@ CheckResult without_spare_node() {
 }  // namespace
 
 SelftestChecks::SelftestChecks(Context& context, SelftestCluster& cluster, std::string image, Duration timeout)
-    : context_(context), cluster_(cluster), app_{std::move(image), !is_emulated(cluster.aws())}, timeout_(timeout) {}
+    : context_(context),
+      cluster_(cluster),
+      app_{std::move(image), !cluster::is_emulated(cluster.aws())},
+      timeout_(timeout) {}
 
 std::vector<std::string> SelftestChecks::stacks() {
   return {"vpc", "s3", "iam", "etcd", "worker", "route53", "elb-ci", "rds"};
@@ -63,9 +66,12 @@ std::span<const SelftestChecks::Check> SelftestChecks::checks() {
       {"two-workers", &SelftestChecks::two_workers, false},
       {"proxy", &SelftestChecks::proxy, false},
       {"alarms", &SelftestChecks::alarms, false},
+      {"task-role", &SelftestChecks::task_role, false},
+      {"task-logs", &SelftestChecks::task_logs, false},
       {"ssh-tunnel", &SelftestChecks::ssh_tunnel, false},
       {"load-balancer", &SelftestChecks::load_balancer, false},
       {"databases", &SelftestChecks::databases, false},
+      {"task-database", &SelftestChecks::task_database, false},
       {"second-plan", &SelftestChecks::second_plan, false},
   };
   return kChecks;
@@ -78,6 +84,7 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   };
   if (!app_.uses_routing_mesh) add("routing-mesh", "On an emulator the port is published in host mode");
   add("registry", "A pull from the cluster's registry, and a node behind a load balancer, need an admiral node");
+  add("ecr", "A pull from ECR needs an image there, and a deploy role needs a workflow on GitHub");
   add("https", "A certificate from ACM needs a domain that is delegated to the cluster");
   add("node-roles", "That a worker cannot write another node's request needs a worker's credentials");
   add("long-term", "Memory after a day, the bill, password rotation and the end of database support take days");
@@ -90,6 +97,10 @@ int64_t SelftestChecks::now_s() {
   return whole_seconds(context_.clock.wall() + cluster_.aws().client().clock_offset());
 }
 
+bool SelftestChecks::was_created(const std::string& stack) const {
+  return std::ranges::count(created_, stack) > 0;
+}
+
 std::optional<CheckResult> SelftestChecks::succeeds(const Arguments& arguments) {
   const CommandRun run = cluster_.run(arguments);
   return run.code == 0 ? std::nullopt : std::optional(run.failure());
@@ -100,8 +111,21 @@ std::optional<CheckResult> SelftestChecks::wait_until_healthy() {
 }
 
 std::optional<CheckResult> SelftestChecks::deploy() {
-  const std::string folder = fmt::format("apps/{}", cluster::kSelftestApp);
-  const Status<FileError> written = cluster_.write(folder + "/compose.yaml", cluster::compose_file(app_));
+  return deploy(cluster::kSelftestApp, cluster::compose_file(app_));
+}
+
+std::optional<CheckResult> SelftestChecks::deploy_listed(bool has_database) {
+  const Status<FileError> set = cluster_.set_value(
+      "applications", fmt::format("{{ {} = {{ database = {} }} }}", cluster::kListedSelftestApp, has_database));
+  if (!set) return failed(set.error().message);
+  if (auto failure = succeeds({"up", "-auto-approve", "applications"})) return failure;
+  if (!was_created("applications")) created_.emplace_back("applications");
+  return deploy(cluster::kListedSelftestApp, cluster::listed_compose_file(app_, has_database));
+}
+
+std::optional<CheckResult> SelftestChecks::deploy(const std::string& name, const std::string& compose_file) {
+  const std::string folder = "apps/" + name;
+  const Status<FileError> written = cluster_.write(folder + "/compose.yaml", compose_file);
   if (!written) return failed(written.error().message);
   return succeeds({"apps", "deploy", fmt::format("-timeout={}s", whole_seconds(timeout_)), folder});
 }
@@ -321,7 +345,7 @@ CheckResult SelftestChecks::proxy() {
 }
 
 CheckResult SelftestChecks::alarms() {
-  const Status<FileError> set = cluster_.add_value("alarm_emails", "[\"nobody@selftest.invalid\"]");
+  const Status<FileError> set = cluster_.set_value("alarm_emails", "[\"nobody@selftest.invalid\"]");
   if (!set) return failed(set.error().message);
   if (auto failure = succeeds({"up", "-auto-approve", "alarms"})) return *failure;
   created_.emplace_back("alarms");
@@ -346,8 +370,31 @@ CheckResult SelftestChecks::alarms() {
   }
 }
 
+CheckResult SelftestChecks::task_role() {
+  if (auto failure = deploy_listed(false)) return *failure;
+  return passed("A container of a listed application gets credentials from its node");
+}
+
+CheckResult SelftestChecks::task_logs() {
+  if (!was_created("applications")) return {CheckResult::Outcome::kLeftOut, "The stack applications was not created"};
+  const std::string group = fmt::format("/{}/apps/{}", cluster_.values().name, cluster::kListedSelftestApp);
+  const Json params = {{"logGroupName", group}};
+  const auto is_the_line = [](const Json& event) { return text_at(event, "message") == cluster::kListedSelftestLine; };
+  const Duration end = context_.clock.monotonic() + timeout_;
+  const Doing doing(context_, "Waiting for a line in " + group);
+  while (true) {
+    const aws::ApiResult found = context_.loop.run(cluster_.aws().client().call("logs", "FilterLogEvents", params));
+    if (!found) return failed(found.error());
+    if (std::ranges::any_of(list_at(*found, "events"), is_the_line))
+      return passed("CloudWatch has the lines that a listed application logs");
+    if (context_.clock.monotonic() >= end || !cluster_.pause(kCheckPoll))
+      return failed(fmt::format("No line arrived in {} within {}", group, elapsed_text(timeout_)),
+                    cluster_.run({"apps", "status", cluster::kListedSelftestApp}).output);
+  }
+}
+
 CheckResult SelftestChecks::ssh_tunnel() {
-  if (const Status<FileError> set = cluster_.add_value("ssh_tunnel", "true"); !set) return failed(set.error().message);
+  if (const Status<FileError> set = cluster_.set_value("ssh_tunnel", "true"); !set) return failed(set.error().message);
   if (auto failure = succeeds({"up", "-auto-approve", "-no-wait", "etcd"})) return *failure;
   return passed("An Instance Connect Endpoint was created at the first try");
 }
@@ -370,6 +417,15 @@ CheckResult SelftestChecks::databases() {
       versions.push_back(fmt::format("{} {}", engine, text_at(each, "EngineVersion")));
   }
   return passed(joined(versions, " and ") + " were created at the first try");
+}
+
+// The swarm's leader stores the URL only after its SQL has succeeded.
+CheckResult SelftestChecks::task_database() {
+  if (!was_created("rds")) return {CheckResult::Outcome::kLeftOut, "The stack rds was not created"};
+  if (cluster::is_emulated(cluster_.aws()))
+    return {CheckResult::Outcome::kLeftOut, "An emulator runs no database server"};
+  if (auto failure = deploy_listed(true)) return *failure;
+  return passed("The swarm's leader created a database and a login, and a container gets their URL");
 }
 
 CheckResult SelftestChecks::second_plan() {

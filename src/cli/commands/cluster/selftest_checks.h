@@ -52,15 +52,21 @@ class SelftestChecks {
   CheckResult two_workers();
   CheckResult proxy();
   CheckResult alarms();
+  CheckResult task_role();
+  CheckResult task_logs();
   CheckResult ssh_tunnel();
   CheckResult load_balancer();
   CheckResult databases();
+  CheckResult task_database();
   CheckResult second_plan();
 
   // These return the failed check, or nullopt on success.
   std::optional<CheckResult> succeeds(const Arguments& arguments);
   std::optional<CheckResult> wait_until_healthy();
   std::optional<CheckResult> deploy();
+  std::optional<CheckResult> deploy(const std::string& name, const std::string& compose_file);
+  // Applies the stack applications, and deploys the application that it lists.
+  std::optional<CheckResult> deploy_listed(bool has_database);
   std::optional<CheckResult> read_nodes(const std::string& role, std::vector<cluster::Node>& nodes);
   // Polls the probes' logs until `is_done` holds for the lines from `since_s` on.
   std::optional<CheckResult> wait_for_probes(const std::string& what, int64_t since_s,
@@ -70,6 +76,7 @@ class SelftestChecks {
 
   CheckResult replace(const std::string& role);
   int64_t now_s();
+  bool was_created(const std::string& stack) const;
 
   Context& context_;
   SelftestCluster& cluster_;

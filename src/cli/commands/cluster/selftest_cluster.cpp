@@ -19,7 +19,9 @@
 #include "cluster/leftovers.h"
 #include "cluster/new_cluster.h"
 #include "cluster/parameters.h"
+#include "cluster/selftest_app.h"
 #include "lang/quote.h"
+#include "node/apps/parameters.h"
 
 namespace terrace::cli {
 
@@ -177,9 +179,10 @@ Status<FileError> SelftestCluster::set_workers(int count) {
                    (values_.profile.empty() ? "" : "profile = " + lang::quoted_literal(values_.profile) + "\n"));
 }
 
-Status<FileError> SelftestCluster::add_value(const std::string& name, const std::string& value) {
-  const Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);
+Status<FileError> SelftestCluster::set_value(const std::string& name, const std::string& value) {
+  Result<std::string, FileError> text = context_.files.read(directory() + "/" + cluster::kValuesFile);
   if (!text) return Failure{text.error()};
+  RE2::Replace(&*text, "(?m)^" + name + " = .*\n", "");
   return write(cluster::kValuesFile, fmt::format("{}{} = {}\n", *text, name, value));
 }
 
@@ -230,9 +233,12 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   // The command of a killed self-test may still be saving its states.
   const CommandRun down = run({"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"});
   if (down.code != 0) return down.failure();
-  const Result<bool, aws::ApiError> removed =
-      context_.loop.run(cluster::remove_parameter(*backend_, cluster::etcd_ca_parameter(values_.name)));
-  if (!removed) return failed("Deleting the CA's parameter failed: " + aws::with_advice(removed.error()));
+  for (const std::string& name : {cluster::etcd_ca_parameter(values_.name),
+                                  node::secret_parameter(values_.name, cluster::kListedSelftestApp, "database_url")}) {
+    const Result<bool, aws::ApiError> removed = context_.loop.run(cluster::remove_parameter(*backend_, name));
+    if (!removed)
+      return failed(fmt::format("Deleting the parameter {} failed: {}", name, aws::with_advice(removed.error())));
+  }
   for (int poll = 1;; ++poll) {
     const Result<std::vector<std::string>, aws::ApiError> left =
         context_.loop.run(cluster::find_leftovers(*backend_, values_.name));

@@ -45,8 +45,8 @@ class SelftestCluster {
   // Writes a file of the cluster's directory.
   Status<FileError> write(const std::string& name, const std::string& text);
   Status<FileError> set_workers(int count);
-  // Adds a variable to cluster.tfvars. A later set_workers() drops it.
-  Status<FileError> add_value(const std::string& name, const std::string& value);
+  // Sets a variable in cluster.tfvars. A later set_workers() drops it.
+  Status<FileError> set_value(const std::string& name, const std::string& value);
   // Runs terrace in the cluster's directory. An interrupt is passed on to it.
   CommandRun run(const Arguments& arguments);
   // Sleeps. Returns false after an interrupt.

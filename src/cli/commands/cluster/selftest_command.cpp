@@ -14,11 +14,11 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/health_wait.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
 #include "cli/version.h"
 #include "cluster/console.h"
+#include "cluster/emulation.h"
 #include "cluster/new_cluster.h"
 #include "cluster/prices.h"
 
@@ -112,6 +112,7 @@ class Selftest {
     const std::string text = fmt::format(
         "The self-test creates the cluster {} in {}, account {}:\n"
         "  a VPC, buckets, IAM roles, a private DNS zone, alarms and an Instance Connect Endpoint\n"
+        "  an image repository and a log group\n"
         "  up to {} t3.micro nodes, a load balancer, and two db.t3.micro databases\n"
         "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",
@@ -163,9 +164,9 @@ class Selftest {
   void add(CheckResult result) {
     show(result);
     results_.push_back(std::move(result));
-    const std::string heading =
-        fmt::format("terrace {} selftest in {}, {}{}", kVersion, cluster_.values().region,
-                    rfc3339(context_.clock.wall()), is_emulated(cluster_.aws()) ? ", against an emulator" : "");
+    const std::string heading = fmt::format("terrace {} selftest in {}, {}{}", kVersion, cluster_.values().region,
+                                            rfc3339(context_.clock.wall()),
+                                            cluster::is_emulated(cluster_.aws()) ? ", against an emulator" : "");
     std::vector<std::string> literals = {cluster_.passphrase(), cluster_.aws().account_id};
     for (const char* name : {"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ACCESS_KEY_ID", "HOME"}) {
       if (const std::string& value = context_.environment.get(name); value.size() > 5) literals.push_back(value);
