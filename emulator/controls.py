@@ -5,9 +5,11 @@ import base64
 import pathlib
 from collections.abc import Callable
 
+from . import registry
 from .account import Account
 from .alarms import Alarms
 from .consoles import Consoles
+from .databases import Databases
 from .health_checks import HealthChecks
 from .instance_refreshes import InstanceRefreshes
 from .late_answers import LateAnswers
@@ -24,6 +26,8 @@ class Controls:
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
         self.nodes, self.health, self.alarms = RunningNodes(), HealthChecks(), Alarms()
         self.balancers = LoadBalancers(nodes) if nodes else None
+        self.folder = nodes.parent if nodes else None
+        self.databases: Databases | None = None
         self.tokens = RegistryTokens()
         self.tokens.install()
         self.alarms.install()
@@ -48,6 +52,7 @@ class Controls:
             "/evaluate-alarms": self.alarms.evaluate,
             "/expire-registry-tokens": self.tokens.expire,
             "/registry-passwords": self.tokens.valid_passwords,
+            "/play-applications": self.play_applications,
             "/unconfirmed": lambda addresses: setattr(self.alarms, "unconfirmed", set(addresses.split())),
         }
 
@@ -55,14 +60,21 @@ class Controls:
         self.account.make_new("free-plan" in options.split("&"), "pending-verification" in options.split("&"))
         self.late.enabled = True
 
+    def play_applications(self, address: str) -> None:
+        if self.folder:
+            self.databases = Databases(address)
+            registry.start(self.folder / "ecr", address, self.tokens)
+
     def set_console(self, argument: str) -> None:
         instance, _, output = argument.partition("=")
         self.consoles.written[instance] = base64.b64decode(output)
 
     def after_request(self) -> None:
-        """Lets Auto Scaling and the load balancers react to the changes of a request or a control."""
+        """Lets Auto Scaling, the load balancers and the databases react to the changes of a request or a control."""
         self.health.replace()
         self.launches.retry()
         self.refreshes.advance()
         if self.balancers:
             self.balancers.after_request()
+        if self.databases:
+            self.databases.after_request()

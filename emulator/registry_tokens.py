@@ -24,7 +24,7 @@ class RegistryTokens:
         self.lifetime = float(next_lifetime or LIFETIME_SECONDS)
 
     def valid_passwords(self, _: str) -> list[str]:
-        return [password for password, end in self.ends.items() if end > time.time()]
+        return [password for password, end in list(self.ends.items()) if end > time.time()]
 
     def install(self) -> None:
         @around(ECRResponse, "get_authorization_token")

@@ -42,6 +42,7 @@ std::vector<std::string> emulator_command(const std::string& directory, const Em
                                       "--port=4566",
                                       "--nodes=" + directory + "/nodes",
                                       "--control=/hold"};
+  if (options.applications) command.push_back(fmt::format("--control=/play-applications?{}", kHubAddress));
   if (options.new_account) {
     command.push_back(fmt::format("--control=/new-account?{}&{}", options.free_plan ? "free-plan" : "",
                                   options.pending_verification ? "pending-verification" : ""));

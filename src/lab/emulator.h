@@ -11,7 +11,8 @@
 namespace terrace::lab {
 
 struct EmulatorOptions {
-  std::string python;  // an interpreter that has moto
+  std::string python;         // an interpreter that has moto
+  bool applications = false;  // plays ECR and RDS's PostgreSQL at the hub's address
   bool new_account = false;
   bool free_plan = false;
   bool pending_verification = false;

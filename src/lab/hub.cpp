@@ -193,6 +193,10 @@ struct Hub::Impl {
       co_return;
     }
     account_ = text_at(*identity, "Account");
+    if (options_.emulator.applications) {
+      options_.nodes.registry = fmt::format("{}.dkr.ecr.{}.amazonaws.com", account_, session_->region());
+      options_.nodes.shared_folder = options_.directory + "/efs";
+    }
     controls_.emplace(effects_.loop, effects_.files, session_->client(), wires_, groups_, nodes_, broken_, events_);
     done = server_.listen(kControlAddress);
     if (!done.ok()) {

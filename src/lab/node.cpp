@@ -41,10 +41,14 @@ case $ROOT in
   *) mount -t tmpfs lab /var/lib && mkdir -p /var/lib/terrace "$ROOT/var/lib/terrace" &&
      mount --bind "$ROOT/var/lib/terrace" /var/lib/terrace ;;
 esac
+if [ -n "$REGISTRY" ]; then
+  printf '127.0.0.1 localhost\n%s %s\n' "$HUB" "$REGISTRY" > /run/hosts && mount --bind /run/hosts /etc/hosts
+fi
 mount --make-rshared /
 while :; do
   dockerd --host=unix:///run/docker.sock --data-root="$ROOT/var/lib/docker" --exec-root=/run/docker \
-    --pidfile=/run/docker.pid --cgroup-parent="$CGROUP" >> docker.log 2>&1
+    --pidfile=/run/docker.pid --cgroup-parent="$CGROUP" ${REGISTRY:+"--insecure-registry=$REGISTRY"} \
+    >> docker.log 2>&1
   sleep 1
 done &
 )";
@@ -117,6 +121,9 @@ Status<std::string> Node::prepare_boot(Contained* process) {
                           "ROOT=" + disk(),
                           api_variable_of_nodes(),
                           fmt::format("TERRACE_ROLE_ADDRESS={}", kRoleAddress),
+                          "TERRACE_SHARED_FOLDER=" + options_.shared_folder,
+                          "REGISTRY=" + options_.registry,
+                          fmt::format("HUB={}", kHubAddress),
                           "CGROUP=" + control_group_of_engine(instance().id),
                           "PRELOAD=" + options_.preload};
   return {};

@@ -16,9 +16,11 @@ struct NodeOptions {
   std::string path;  // PATH of their processes
 
   // Plain nodes.
-  std::string terraced;     // the agent's program
-  bool containers = false;  // each node has a Docker Engine
-  std::string preload;      // a folder of image archives, which each engine loads at its first start
+  std::string terraced;       // the agent's program
+  bool containers = false;    // each node has a Docker Engine
+  std::string preload;        // a folder of image archives, which each engine loads at its first start
+  std::string registry;       // ECR's host, if the hub plays it
+  std::string shared_folder;  // stands in for EFS; may be empty
 
   // Nodes that boot.
   std::string scripts;  // the lab's copy of lab/boot

@@ -1,5 +1,5 @@
-"""https_client.py HOST: sends GET and POST requests to the lab's load balancer until it is stopped, and never retries.
-Prints "ok" or the error for each. Half of the threads keep their connection alive."""
+"""https_client.py HOST [PATH WORD]: sends GET and POST requests to the lab's load balancer until it is stopped, and never
+retries. Prints "ok" for a response that begins with WORD, or the error. Half of the threads keep their connection alive."""
 
 import http.client
 import os
@@ -11,6 +11,7 @@ import time
 
 THREADS = 4
 PAUSE = 0.1
+PATH, WORD = sys.argv[2:] or ("/cgi-bin/slow", "version")
 
 
 class Connection(http.client.HTTPConnection):
@@ -23,9 +24,9 @@ def send(host: str, method: str, keeps_alive: bool) -> None:
     connection = Connection(host)
     while True:
         try:
-            connection.request(method, "/cgi-bin/slow", b"order" if method == "POST" else None)
+            connection.request(method, PATH, b"order" if method == "POST" else None)
             response = connection.getresponse()
-            result = "ok" if response.read().startswith(b"version") else f"status {response.status}"
+            result = "ok" if response.read().startswith(WORD.encode()) and response.status == 200 else f"status {response.status}"
         except (OSError, http.client.HTTPException) as error:
             result = repr(error)
         os.write(1, f"{result if result == 'ok' else f'{time.ctime()} {method} {result}'}\n".encode())

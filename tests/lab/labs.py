@@ -18,10 +18,11 @@ from data_labs import KeepingData, KeepingVersions  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401
 from https_labs import PublicDeploys, PublicFaults, PublicRolls, Tunnel  # noqa: F401
 from lab import note
-from machine_labs import CommandsWithSystemd, Machines, TheHubPlaysAws  # noqa: F401
+from machine_labs import CommandsWithSystemd, Machines, SharedVolumes, TheHubPlaysAws  # noqa: F401
 from repair_labs import Repairing  # noqa: F401
 from run_labs import Runs  # noqa: F401
 from selftest_labs import Selftest  # noqa: F401
+from shop_labs import Shop  # noqa: F401
 from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F401
 from swarms import Carrying, LosingAll, LosingMost  # noqa: F401 (the cases of containers, which run with these)
 from upgrade_labs import FromTheRelease, OneMember  # noqa: F401

@@ -68,6 +68,31 @@ class Machines(lab.LabCase):
         )
 
 
+class SharedVolumes(lab.LabCase):
+    """A machine's kernel has an NFS client."""
+
+    def test_a_task_writes_to_efs_and_has_its_role(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        image = swarm.save_image(folder / "web.tar", "web:1", ["sh", "sleep", "wget"], {})
+        one = BootedLab("-machines", "-size=1", "-workers=1", "-containers", f"-preload={image}")
+        self.addCleanup(one.close)
+        with (one.directory / "lab/cluster.tfvars").open("a") as values:
+            values.write("applications = { web = {} }\n")
+        one.run("exec", "terrace", "up", "-auto-approve", "-no-wait", "efs", "applications")
+        script = "until /bin/wget -qO /data/role $$AWS_CONTAINER_CREDENTIALS_FULL_URI; do /bin/sleep 5; done; /bin/sleep 9999"
+        compose = {
+            "services": {"web": {"image": "web:1", "command": ["/bin/sh", "-c", script], "volumes": ["data:/data"]}},
+            "volumes": {"data": {"labels": {"terrace.shared": "true"}}},
+        }
+        (folder / "web").mkdir()
+        (folder / "web/compose.yaml").write_text(json.dumps(compose))
+        one.run("exec", "terrace", "apps", "deploy", "-timeout=15m", str(folder / "web"))
+        written = one.directory / "efs/apps/web/data/role"
+        until("the server has the file", lambda: written.exists() and "role/lab-app-web" in written.read_text(), 300)
+        self.assertRegex(one.sh("worker-1", "findmnt -rn -t nfs4"), r":/apps/web/data nfs4 .*vers=4.1.*hard,noresvport")
+        self.assertEqual(one.sh("etcd-1", "findmnt -t nfs4", expect=None), "", "the leader's mount has ended")
+
+
 class CommandsWithSystemd(lab.LabCase):
     def test_every_command_works(self) -> None:
         one = BootedLab("-size=1", "-workers=1")

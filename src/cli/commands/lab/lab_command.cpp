@@ -50,6 +50,7 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   flags.text("dir", &options.directory, "DIR", "The lab's directory.");
   flags.text("terraced", &options.nodes.terraced, "FILE", "The agent.");
   flags.boolean("containers", &options.nodes.containers, "Each node has a Docker Engine.");
+  flags.boolean("applications", &options.emulator.applications, "Play ECR, PostgreSQL and EFS.");
   flags.text("preload", &options.nodes.preload, "DIR", "Image archives that each engine loads.");
   flags.text("python", &options.emulator.python, "FILE", "A Python that has moto.");
   LabKindFlags nodes;

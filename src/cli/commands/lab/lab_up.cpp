@@ -19,6 +19,7 @@
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
+#include "node/database/postgres.h"
 #include "node/proxy/proxy.h"
 
 namespace terrace::cli {
@@ -49,6 +50,15 @@ std::string python_with_moto(Context& context) {
   const std::string sibling =
       (std::filesystem::canonical(find_program(context, "moto_server"), error).parent_path() / "python3").string();
   return !error && ::access(sibling.c_str(), X_OK) == 0 ? sibling : "python3";
+}
+
+// Returns the psql next to a server of Debian's, or an empty string. The one on PATH is a script.
+std::string debian_psql() {
+  std::error_code error;
+  for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql", error)) {
+    if (std::filesystem::exists(version.path() / "bin/postgres", error)) return version.path() / "bin/psql";
+  }
+  return {};
 }
 
 struct LabUpOptions {
@@ -108,6 +118,9 @@ bool are_valid(Context& context, const LabUpOptions& options) {
                           "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
   if (options.https && !options.containers)
     return context.refuse("-https needs -containers", "The load balancer leads to the containers of applications.");
+  if (options.emulator.applications && (!options.containers || options.boots()))
+    return context.refuse("-applications needs -containers, and nodes that do not boot",
+                          "Add -containers, and leave out -systemd and -machines.");
   if (!options.preload.empty() && !options.containers && !options.boots())
     return context.refuse("-preload needs -containers", "Without -containers the nodes have no Docker Engine.");
   return are_image_archives(context, options.preload) && are_machine_options_valid(context, options);
@@ -132,7 +145,8 @@ class Up {
   int make() {
     if (!check()) return 1;
     if (!make_directory()) return 1;
-    if (options_.https && !add_image(node::kDefaultProxyImage, "haproxy")) return 1;
+    if (options_.https && !add_image(node::kDefaultProxyImage, find_program(context_, "haproxy"))) return 1;
+    if (options_.emulator.applications && !add_image(node::kDefaultPsqlImage, debian_psql())) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
     if (interrupts_.noted() || !start_hub()) return 1;
@@ -174,6 +188,13 @@ class Up {
         !has_tools({"haproxy"},
                    "With -https it is the load balancer and the workers' proxy. Install Debian's package haproxy."))
       return false;
+    constexpr const char* kForApplications =
+        "With -applications the lab runs ECR and PostgreSQL. Install Debian's packages docker-registry and postgresql.";
+    if (options_.emulator.applications && debian_psql().empty()) {
+      keep_ = true;
+      return context_.refuse("PostgreSQL is not installed", kForApplications);
+    }
+    if (options_.emulator.applications && !has_tools({"docker-registry"}, kForApplications)) return false;
     const bool runs_engines = options_.containers && !options_.boots();
     if (runs_engines &&
         !has_tools({"dockerd", "docker", "containerd", "runc", "iptables"},
@@ -245,8 +266,9 @@ class Up {
 
   // Lets a program of this machine stand in for an image that nodes pull.
   bool add_image(const std::string& image, const std::string& program) {
-    options_.preload.push_back(fmt::format("{}/{}.tar", preload_folder(), program));
-    return boot_.make_image(image, find_program(context_, program), options_.preload.back());
+    options_.preload.push_back(
+        fmt::format("{}/{}.tar", preload_folder(), std::filesystem::path(program).filename().string()));
+    return boot_.make_image(image, program, options_.preload.back());
   }
 
   bool start_hub() {
@@ -258,6 +280,7 @@ class Up {
                      "-terraced=" + find_program(context_, "terraced"),
                      "-python=" + python_with_moto(context_)};
     if (options_.containers) hub.arguments.emplace_back("-containers");
+    if (options_.emulator.applications) hub.arguments.emplace_back("-applications");
     if (!options_.preload.empty()) hub.arguments.push_back("-preload=" + preload_folder());
     if (options_.nodes.systemd) hub.arguments.emplace_back("-systemd");
     if (options_.nodes.machines) {
@@ -445,6 +468,9 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   flags.boolean("containers", &options.containers, "Join the nodes' Docker Engines in one swarm, for applications.");
   flags.boolean("https", &options.https,
                 "Add public HTTPS for the names under lab.localhost, with this machine's haproxy. Needs -containers.");
+  flags.boolean("applications", &options.emulator.applications,
+                "Play ECR, RDS's PostgreSQL and EFS for listed applications, with this machine's docker-registry and "
+                "PostgreSQL. Needs -containers.");
   options.nodes.add_to(flags);
   flags.text("image", &options.image, "FILE",
              "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to a stand-in built from Debian.");
