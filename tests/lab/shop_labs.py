@@ -98,10 +98,19 @@ class Shop(HttpsCase):
             self.assertIn("password authentication failed", self.in_task(f"psql -c '' '{before}' 2>&1 || true"))
 
     def renewal_restarts_nothing(self) -> None:
+        def is_balanced() -> bool:
+            nodes = list(self.containers().values())
+            update = self.swarm.docker(self.swarm.leader(), "service", "inspect", "-f", "{{.UpdateStatus}}", "shop_web")
+            return len(nodes) == 3 and len(set(nodes)) == 2 and "updating" not in update
+
+        until("no task is about to move", is_balanced, 180)
         before, runs = self.containers(), self.app("shop")["runs"]
         passwords, logins = set(self.swarm.control("/registry-passwords")), self.logins()
-        expired = lambda: passwords.isdisjoint(self.swarm.control("/registry-passwords"))  # noqa: E731
-        until("the tokens of the deploy have expired", expired, 2 * TOKEN_SECONDS)
+        until(
+            "the tokens of the deploy have expired",
+            lambda: passwords.isdisjoint(self.swarm.control("/registry-passwords")),
+            2 * TOKEN_SECONDS,
+        )
         self.assertTrue(logins.isdisjoint(self.logins()))
         self.assertEqual(self.containers(), before)
         self.assertEqual((self.app("shop")["state"], self.app("shop")["runs"]), ("running", runs))
@@ -118,7 +127,7 @@ class Shop(HttpsCase):
         self.assertIn(line, self.ci("logs", "shop", "worker"))
 
     def a_task_has_its_role_without_managers(self) -> None:
-        self.swarm.run("kill", "-for=10m", self.swarm.leader())
+        self.swarm.run("kill", "-stay", self.swarm.leader())
         keys = self.in_task("wget -qO- $AWS_CONTAINER_CREDENTIALS_FULL_URI")
         self.assertTrue(json.loads(keys)["RoleArn"].endswith("role/lab-app-shop"))
         buckets = [f"{world.ACCOUNT}-lab-{name}" for name in ("app-shop", "app-blog", "cloudinit")]

@@ -6,9 +6,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/applications.h"
+#include "node/apps/ecr_login.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "support/memory_file_system.h"
@@ -41,12 +43,19 @@ class FakeServices final : public Network, public Processes {
   ExitStatus deploy_status;
   int secret_version = 1;
   int bucket_writes = 0;
+  int64_t token_expires = 0;  // ECR refuses while it is 0
+  std::string alarms_request;
   bool has_bucket = true;
   bool has_docker = true;
 
   Task<HttpResult> send(HttpRequest request) override {
     if (!request.unix_socket.empty()) co_return respond_as_docker(request);
     if (request.url.find("/v3/") != std::string::npos) co_return respond_as_etcd(request);
+    if (request.url.find("//api.ecr.") != std::string::npos) co_return respond_as_ecr();
+    if (request.url.find("//monitoring.") != std::string::npos) {
+      alarms_request = request.body;
+      co_return ok("{}");
+    }
     co_return request.url.find("//ssm.") != std::string::npos ? respond_as_ssm(request) : respond_as_s3(request);
   }
   Task<Result<ExitStatus, std::string>> execute(Command command,
@@ -93,6 +102,11 @@ class FakeServices final : public Network, public Processes {
       if (flag_at(response, "succeeded")) value = {bytes(put, "value"), value.revision + 1};
     }
     return ok(response.dump());
+  }
+  HttpResponse respond_as_ecr() const {
+    if (token_expires == 0) return HttpResponse{400, {}, R"({"__type": "AccessDeniedException"})"};
+    const Json token{{"authorizationToken", base64_encode("AWS:token")}, {"expiresAt", token_expires}};
+    return ok(json_text({{"authorizationData", Json::array({token})}}));
   }
   HttpResponse respond_as_ssm(const HttpRequest& request) const {
     const Json body = Json::parse(request.body);
@@ -439,6 +453,82 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   responder.start();
   loop_.run(settle());
   EXPECT_THAT(fake_.bucket, IsEmpty());
+}
+
+TEST_F(AppsController, AVersionThatBypassedTheCommandIsStillConfined) {
+  const auto state_after = [&](const std::string& name, const AppVersion& version) {
+    request("shop", name);
+    fake_.bucket[version_key("shop", name)] = to_text(version);
+    deploy_pass();
+    return stored_record("shop").why;
+  };
+  stacks_.applications["shop"] = {"role", "ecr.example/harbor/shop", "group", "", false, false};
+  AppVersion version{{{"compose.yaml", std::string(kCompose) + "    volumes: ['/:/host']\n"}}, "me", ""};
+  EXPECT_THAT(state_after("v1", version), HasSubstr("can't use the bind mount"));
+  version.files["compose.yaml"] = kCompose;
+  version.images = PinnedImages{{"web", "ecr.example/harbor/blog@sha256:1"}};
+  EXPECT_THAT(state_after("v2", version), HasSubstr("of another application"));
+  EXPECT_THAT(fake_.deployed, IsEmpty());
+}
+
+TEST_F(AppsController, AChangedListingIsDeployedOnceWithTheSameId) {
+  request("shop", "v1");
+  deploy_pass();
+  const auto id_after_pass = [&] {
+    AppRecord record = stored_record("shop");
+    record.phase = AppPhase::kRunning;
+    const Json labels{{kStackLabel, "shop"}, {kDeployLabel, record.deploy}};
+    fake_.docker["/services"] = Json::array({{{"ID", "s"}, {"Spec", {{"Name", "shop_web"}, {"Labels", labels}}}}});
+    EXPECT_TRUE(loop_.run(observed_.write_record("shop", record)).ok());
+    deploy_pass();
+    return stored_record("shop").credentials_id;
+  };
+  EXPECT_EQ(id_after_pass(), "");
+  stacks_.applications["shop"] = {"role", "ecr.example/harbor/shop", "group", "", false, false};
+  const std::string id = id_after_pass();
+  EXPECT_NE(id, "");
+  id_after_pass();
+  EXPECT_EQ(fake_.deployed.size(), 2U);
+  stacks_.applications["shop"].host_access = true;
+  EXPECT_EQ(id_after_pass(), id);
+  EXPECT_EQ(fake_.deployed.size(), 3U);
+}
+
+TEST_F(AppsController, ATokenIsRenewedOrItsApplicationIsDegraded) {
+  constexpr int64_t kLifetime = int64_t{12} * 3600;
+  stacks_.applications["shop"] = {"role", "ecr.example/harbor/shop", "group", "", false, false};
+  run_on_one_of_two_nodes();
+  Json& spec = fake_.docker["/services"][0]["Spec"];
+  spec["TaskTemplate"]["ContainerSpec"]["Image"] = "ecr.example/harbor/shop:1";
+  spec["Labels"][kLoginLabel] = ecr_login_id(whole_seconds(clock_.wall()), whole_seconds(clock_.wall()) + kLifetime);
+  AppRecord record;
+  record.phase = AppPhase::kRunning;
+  refresh_after(seconds(0));
+  ASSERT_TRUE(loop_.run(observed_.write_record("shop", record)).ok());
+  LoginUpdater logins(client_, docker_, observed_, stacks_, "harbor", log_);
+  const auto why_after = [&](int hours) {
+    refresh_after(std::chrono::hours(hours));
+    (void)loop_.run(logins.reconcile());
+    AppsReport report;
+    report.applications.push_back(report_of("shop", {}, record, observed_.services("shop")));
+    logins.add_to(report);
+    return report.applications[0].services.at(0).why;
+  };
+  EXPECT_EQ(why_after(7), "");
+  EXPECT_THAT(why_after(1), HasSubstr("its token for ECR was not renewed"));
+  EXPECT_THAT(fake_.docker_posts, IsEmpty());
+  fake_.token_expires = whole_seconds(clock_.wall()) + kLifetime;
+  why_after(1);
+  EXPECT_THAT(fake_.docker_posts, ElementsAre("/services/s/update"));
+}
+
+TEST_F(AppsController, ADeployAlsoWatchesCompositeAlarms) {
+  request("shop", "v1");
+  deploy_pass();
+  run_on_one_of_two_nodes();
+  fake_.docker["/services"][0]["Spec"]["Labels"]["terrace.alarm"] = "errors";
+  deploy_pass();
+  EXPECT_THAT(fake_.alarms_request, testing::AllOf(HasSubstr("CompositeAlarm"), HasSubstr("MetricAlarm")));
 }
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
