@@ -13,7 +13,7 @@ gateway=169.254.254.2 # kGatewayAddress
 registries=(docker.io registry-1.docker.io quay.io ghcr.io gcr.io registry.k8s.io public.ecr.aws)
 
 libraries=$tree/usr/lib/x86_64-linux-gnu
-loader=("$libraries/ld-linux-x86-64.so.2" --library-path "$libraries:$libraries/systemd")
+loader=("$libraries/ld-linux-x86-64.so.2" --library-path "$libraries:$libraries/systemd:$tree/usr/lib/ganesha")
 
 # tool NAME ARGUMENT...: runs a program of the stand-in on the host, which therefore need not have it.
 tool() {
