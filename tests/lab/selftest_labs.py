@@ -9,7 +9,7 @@ from polling import until
 
 class Selftest(lab.LabCase):
     def start(self, *options: str) -> None:
-        self.account = new_account.NewAccount("-https", *options)
+        self.account = new_account.NewAccount("-https", "-applications", *options)
         self.addCleanup(self.account.close)
 
     def outcomes(self, output: str) -> dict[str, str]:
@@ -31,7 +31,7 @@ class Selftest(lab.LabCase):
         outcomes = self.outcomes(self.account.shell("terrace selftest", "yes\n"))
         self.assertEqual(
             {name for name, outcome in outcomes.items() if outcome != "passed"},
-            {"routing-mesh", "registry", "ecr", "https", "task-database", "node-roles", "long-term"},
+            {"routing-mesh", "registry", "ecr", "https", "node-roles", "long-term"},
         )
         self.assertEqual(self.account.denied(), [])
 

@@ -11,7 +11,7 @@ locals {
         Sid      = "FindDatabase"
         Effect   = "Allow"
         Action   = ["rds:DescribeDBInstances"]
-        Resource = ["*"]
+        Resource = [local.database_arn]
       },
       # RDS names the secret, and tags it with its database.
       {

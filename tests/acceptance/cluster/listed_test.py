@@ -17,11 +17,18 @@ GITHUB = "https://token.actions.githubusercontent.com"
 
 # By a part of the message.
 WRONG = {
-    "single hyphens": ("{ Shop = {} }", '{ "shop-" = {} }', '{ "a--b" = {} }', '{ "*" = {} }', f"{{ {'a' * 33} = {{}} }}"),
+    "single hyphens": (
+        "{ Shop = {} }",
+        '{ "shop-" = {} }',
+        '{ "a--b" = {} }',
+        '{ "*" = {} }',
+        f"{{ {'a' * 33} = {{}} }}",
+    ),
     "must be an object": ("{ shop = null }",),
     "S3 reserves": ("{ shop-s3alias = { bucket = true } }",),
     "whole sub claim": tuple(
-        f'{{ shop = {{ github = "{claim}" }} }}' for claim in ("acme/shop", "repo:acme/shop:*", "repo:a/b:$${aws:x}", "")
+        f'{{ shop = {{ github = "{claim}" }} }}'
+        for claim in ("acme/shop", "repo:acme/shop:*", "repo:a/b:$${aws:x}", "")
     ),
     "needs actions": tuple(
         f"{{ shop = {{ policy = [{statement}] }} }}"
@@ -100,7 +107,9 @@ class ListedTest(unittest.TestCase):
             },
         )
         self.assertEqual([settings["shop-eu"][key] for key in ("bucket", "database", "host_access")], ["", False, True])
-        self.assertEqual({each["retentionInDays"] for each in self.client("logs").describe_log_groups()["logGroups"]}, {60})
+        self.assertEqual(
+            {each["retentionInDays"] for each in self.client("logs").describe_log_groups()["logGroups"]}, {60}
+        )
         self.assertIn("role/harbor-deploy-shop", self.terrace("output", "applications"))
         self.storage_alarm_fires()
 
@@ -136,7 +145,9 @@ class ListedTest(unittest.TestCase):
             }
             self.client("cloudwatch").put_metric_data(Namespace="AWS/RDS", MetricData=[datum])
             mails = self.moto.evaluate_alarms(60 * minute)
-            fired += [minute for each in mails if (each["alarm"], each["state"]) == ("harbor-database-storage", "ALARM")]
+            fired += [
+                minute for each in mails if (each["alarm"], each["state"]) == ("harbor-database-storage", "ALARM")
+            ]
         self.assertEqual(fired, [10])
 
     def test_doctor_compares_github_provider_with_the_account(self) -> None:

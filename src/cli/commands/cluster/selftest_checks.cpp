@@ -422,8 +422,6 @@ CheckResult SelftestChecks::databases() {
 // The swarm's leader stores the URL only after its SQL has succeeded.
 CheckResult SelftestChecks::task_database() {
   if (!was_created("rds")) return {CheckResult::Outcome::kLeftOut, "The stack rds was not created"};
-  if (cluster::is_emulated(cluster_.aws()))
-    return {CheckResult::Outcome::kLeftOut, "An emulator runs no database server"};
   if (auto failure = deploy_listed(true)) return *failure;
   return passed("The swarm's leader created a database and a login, and a container gets their URL");
 }
