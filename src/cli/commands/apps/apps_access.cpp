@@ -9,9 +9,9 @@
 
 #include "base/age.h"
 #include "cli/run/own_process.h"
-#include "cli/run/wake_nodes.h"
 #include "cluster/health_facts.h"
 #include "cluster/parameters.h"
+#include "node/apps/deployment.h"
 
 namespace terrace::cli {
 
@@ -22,16 +22,25 @@ constexpr int kMaxAttempts = 5;  // to write the desired state while others chan
 }  // namespace
 
 bool AppsAccess::open(bool changes) {
-  if (!cluster_.connect() || (changes && !cluster_.may_change())) return false;
-  if (cluster_.values().text("container_network").empty())
-    return context_.refuse("Containers are off",
-                           "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");
+  if (!cluster_.open(changes)) return false;
   store_.emplace(cluster_.aws().client(), cluster_.bucket("cloudinit"));
   return true;
 }
 
-bool AppsAccess::refuse(const std::string& what, std::string error) const {
-  fail(what, std::move(error));
+bool AppsAccess::read_settings() {
+  Result<node::StackSettings, std::string> read = context_.loop.run(node::read_stack_settings(*store_));
+  if (read.ok()) settings_ = std::move(*read);
+  return read.ok() || is_denial(read.error()) || refuse("Reading the cluster's settings", read.error());
+}
+
+node::Variables AppsAccess::variables(const std::string& app) {
+  const node::ListedApp* entry = listed(app);
+  return node::platform_variables(cluster_.values().name, cluster_.aws().account_id, cluster_.values().region,
+                                  entry == nullptr ? "" : entry->bucket);
+}
+
+bool AppsAccess::refuse(const std::string& what, const std::string& error) {
+  fail(what, error);
   return false;
 }
 
@@ -66,8 +75,13 @@ std::optional<node::AppReport> AppsAccess::report_of(const std::string& app) {
   for (const node::AppReport& each : all->applications) {
     if (each.name == app) return each;
   }
-  context_.fail(fmt::format("There is no application {}", app), "To list the applications, run \"terrace apps\".");
+  refuse_unknown(app);
   return std::nullopt;
+}
+
+bool AppsAccess::refuse_unknown(const std::string& app) const {
+  return context_.refuse(fmt::format("There is no application {}", app),
+                         "To list the applications, run \"terrace apps\".");
 }
 
 bool AppsAccess::is_recent(const node::AppsReport& report) {
@@ -116,7 +130,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
       if (parsed.ok()) desired = std::move(*parsed);
     }
     if (!read.ok()) {
-      fail("Reading the desired state", read.error());
+      fail("Reading the desired state of " + app, read.error());
       return std::nullopt;
     }
     if (!follow_report(app, &desired) || !change(desired)) return std::nullopt;
@@ -142,7 +156,7 @@ bool AppsAccess::notify_leader() {
   const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
   if (!written.ok()) return refuse("Sending the request", written.error());
   // Once is enough: each notification keeps the leader awake.
-  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(context_, cluster_);
+  if (!std::exchange(has_woken_, true)) cluster_.wake_managers();
   return true;
 }
 
@@ -152,7 +166,7 @@ std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::
   const aws::ApiResult listed =
       context_.loop.run(cluster_.aws().client().call_all("s3", "ListObjectsV2", std::move(params)));
   if (!listed.ok()) {
-    cluster_.fail("Listing versions", listed.error());
+    cluster_.fail("Listing the versions of " + app, listed.error());
     return std::nullopt;
   }
   std::vector<Version> versions;
@@ -173,7 +187,7 @@ std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::
 bool AppsAccess::read_desired(const std::string& app, node::DesiredApp* desired) {
   const Result<std::optional<node::StoredObject>, std::string> object =
       context_.loop.run(store_->get(node::desired_app_key(app)));
-  if (!object.ok()) return refuse("Reading the desired state", object.error());
+  if (!object.ok()) return refuse("Reading the desired state of " + app, object.error());
   Result<node::DesiredApp, std::string> parsed = node::parse_desired_app(*object ? (*object)->body : "");
   if (parsed.ok()) *desired = std::move(*parsed);
   return true;
@@ -184,7 +198,7 @@ bool AppsAccess::read_version(const std::string& app, const std::string& name,
   if (name.empty()) return true;
   Result<std::optional<node::StoredVersion>, std::string> read =
       context_.loop.run(node::read_version(*store_, app, name));
-  if (!read.ok()) return refuse("Reading version " + name, read.error());
+  if (!read.ok()) return refuse(fmt::format("Reading version {} of {}", name, app), read.error());
   *version = std::move(*read);
   return true;
 }

@@ -7,10 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands/apps/apps_cluster.h"
 #include "cli/context.h"
-#include "cli/run/cluster_access.h"
 #include "node/apps/parameters.h"
 #include "node/apps/report.h"
+#include "node/apps/stack_settings.h"
 #include "node/apps/versions.h"
 #include "node/runtime/bucket_store.h"
 
@@ -20,14 +21,22 @@ class AppsAccess {
  public:
   explicit AppsAccess(Context& context) : context_(context), cluster_(context) {}
 
-  // Connects to AWS. Prints the error and returns false if that fails or containers are off. With `changes`, also fails
-  // if another user holds the session lock.
+  // Opens the cluster as AppsCluster::open() does, and its bucket.
   bool open(bool changes);
+
+  // Reads what the stacks tell the cluster. Prints the error and returns false on failure.
+  bool read_settings();
+  // These need read_settings(). The settings are nullopt if the credentials may not read them.
+  const std::optional<node::StackSettings>& settings() const { return settings_; }
+  const node::ListedApp* listed(const std::string& app) const { return settings_ ? settings_->find(app) : nullptr; }
+  node::Variables variables(const std::string& app);
 
   // Returns the swarm leader's latest report. Prints the error and returns nullopt if it cannot be read.
   std::optional<node::AppsReport> report();
   // Returns the report of one application. Prints the error and returns nullopt if there is none.
   std::optional<node::AppReport> report_of(const std::string& app);
+  // Prints that there is no such application, and returns false.
+  bool refuse_unknown(const std::string& app) const;
   // Returns whether the report is recent, which shows that the swarm still has a leader.
   bool is_recent(const node::AppsReport& report);
   // Prints that the swarm does not respond, and which nodes are unreachable. Returns `code`.
@@ -65,20 +74,22 @@ class AppsAccess {
   std::optional<std::string> write_parameter(const std::string& parameter, const std::string& value,
                                              const std::string& description, bool exists);
 
-  int fail(const std::string& what, std::string error) const { return context_.fail_action(what, std::move(error)); }
+  int fail(const std::string& what, const std::string& error) { return cluster_.fail(what, error); }
   int fail(const node::AppProblem& problem) const { return context_.fail(problem.summary, problem.detail); }
-  bool refuse(const std::string& what, std::string error) const;
+  bool refuse(const std::string& what, const std::string& error);
   bool refuse(const node::AppProblem& problem) const { return context_.refuse(problem.summary, problem.detail); }
 
   Context& context() { return context_; }
-  ClusterAccess& cluster() { return cluster_; }
+  AppsCluster& cluster() { return cluster_; }
   node::BucketStore& store() { return *store_; }
   int64_t now() const;
+  Duration aws_time() { return context_.clock.wall() + cluster_.aws().client().clock_offset(); }
 
  private:
   Context& context_;
-  ClusterAccess cluster_;
+  AppsCluster cluster_;
   std::optional<node::BucketStore> store_;
+  std::optional<node::StackSettings> settings_;
   bool has_request_ = false;  // this command has stored a request
   bool has_woken_ = false;
   bool has_warned_ = false;  // of lost data

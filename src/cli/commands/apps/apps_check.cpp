@@ -3,6 +3,7 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cli/commands/apps/apps_cluster.h"
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/run/cluster_access.h"
 #include "node/apps/deployment.h"
@@ -12,14 +13,18 @@ namespace terrace::cli {
 namespace {
 
 // Returns the platform's variables. What is unknown without AWS, or outside a cluster directory, is a placeholder.
-std::optional<node::Variables> variables_without_aws(Context& context) {
+std::optional<node::Variables> variables_without_aws(Context& context, const std::string& cluster_name) {
   constexpr const char* kNoAccount = "000000000000";
-  if (!context.files.exists(cluster::kValuesFile)) return node::platform_variables("cluster", kNoAccount, "region");
+  constexpr const char* kNoBucket = "bucket";
+  if (!cluster_name.empty() && !check_cluster_flag(context, cluster_name)) return std::nullopt;
+  if (!cluster_name.empty() || !context.files.exists(cluster::kValuesFile))
+    return node::platform_variables(cluster_name.empty() ? "cluster" : cluster_name, kNoAccount, "region", kNoBucket);
   ClusterAccess access(context);
   if (!access.read()) return std::nullopt;
   const cluster::Values& values = access.values();
-  return node::platform_variables(
-      values.name, values.allowed_account_ids.size() == 1 ? values.allowed_account_ids[0] : kNoAccount, values.region);
+  return node::platform_variables(values.name,
+                                  values.allowed_account_ids.size() == 1 ? values.allowed_account_ids[0] : kNoAccount,
+                                  values.region, kNoBucket);
 }
 
 std::vector<std::string> stored_secrets(const LocalApp& app) {
@@ -43,21 +48,23 @@ nlohmann::json check_result(const Result<LocalApp, node::AppProblem>& app) {
 }  // namespace
 
 int apps_check_command(Context& context, const Arguments& arguments) {
-  std::string name;
+  AppFolderOptions folder;
+  std::string cluster_name;
   bool json = false;
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
               "values of secrets. Exits with 1 if a deploy would refuse its files. It needs no cluster and no "
               "credentials, so the TERRACE_ variables may have placeholders.");
-  flags.text("name", &name, "NAME", "The application's name. Defaults to the folder's.");
+  folder.add_to(flags);
+  flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > 1) return context.fail("Too many folders", "Check one after the other.");
-  const std::optional<node::Variables> variables = variables_without_aws(context);
+  const std::optional<node::Variables> variables = variables_without_aws(context, cluster_name);
   if (!variables) return 1;
   const Result<LocalApp, node::AppProblem> app =
-      AppFolder(context, rest.empty() ? "." : rest[0], name).read(*variables);
+      AppFolder(context, rest.empty() ? "." : rest[0], folder).read(*variables);
   if (json) {
     context.print(json_text(check_result(app), 2) + "\n");
     return app.ok() ? 0 : 1;

@@ -24,8 +24,9 @@ int list_apps(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
   flags.boolean("json", &json, "Print the list as JSON.");
-  if (auto code = context.parse(flags, arguments)) return *code;
   AppsAccess access(context);
+  access.cluster().add_to(flags);
+  if (auto code = context.parse(flags, arguments)) return *code;
   if (!access.open(false)) return 1;
   const std::optional<node::AppsReport> report = access.report();
   if (!report) return 1;
@@ -99,10 +100,11 @@ int status(Context& context, const Arguments& arguments) {
       "apps status [options] NAME",
       "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its versions.");
   flags.boolean("json", &json, "Print it as JSON.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps status registry");
-  AppsAccess access(context);
   if (!access.open(false)) return 1;
   const std::optional<node::AppsReport> report = access.report();
   const std::optional<node::AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;

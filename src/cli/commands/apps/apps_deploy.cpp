@@ -13,9 +13,10 @@
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/views/line_diff.h"
 #include "node/apps/changes.h"
-#include "node/apps/deployment.h"
+#include "node/apps/confinement.h"
 #include "node/apps/parameters.h"
 #include "node/apps/public_services.h"
+#include "node/compose/stack.h"
 
 namespace terrace::cli {
 
@@ -24,18 +25,17 @@ namespace {
 // Runs one `terrace apps deploy`. prepare() only reads, and every check is in it.
 class Deploy {
  public:
-  explicit Deploy(Context& context) : context_(context), access_(context) {}
+  explicit Deploy(AppsAccess& access) : context_(access.context()), access_(access) {}
 
   bool prepare(const AppFolder& folder, bool changes) {
     if (const Status<node::AppProblem> checked = folder.check(); !checked.ok()) return access_.refuse(checked.error());
-    if (!access_.open(changes)) return false;
-    variables_ =
-        node::platform_variables(cluster_name(), access_.cluster().account(), access_.cluster().values().region);
+    if (!access_.open(changes) || !access_.read_settings()) return false;
+    variables_ = access_.variables(folder.name());
     Result<LocalApp, node::AppProblem> app = folder.read(variables_);
     if (!app.ok()) return access_.refuse(app.error());
     app_ = std::move(*app);
     print_warnings(context_, app_);
-    return check_desired_state() && check_ports() && check_hosts() && check_against_running() &&
+    return check_desired_state() && check_listing() && check_ports() && check_hosts() && check_against_running() &&
            check_stored_secrets() && find_changed_secrets();
   }
 
@@ -52,6 +52,10 @@ class Deploy {
       return true;
     });
     if (!request) return 1;
+    if (awaits_database_)
+      context_.terminal.print_error(
+          fmt::format("The deploy waits until the cluster has created the database, and stored its secret {}.\n",
+                      node::kDatabaseSecret));
     const std::vector<std::string>& sources = app_.package.sources;
     const std::string from = sources.size() > 1 ? ", from " + visible(joined(sources)) : "";
     return await_app(access_, app_.name, *request, options,
@@ -121,6 +125,14 @@ class Deploy {
                                                          rendering.error().detail, app_.name));
   }
 
+  // The swarm leader repeats this check. It alone makes it if the credentials may not read the settings.
+  bool check_listing() {
+    if (!access_.settings()) return true;
+    const Status<node::AppProblem> checked =
+        node::check_listed(app_.name, app_.package.composition, access_.listed(app_.name));
+    return checked.ok() || access_.refuse(checked.error());
+  }
+
   // Checks that no other application has a port that this one publishes on all nodes.
   bool check_ports() {
     std::optional<node::AppsReport> report = access_.report();
@@ -159,16 +171,14 @@ class Deploy {
       for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
     }
     Status<node::AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
-    if (checked.ok() && !node::check_certificate(composition, report_.domain.value_or("")).ok()) {
-      // The report may be older than the stack https. The deployment user may not read the settings.
-      const Result<node::StackSettings, std::string> settings =
-          context_.loop.run(node::read_stack_settings(access_.store()));
-      if (settings.ok()) checked = node::check_certificate(composition, settings->domain);
-    }
+    // The report may be older than the stack https.
+    if (checked.ok() && access_.settings() && !node::check_certificate(composition, report_.domain.value_or("")).ok())
+      checked = node::check_certificate(composition, access_.settings()->domain);
     return checked.ok() || access_.refuse(checked.error());
   }
 
-  // Checks that each secret is set whose value does not come with this deploy.
+  // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to
+  // the swarm leader.
   bool check_stored_secrets() {
     std::set<std::string> keys;
     for (const auto& [key, secret] : app_.package.composition.secrets) {
@@ -176,9 +186,12 @@ class Deploy {
     }
     const Result<node::SecretVersions, std::string> stored = context_.loop.run(
         node::read_secret_versions(access_.cluster().aws().client(), cluster_name(), app_.name, keys));
-    if (!stored.ok()) return access_.refuse("Reading the secrets", stored.error());
+    if (!stored.ok() && !is_denial(stored.error())) return access_.refuse("Reading the secrets", stored.error());
+    const node::ListedApp* listed = access_.listed(app_.name);
+    if (listed != nullptr && listed->database && keys.erase(node::kDatabaseSecret) > 0)
+      awaits_database_ = stored.ok() ? !stored->contains(node::kDatabaseSecret) : running_name_.empty();
     for (const std::string& key : keys) {
-      if (!stored->contains(key))
+      if (stored.ok() && !stored->contains(key))
         return context_.refuse(fmt::format("{} has no secret {}", app_.name, key),
                                fmt::format("Set it with \"terrace apps secret set {} {}\".", app_.name, key));
     }
@@ -199,9 +212,22 @@ class Deploy {
         node::read_composition(app_.name, stored->version.files, variables_);
     if (!composition.ok()) return true;
     running_ = RunningVersion{std::move(*stored), std::move(*composition)};
+    warn_of_shared_volumes(running_->composition);
     const Status<node::AppProblem> checked =
         node::check_change(app_.name, running_->composition, app_.package.composition);
     return checked.ok() || access_.refuse(checked.error());
+  }
+
+  void warn_of_shared_volumes(const node::Composition& running) {
+    const nlohmann::json& before = object_at(running.document, "volumes");
+    for (const auto& [name, volume] : object_at(app_.package.composition.document, "volumes").items()) {
+      const bool is_shared = node::compose::is_shared_volume(volume);
+      if (!before.contains(name) || node::compose::is_shared_volume(before[name]) == is_shared) continue;
+      app_.package.warnings.push_back(fmt::format("The volume {} becomes {}. Its data is not moved, and stays on {}.",
+                                                  name, is_shared ? "shared" : "local",
+                                                  is_shared ? "its nodes" : "the file system"));
+      print_warning(context_, app_.package.warnings.back());
+    }
   }
 
   std::string parameter_of(const std::string& key) { return node::secret_parameter(cluster_name(), app_.name, key); }
@@ -209,8 +235,16 @@ class Deploy {
   bool find_changed_secrets() {
     const node::SecretVersions held = running_ ? running_->stored.version.secrets : node::SecretVersions();
     for (const auto& [key, value] : app_.secrets) {
-      std::optional<node::SecretValue> stored;
-      if (!access_.read_parameter(parameter_of(key), &stored)) return false;
+      Result<std::optional<node::SecretValue>, std::string> read =
+          context_.loop.run(node::read_secret(access_.cluster().aws().client(), parameter_of(key)));
+      if (!read.ok() && is_denial(read.error()))
+        return context_.refuse(
+            "These credentials may not store the secret " + key,
+            fmt::format("Its value comes from the application's files. Give it \"external: true\" instead, and have an "
+                        "operator run \"terrace apps secret set {} {}\".",
+                        app_.name, key));
+      if (!read.ok()) return access_.refuse("Reading " + parameter_of(key), read.error());
+      std::optional<node::SecretValue>& stored = *read;
       if (!stored || stored->value != value || (held.contains(key) && held.at(key) != stored->version))
         changed_secrets_.insert(key);
       if (stored) stored_secrets_[key] = std::move(*stored);
@@ -250,7 +284,7 @@ class Deploy {
   }
 
   Context& context_;
-  AppsAccess access_;
+  AppsAccess& access_;
   node::Variables variables_;
   LocalApp app_;
   node::AppsReport report_;
@@ -259,26 +293,29 @@ class Deploy {
   std::optional<RunningVersion> running_;
   std::map<std::string, node::SecretValue> stored_secrets_;  // the current values in SSM, by key
   std::set<std::string> changed_secrets_;
+  bool awaits_database_ = false;
 };
 
 }  // namespace
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
-  std::string name;
+  AppFolderOptions folder;
   bool is_dry_run = false;
   AppsWaitOptions options;
   Flags flags("apps deploy [options] [FOLDER]",
               "Deploys the application in a folder with a compose.yaml, by default the working directory, and waits "
               "until it runs. If a new version does not run, the last good one is deployed again. A Compose file in "
               "place of the folder is read without its override file.");
-  flags.text("name", &name, "NAME", "The application's name. Defaults to the folder's.");
+  folder.add_to(flags);
   flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version, and change nothing.");
   options.add_to(flags);
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > 1) return context.fail("Too many folders", "Deploy one after the other.");
-  Deploy deploy(context);
-  if (!deploy.prepare(AppFolder(context, rest.empty() ? "." : rest[0], name), !is_dry_run)) return 1;
+  Deploy deploy(access);
+  if (!deploy.prepare(AppFolder(context, rest.empty() ? "." : rest[0], folder), !is_dry_run)) return 1;
   return is_dry_run ? deploy.print_differences(options.json) : deploy.run(options);
 }
 
@@ -288,19 +325,18 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
       "apps rollback [options] NAME [VERSION]",
       "Deploys the previous version, or the given one. To list the versions, run \"terrace apps status NAME\".");
   options.add_to(flags);
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty() || rest.size() > 2)
     return context.fail("Which application?", "Usage: terrace apps rollback NAME [VERSION].");
   const std::string& app = rest[0];
-  AppsAccess access(context);
   if (!access.open(true)) return 1;
   const std::optional<node::AppsReport> report = access.report();
   const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app);
   if (!report || !versions) return 1;
-  if (versions->empty())
-    return context.fail(fmt::format("There is no application {}", app),
-                        "To list the applications, run \"terrace apps\".");
+  if (versions->empty() && !access.refuse_unknown(app)) return 1;
   std::string current;
   for (const node::AppReport& each : report->applications) {
     if (each.name == app) current = each.version;
@@ -331,6 +367,8 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
               "Sets the number of tasks of services, also for later versions. SERVICE=file uses the number in the "
               "Compose file again.");
   options.add_to(flags);
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() < 2) return context.fail("Which service?", "Usage: terrace apps scale NAME SERVICE=N.");
@@ -347,7 +385,6 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
                           "Write SERVICE=N, such as web=3, or SERVICE=file.");
     changes[rest[i].substr(0, equals)] = is_number ? std::optional<uint64_t>(count) : std::nullopt;
   }
-  AppsAccess access(context);
   if (!access.open(true)) return 1;
   const std::optional<node::AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;
@@ -378,10 +415,11 @@ int apps_remove_command(Context& context, const Arguments& arguments) {
               "versions are kept. To restore it, run \"terrace apps rollback NAME\".");
   flags.boolean("auto-approve", &is_approved, "Don't ask for confirmation.");
   options.add_to(flags);
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps remove registry");
-  AppsAccess access(context);
   if (!access.open(true)) return 1;
   const std::optional<node::AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;

@@ -1,6 +1,7 @@
 #include "cli/commands/apps/apps_folder.h"
 
 #include <filesystem>
+#include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -52,10 +53,41 @@ void append_yaml(const nlohmann::json& value, const std::string& indent, std::st
   }
 }
 
+// The errors never show a value.
+Status<node::AppProblem> check_assignment(const std::string& assignment) {
+  static const RE2 kVariableName(R"([A-Za-z_]\w*)");
+  const size_t equals = assignment.find('=');
+  if (equals == std::string::npos)
+    return Failure{node::AppProblem{"A -set has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
+  const std::string name = assignment.substr(0, equals);
+  if (!RE2::FullMatch(name, kVariableName))
+    return Failure{node::AppProblem{fmt::format("Invalid variable name \"{}\"", to_utf8(name)),
+                                    "A name has letters, digits and underscores, and does not begin with a digit."}};
+  if (name.starts_with("TERRACE_") || name == "COMPOSE_PROJECT_NAME")
+    return Failure{node::AppProblem{fmt::format("-set can't set {}", name),
+                                    "COMPOSE_PROJECT_NAME and the TERRACE_ variables are set by terrace. Use another "
+                                    "name."}};
+  if (to_utf8(assignment) != assignment)
+    return Failure{node::AppProblem{fmt::format("The value of {} is not UTF-8 text", name),
+                                    "Encode it, for example with base64."}};
+  return {};
+}
+
 }  // namespace
 
-AppFolder::AppFolder(Context& context, const std::string& path, std::string name)
-    : context_(context), folder_(path_from_origin(path)), name_(std::move(name)) {
+void AppFolderOptions::add_to(Flags& flags) {
+  flags.text("name", &name, "NAME", "The application's name. Defaults to the folder's.");
+  flags.list(
+      "set", &assignments, "NAME=VALUE",
+      "Set a variable of the Compose file, or override one of .env. The value is plain text, and not for secrets. "
+      "Can be repeated.");
+}
+
+AppFolder::AppFolder(Context& context, const std::string& path, AppFolderOptions options)
+    : context_(context),
+      folder_(path_from_origin(path)),
+      name_(std::move(options.name)),
+      assignments_(std::move(options.assignments)) {
   if (const Result<FileInfo, FileError> info = context.files.info(folder_); info.ok() && !info->is_directory) {
     file_ = std::filesystem::path(folder_).filename().string();
     folder_ = directory_of(folder_);
@@ -67,17 +99,27 @@ AppFolder::AppFolder(Context& context, const std::string& path, std::string name
 Status<node::AppProblem> AppFolder::check() const {
   if (!context_.files.exists(folder_))
     return Failure{node::AppProblem{fmt::format("No application in {}", folder_), "There is no such folder."}};
+  for (const std::string& each : assignments_) {
+    if (Status<node::AppProblem> checked = check_assignment(each); !checked.ok()) return checked;
+  }
   const Status<node::AppProblem> name = node::check_app_name(name_);
   if (name.ok()) return {};
   return Failure{node::AppProblem{name.error().summary, name.error().detail + " Give another one with -name."}};
 }
 
-Result<LocalApp, node::AppProblem> AppFolder::read(const node::Variables& variables) const {
+Result<LocalApp, node::AppProblem> AppFolder::read(node::Variables variables) const {
   if (const Status<node::AppProblem> checked = check(); !checked.ok()) return Failure{checked.error()};
+  std::set<std::string> intended;  // warnings
+  for (const std::string& each : assignments_) {
+    const std::string name = each.substr(0, each.find('='));
+    variables[name] = each.substr(name.size() + 1);
+    intended.insert(name + " in .env is not used.");
+  }
   node::FolderReader reader(context_.files, folder_);
   const node::FileReader read = [&reader](const std::string& path) { return reader.read(path); };
   Result<node::AppPackage, node::AppProblem> package = node::package_application(name_, read, variables, file_);
   if (!package.ok()) return Failure{package.error()};
+  std::erase_if(package->warnings, [&](const std::string& each) { return intended.contains(each); });
   Result<std::map<std::string, std::string>, node::AppProblem> secrets = node::read_secret_values(*package, read);
   if (!secrets.ok()) return Failure{secrets.error()};
   for (const char* name : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
@@ -88,9 +130,12 @@ Result<LocalApp, node::AppProblem> AppFolder::read(const node::Variables& variab
   return LocalApp{name_, version, std::move(*package), std::move(*secrets)};
 }
 
+void print_warning(Context& context, const std::string& sentences) {
+  context.terminal.print_error(context.style("[yellow]Warning:[reset] ") + visible(sentences) + "\n");
+}
+
 void print_warnings(Context& context, const LocalApp& app) {
-  for (const std::string& each : app.package.warnings)
-    context.terminal.print_error(context.style("[yellow]Warning:[reset] ") + visible(each) + "\n");
+  for (const std::string& each : app.package.warnings) print_warning(context, each);
 }
 
 nlohmann::json describe_version(const node::Composition& composition) {

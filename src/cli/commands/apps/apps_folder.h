@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -18,23 +19,34 @@ struct LocalApp {
   std::map<std::string, std::string> secrets;  // the values from its files and variables, by key
 };
 
+// The flags that say how a folder is read.
+struct AppFolderOptions {
+  std::string name;                      // empty for the folder's
+  std::vector<std::string> assignments;  // NAME=VALUE
+
+  void add_to(Flags& flags);
+};
+
 class AppFolder {
  public:
-  // `path` is a folder from the command line, or a Compose file in it. An empty `name` stands for the folder's.
-  AppFolder(Context& context, const std::string& path, std::string name);
+  // `path` is a folder from the command line, or a Compose file in it.
+  AppFolder(Context& context, const std::string& path, AppFolderOptions options);
 
-  // Checks what needs no variables: that the folder exists, and the name.
+  const std::string& name() const { return name_; }
+  // Checks what needs no variables: that the folder exists, and the flags.
   Status<node::AppProblem> check() const;
   // Makes every check that needs no cluster.
-  Result<LocalApp, node::AppProblem> read(const node::Variables& variables) const;
+  Result<LocalApp, node::AppProblem> read(node::Variables variables) const;
 
  private:
   Context& context_;
   std::string folder_;
   std::string file_;  // the Compose file, if the command line named it
   std::string name_;
+  std::vector<std::string> assignments_;
 };
 
+void print_warning(Context& context, const std::string& sentences);
 void print_warnings(Context& context, const LocalApp& app);
 
 // Returns what Docker gets of a version, with the contents of its configs. Secrets appear by their keys only.

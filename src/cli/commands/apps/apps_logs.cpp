@@ -1,12 +1,14 @@
-// terrace apps logs: requests logs from the swarm leader. With -follow it polls.
+// terrace apps logs: shows the logs of an application. With -follow it polls.
 #include "cli/commands/apps/apps_logs.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
+#include "base/json_fields.h"
 
 namespace terrace::cli {
 
@@ -15,30 +17,183 @@ namespace {
 constexpr Duration kLogPollInterval = std::chrono::milliseconds(500);
 constexpr Duration kResponseTimeout = std::chrono::minutes(2);
 constexpr Duration kOverlap = std::chrono::seconds(5);
+constexpr Duration kGroupPollInterval = std::chrono::seconds(2);
+constexpr Duration kLastLinesDelay = std::chrono::seconds(6);  // until CloudWatch shows what Docker sent at the end
+constexpr Duration kClockTolerance = std::chrono::minutes(1);
 
-int show_logs(AppsAccess& access, const node::LogRequest& request, bool follows, bool json) {
-  Context& context = access.context();
-  const Signals signals(context);
-  LogReader reader(access, request, signals);
-  size_t width = 0;
-  while (true) {
-    const std::optional<node::LogResponse> response = reader.next();
-    if (!response) return signals.interrupt.requested ? 0 : 1;
-    for (const node::LogLine& line : response->lines) {
-      width = std::max(width, line.task.size());
-      context.print(json ? nlohmann::json{{"time", line.time}, {"task", line.task}, {"text", line.text}}.dump() + "\n"
-                         : fmt::format("{:<{}} | {}\n", visible(line.task), width, visible(line.text)));
+struct LogOptions {
+  int tail = 100;
+  Duration since{0};
+  bool follows = false;
+  bool from_nodes = false;
+  bool json = false;
+};
+
+// Runs one `terrace apps logs`.
+class LogsCommand {
+ public:
+  LogsCommand(AppsAccess& access, const LogOptions& options)
+      : context_(access.context()), access_(access), options_(options), signals_(context_) {}
+
+  // `name` is a service, the ID of a run, or empty.
+  int run(const std::string& app, const std::string& name) {
+    if (!find_app(app)) return 1;
+    if (name.empty()) return show_all();
+    if (const auto service = std::ranges::find(app_.services, name, &node::ServiceView::name);
+        service != app_.services.end())
+      return show(reader_of(name, sources_.is_in_group(name), {{name, service->desired}}));
+    for (const node::Run& each : app_.runs.value_or(std::vector<node::Run>())) {
+      if (each.id != name) continue;
+      return show(reader_of("run_" + name, sources_.is_in_group(each.service), {{"run_" + name, 1}}));
     }
-    // A node that is down must not end the following of the others.
-    if (!response->error.empty() && (!follows || width == 0))
-      return context.fail(fmt::format("Not all logs of {} can be read", request.app), response->error + ".");
-    if (!follows) return 0;
+    return show_unreported(name);
   }
-}
+
+ private:
+  // A listed application has logs also when the report does not have it.
+  bool find_app(const std::string& app) {
+    const std::optional<node::AppsReport> report = access_.report();
+    if (!report) return false;
+    const auto found = std::ranges::find(report->applications, app, &node::AppReport::name);
+    if (found != report->applications.end()) app_ = *found;
+    app_.name = app;
+    if (!options_.from_nodes && !find_log_sources(access_, app, app_.version, &sources_)) return false;
+    return found != report->applications.end() || !sources_.group.empty() || access_.refuse_unknown(app);
+  }
+
+  LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
+    node::LogRequest request{app_.name, service, static_cast<uint64_t>(options_.tail), ""};
+    if (options_.since > Duration{0}) request.since = rfc3339(context_.clock.wall() - options_.since);
+    LogReader reader(access_, std::move(request), signals_);
+    if (is_in_group) reader.use_group(sources_.group, std::move(services));
+    return reader;
+  }
+
+  // Each service is read by itself, so that a busy one does not hide the others.
+  int show_all() {
+    LogGroupReader::Services services;
+    for (const node::ServiceView& each : app_.services) {
+      if (sources_.is_in_group(each.name)) services[each.name] = each.desired;
+    }
+    const bool is_in_group = !sources_.group.empty() && (!services.empty() || app_.services.empty());
+    services[""] = app_.desired() + 1;
+    for (const std::string& each : is_in_group ? sources_.own_logging : std::set<std::string>())
+      note(fmt::format("{} has its own logging. To read it, run \"terrace apps logs {} {}\".", each, app_.name, each));
+    return show(reader_of("", is_in_group, std::move(services)));
+  }
+
+  // The log group also has services that were removed, and runs that the report has dropped.
+  int show_unreported(const std::string& name) {
+    static const RE2 kServiceName(R"([\w.-]+)");
+    for (const std::string& service : {name, "run_" + name}) {
+      if (sources_.group.empty() || !RE2::FullMatch(name, kServiceName)) break;
+      LogReader reader = reader_of(service, true, {{service, 1}});
+      std::optional<node::LogResponse> first = reader.next();
+      if (!first || !first->lines.empty()) return show(reader, std::move(first));
+    }
+    return context_.fail(fmt::format("{} has no service {}", app_.name, name),
+                         fmt::format("\"terrace apps status {}\" lists them.", app_.name));
+  }
+
+  int show(LogReader reader) {
+    std::optional<node::LogResponse> first = reader.next();
+    if (first && first->lines.empty() && reader.uses_group() && options_.since == Duration{0})
+      note(fmt::format("{} has no such lines. For tasks from before {} was listed, add -from-nodes.", sources_.group,
+                       app_.name));
+    return show(reader, std::move(first));
+  }
+
+  int show(LogReader& reader, std::optional<node::LogResponse> response) {
+    size_t width = 0;
+    for (; response; response = reader.next()) {
+      for (const node::LogLine& line : response->lines) {
+        width = std::max(width, line.task.size());
+        context_.print(options_.json
+                           ? nlohmann::json{{"time", line.time}, {"task", line.task}, {"text", line.text}}.dump() + "\n"
+                           : fmt::format("{:<{}} | {}\n", visible(line.task), width, visible(line.text)));
+      }
+      // A node that is down must not end the following of the others.
+      if (!response->error.empty() && (!options_.follows || width == 0))
+        return context_.fail(fmt::format("Not all logs of {} can be read", app_.name), response->error + ".");
+      if (!options_.follows) return 0;
+      if (reader.uses_group()) context_.sleep(kGroupPollInterval);
+    }
+    return signals_.interrupt.requested ? 0 : 1;
+  }
+
+  void note(const std::string& sentences) { context_.terminal.print_error(visible(sentences) + "\n"); }
+
+  Context& context_;
+  AppsAccess& access_;
+  const LogOptions& options_;
+  const Signals signals_;
+  node::AppReport app_;
+  LogSources sources_;
+};
 
 }  // namespace
 
-std::optional<node::LogResponse> LogReader::next() {
+bool find_log_sources(AppsAccess& access, const std::string& app, const std::string& version, LogSources* sources) {
+  if (!access.read_settings()) return false;
+  const node::ListedApp* listed = access.listed(app);
+  if (listed == nullptr) return true;
+  sources->group = listed->log_group;
+  std::optional<node::StoredVersion> stored;
+  if (!access.read_version(app, version, &stored)) return false;
+  if (!stored) return true;
+  const Result<node::Composition, node::AppProblem> composition =
+      node::read_composition(app, stored->version.files, access.variables(app));
+  if (!composition.ok()) return true;
+  for (const auto& [name, service] : object_at(composition->document, "services").items()) {
+    if (service.contains("logging")) sources->own_logging.insert(name);
+  }
+  return true;
+}
+
+LogReader run_output(AppsAccess& access, const LogSources& sources, const node::Run& run, uint64_t lines,
+                     const Signals& signals) {
+  node::LogRequest request{run.app, "run_" + run.id, lines, ""};
+  if (!sources.is_in_group(run.service)) return {access, request, signals};
+  request.since = rfc3339(std::chrono::seconds(run.started) - kClockTolerance);
+  LogReader reader(access, request, signals);
+  reader.use_group(sources.group, {{request.service, 1}});
+  return reader;
+}
+
+void LogReader::use_group(const std::string& group, LogGroupReader::Services services) {
+  const auto filter = [&access = access_, &signals = signals_, group](nlohmann::json params) -> aws::ApiResult {
+    if (signals.interrupt.requested) return Failure{aws::ApiError()};
+    params["logGroupName"] = group;
+    return access.context().loop.run(
+        access.cluster().aws().client().call("logs", "FilterLogEvents", std::move(params)));
+  };
+  group_.emplace(filter, request_, std::move(services));
+}
+
+std::optional<node::LogResponse> LogReader::last(int64_t ended) {
+  const Duration left = std::chrono::seconds(ended) + kLastLinesDelay - access_.aws_time();
+  if (group_) context_.sleep(std::clamp(left, Duration{0}, kLastLinesDelay));
+  return read(true);
+}
+
+std::optional<node::LogResponse> LogReader::read(bool is_last) {
+  if (!group_) return read_from_leader();
+  Result<std::vector<node::LogLine>, aws::ApiError> lines = group_->next(access_.aws_time(), is_last);
+  if (lines.ok()) {
+    has_read_group_ = true;
+    return node::LogResponse{std::move(*lines), ""};
+  }
+  if (signals_.interrupt.requested) return std::nullopt;
+  // The policy of an operator may be older than the log group. A deploy role can't ask the swarm leader.
+  if (!has_read_group_ && is_denial(lines.error().describe()) && access_.cluster().limits_of_caller().empty()) {
+    group_.reset();
+    return read_from_leader();
+  }
+  access_.cluster().fail("Reading the logs of " + request_.app, lines.error());
+  return std::nullopt;
+}
+
+std::optional<node::LogResponse> LogReader::read_from_leader() {
   std::optional<node::LogResponse> response = request_lines();
   if (!response) return response;
   // Equal lines of one response are all new.
@@ -55,6 +210,8 @@ std::optional<node::LogResponse> LogReader::request_lines() {
   const std::string key = node::kLogRequests + id;
   const std::string response_key = node::kLogResponses + id;
   const Status<std::string> put = context_.loop.run(access_.store().put(key, to_text(request_)));
+  if (!put.ok() && is_denial(put.error()))
+    return node::LogResponse{{}, "These credentials may not ask the nodes for logs"};
   if (!put.ok()) access_.fail("Requesting the logs", put.error());
   if (!put.ok() || !access_.notify_leader()) return std::nullopt;
   const Duration end = context_.clock.monotonic() + kResponseTimeout;
@@ -89,38 +246,26 @@ void LogReader::continue_after(const std::string& newest) {
 }
 
 int apps_logs_command(Context& context, const Arguments& arguments) {
-  int tail = 100;
-  Duration since{0};
-  bool follows = false;
-  bool json = false;
-  Flags flags("apps logs [options] NAME [SERVICE|RUN]", "Shows the logs of an application, or of one service or run.");
-  flags.integer("tail", &tail, "N", "The number of lines for each task. Defaults to 100.");
-  flags.duration("since", &since, "DURATION", "Only show lines newer than this, such as 10m.");
-  flags.boolean("follow", &follows, "Keep showing new lines until Ctrl-C.");
-  flags.boolean("json", &json, "Print each line as JSON.");
+  LogOptions options;
+  Flags flags("apps logs [options] NAME [SERVICE|RUN]",
+              "Shows the logs of an application, or of one service or run. Those of a listed application come from "
+              "CloudWatch, also while its nodes are down.");
+  flags.integer("tail", &options.tail, "N", "The number of lines for each task. Defaults to 100.");
+  flags.duration("since", &options.since, "DURATION", "Only show lines newer than this, such as 10m.");
+  flags.boolean("follow", &options.follows, "Keep showing new lines until Ctrl-C.");
+  flags.boolean("from-nodes", &options.from_nodes, "Read the nodes' copies, also of a listed application.");
+  flags.boolean("json", &options.json, "Print each line as JSON.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty() || rest.size() > 2)
     return context.fail("Which application?", "Usage: terrace apps logs NAME [SERVICE].");
-  if (tail < 1 || tail > kMaxLogLines)
-    return context.fail(fmt::format("Invalid number of lines {}", tail),
+  if (options.tail < 1 || options.tail > kMaxLogLines)
+    return context.fail(fmt::format("Invalid number of lines {}", options.tail),
                         fmt::format("-tail takes 1 to {}.", kMaxLogLines));
-  AppsAccess access(context);
   if (!access.open(false)) return 1;
-  const std::optional<node::AppReport> app = access.report_of(rest[0]);
-  if (!app) return 1;
-  node::LogRequest request{app->name, rest.size() == 2 ? rest[1] : "", static_cast<uint64_t>(tail), ""};
-  const std::vector<node::Run> runs = app->runs.value_or(std::vector<node::Run>());
-  const bool is_run = std::ranges::count(runs, request.service, &node::Run::id) > 0;
-  if (is_run) request.service = "run_" + request.service;
-  const bool exists = request.service.empty() || is_run ||
-                      std::any_of(app->services.begin(), app->services.end(),
-                                  [&](const node::ServiceView& each) { return each.name == request.service; });
-  if (!exists)
-    return context.fail(fmt::format("{} has no service {}", app->name, request.service),
-                        fmt::format("\"terrace apps status {}\" lists them.", app->name));
-  if (since > Duration{0}) request.since = rfc3339(context.clock.wall() - since);
-  return show_logs(access, request, follows, json);
+  return LogsCommand(access, options).run(rest[0], rest.size() == 2 ? rest[1] : "");
 }
 
 }  // namespace terrace::cli

@@ -1,4 +1,4 @@
-// Requests logs from the swarm leader.
+// Reads an application's logs: from its log group if it is listed, and else through the swarm leader.
 #pragma once
 
 #include <optional>
@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "cli/commands/apps/apps_access.h"
+#include "cli/commands/apps/log_group_reader.h"
 #include "cli/run/signals.h"
 #include "node/apps/logs.h"
 
@@ -14,15 +15,33 @@ namespace terrace::cli {
 
 inline constexpr int kMaxLogLines = 10000;
 
+// Where the lines of an application's services are.
+struct LogSources {
+  std::string group;                  // empty if the application is not listed
+  std::set<std::string> own_logging;  // these services write nothing to the group
+
+  bool is_in_group(const std::string& service) const { return !group.empty() && !own_logging.contains(service); }
+};
+// Prints the error and returns false if AWS fails.
+bool find_log_sources(AppsAccess& access, const std::string& app, const std::string& version, LogSources* sources);
+
 class LogReader {
  public:
   LogReader(AppsAccess& access, node::LogRequest request, const Signals& signals)
       : context_(access.context()), access_(access), request_(std::move(request)), signals_(signals) {}
 
+  // Reads this log group instead of asking the swarm leader, unless the credentials may not read it.
+  void use_group(const std::string& group, LogGroupReader::Services services);
+  bool uses_group() const { return group_.has_value(); }
+
   // Returns the lines that no earlier call has returned. Returns nullopt after Ctrl-C, or after printing an error.
-  std::optional<node::LogResponse> next();
+  std::optional<node::LogResponse> next() { return read(false); }
+  // The same for a task that has ended at that Unix time. Waits for its last lines.
+  std::optional<node::LogResponse> last(int64_t ended);
 
  private:
+  std::optional<node::LogResponse> read(bool is_last);
+  std::optional<node::LogResponse> read_from_leader();
   std::optional<node::LogResponse> request_lines();
   void continue_after(const std::string& newest);
 
@@ -30,7 +49,13 @@ class LogReader {
   AppsAccess& access_;
   node::LogRequest request_;
   const Signals& signals_;
+  std::optional<LogGroupReader> group_;
+  bool has_read_group_ = false;
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
 };
+
+// Returns a reader of the output of a run, which begins with its last `lines` lines.
+LogReader run_output(AppsAccess& access, const LogSources& sources, const node::Run& run, uint64_t lines,
+                     const Signals& signals);
 
 }  // namespace terrace::cli

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_logs.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster_directory.h"
 #include "cli/run/nodes.h"
 #include "node/apps/run_documents.h"
 
@@ -41,12 +42,12 @@ class RunWait {
   RunWait(AppsAccess& access, node::Run run, bool json)
       : access_(access), context_(access.context()), run_(std::move(run)), json_(json), signals_(context_) {}
 
-  int wait() {
-    LogReader logs(access_, {run_.app, "run_" + run_.id, kMaxLogLines, ""}, signals_);
+  int wait(const LogSources& sources) {
+    LogReader logs = run_output(access_, sources, run_, kMaxLogLines, signals_);
     while (!signals_.interrupt.requested) {
       if (const std::optional<int> code = refresh()) return *code;
       if (!run_.instance.empty() && !json_) {
-        const std::optional<node::LogResponse> output = logs.next();
+        const std::optional<node::LogResponse> output = run_.is_active() ? logs.next() : logs.last(run_.ended);
         if (!output) break;
         for (const node::LogLine& line : output->lines) context_.print(visible(line.text) + "\n");
         if (!output->error.empty() && run_.exit_code)
@@ -107,6 +108,8 @@ int apps_run_command(Context& context, const Arguments& arguments) {
               "only the waiting.");
   flags.boolean("detach", &detach, "Don't wait for the result.");
   flags.boolean("json", &json, "Print the result as JSON, instead of the output.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() < 2) return context.fail("Which service?", "Usage: terrace apps run NAME SERVICE [-- COMMAND].");
@@ -115,18 +118,19 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   const std::string line = joined(run.command, " ");
   if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
     return context.fail("Invalid command", fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
-  AppsAccess access(context);
   if (!access.open(true)) return 1;
   const std::optional<node::AppsReport> report = access.report();
   const std::optional<node::AppReport> app = report ? access.report_of(run.app) : std::nullopt;
   if (!app || find_service(context, *app, run.service) == nullptr) return 1;
   if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
   if (!app->runs && !access.refuse_old_agent("\"terrace apps run\"")) return 1;
-  run.started = whole_seconds(context.clock.wall() + access.cluster().aws().client().clock_offset());
+  LogSources sources;
+  if (!detach && !json && !find_log_sources(access, app->name, app->version, &sources)) return 1;
+  run.started = whole_seconds(access.aws_time());
   const Status<std::string> put = context.loop.run(access.store().put(run_request_key(run), run_request_text(run)));
   if (!put.ok()) return access.fail("Sending the request", put.error());
   if (!access.notify_leader()) return 1;
-  if (!detach) return RunWait(access, std::move(run), json).wait();
+  if (!detach) return RunWait(access, std::move(run), json).wait(sources);
   context.print(json ? json_text({{"name", run.app}, {"id", run.id}}, 2) + "\n"
                      : fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\".\n", run.id,
                                    run.app));
@@ -142,9 +146,16 @@ int apps_exec_command(Context& context, const Arguments& arguments) {
   flags.passes_on();
   flags.text("node", &instance, "ID", "The instance whose task is used. Defaults to that of the first task.");
   with_identity(flags, &identity);
+  std::string cluster_name;
+  flags.text("cluster", &cluster_name, "NAME", "");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() < 2) return context.fail("Which service?", "Usage: terrace apps exec NAME SERVICE [-- COMMAND].");
+  if (!cluster_name.empty())
+    return context.fail("\"terrace apps exec\" needs the cluster directory",
+                        "It connects with the directory's ssh settings. Run it there without -cluster, or use "
+                        "\"terrace apps run\".");
+  if (!is_cluster_directory(context)) return not_a_cluster(context);
   AppsAccess access(context);
   if (!access.open(false)) return 1;
   const std::optional<node::AppsReport> report = access.report();

@@ -90,13 +90,14 @@ bool check_names(AppsAccess& access, const Arguments& names) {
 }
 
 int set(Context& context, const Arguments& arguments) {
-  Flags flags("apps secret set NAME KEY",
+  Flags flags("apps secret set [options] NAME KEY",
               "Stores the value of a secret, which is asked for or read from standard input. Services that use it are "
               "deployed again at once.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret set NAME KEY < FILE.");
-  AppsAccess access(context);
   if (!check_names(access, rest) || !access.open(true) || !check_unmanaged(access, rest[0], rest[1])) return 1;
   const std::optional<std::string> value = read_value(context, fmt::format("Value of {}: ", rest[1]));
   if (!value) return 1;
@@ -111,10 +112,11 @@ int list(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("apps secret list [options] NAME", "Lists the keys of an application's secrets. Values are never shown.");
   flags.boolean("json", &json, "Print the list as JSON.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps secret list registry");
-  AppsAccess access(context);
   if (!check_names(access, rest) || !access.open(false)) return 1;
   const std::string prefix = node::secret_parameter(access.cluster().values().name, rest[0], "");
   Json params = {
@@ -142,12 +144,13 @@ int list(Context& context, const Arguments& arguments) {
 
 int remove(Context& context, const Arguments& arguments) {
   Flags flags(
-      "apps secret remove NAME KEY",
+      "apps secret remove [options] NAME KEY",
       "Deletes the stored value of a secret. Tasks that run keep theirs; a later deploy that needs it is refused.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret remove NAME KEY.");
-  AppsAccess access(context);
   if (!check_names(access, rest) || !access.open(true) || !check_unmanaged(access, rest[0], rest[1])) return 1;
   const std::string parameter = node::secret_parameter(access.cluster().values().name, rest[0], rest[1]);
   const Result<bool, aws::ApiError> removed =
@@ -163,16 +166,15 @@ int remove(Context& context, const Arguments& arguments) {
 }
 
 // Lets `change` edit the registry passwords, and stores them unless it returns false. Returns the exit code.
-int change_logins(Context& context, const std::function<bool(AppsAccess&, Json&)>& change) {
-  AppsAccess access(context);
+int change_logins(AppsAccess& access, const std::function<bool(Json&)>& change) {
   if (!access.open(true)) return 1;
   const std::string parameter = node::logins_parameter(access.cluster().values().name);
   const Result<std::optional<std::string>, aws::ApiError> known =
-      context.loop.run(cluster::read_parameter(access.cluster().aws(), parameter));
+      access.context().loop.run(cluster::read_parameter(access.cluster().aws(), parameter));
   if (!known.ok()) return access.cluster().fail("Reading " + parameter, known.error());
   Json logins = checked_json(known->value_or("{}"));
   if (!logins.is_object()) logins = Json::object();
-  if (!change(access, logins["auths"])) return 1;
+  if (!change(logins["auths"])) return 1;
   const std::string text = json_text(logins);
   return access.write_parameter(parameter, text, "Passwords of private registries", known->has_value()) &&
                  access.notify_leader()
@@ -219,13 +221,15 @@ int apps_secret_command(Context& context, const Arguments& arguments) {
 }
 
 int apps_login_command(Context& context, const Arguments& arguments) {
-  Flags flags("apps login HOST USER",
+  Flags flags("apps login [options] HOST USER",
               "Stores the password of a private registry, which is asked for or read from standard input. Running "
               "services get it within seconds.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which registry?", "Usage: terrace apps login HOST USER < FILE.");
-  const int code = change_logins(context, [&](AppsAccess& access, Json& auths) {
+  const int code = change_logins(access, [&](Json& auths) {
     const std::optional<std::string> password = read_value(context, fmt::format("Password of {}: ", rest[1]));
     return password && add_login(access, auths, node::registry_key(rest[0]), rest[1] + ":" + *password);
   });
@@ -234,11 +238,13 @@ int apps_login_command(Context& context, const Arguments& arguments) {
 }
 
 int apps_logout_command(Context& context, const Arguments& arguments) {
-  Flags flags("apps logout HOST", "Removes the stored password of a private registry.");
+  Flags flags("apps logout [options] HOST", "Removes the stored password of a private registry.");
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which registry?", "Usage: terrace apps logout HOST.");
-  const int code = change_logins(context, [&](AppsAccess& access, Json& auths) {
+  const int code = change_logins(access, [&](Json& auths) {
     const std::string registry = node::registry_key(rest[0]);
     if (!remove_long_login(access, auths, registry)) return false;
     // Older commands kept a path after the host.

@@ -131,8 +131,10 @@ class Wait {
   }
 
   void show_output(const node::Run& run) {
+    LogSources sources;
+    if (!find_log_sources(access_, app_, run.version, &sources)) return;
     const std::optional<node::LogResponse> output =
-        LogReader(access_, {app_, "run_" + run.id, kMigrationLinesShown, ""}, signals_).next();
+        run_output(access_, sources, run, kMigrationLinesShown, signals_).last(run.ended);
     if (!output || output->lines.empty()) return;
     context_.print(fmt::format("\nThe last lines of {}:\n", run.service));
     for (const node::LogLine& line : output->lines) context_.print("  " + visible(line.text) + "\n");

@@ -1,0 +1,136 @@
+#include "cli/commands/apps/apps_cluster.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "cli/run/cluster_directory.h"
+#include "cli/run/own_process.h"
+#include "cli/run/wake_nodes.h"
+#include "cluster/session_lock.h"
+#include "node/runtime/activity.h"
+
+namespace terrace::cli {
+
+bool is_denial(const std::string& error) {
+  return error.find("api error AccessDenied") != std::string::npos;
+}
+
+bool check_cluster_flag(Context& context, const std::string& name) {
+  static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
+  return RE2::FullMatch(name, kName) || context.refuse(fmt::format("Invalid cluster name \"{}\"", visible(name)),
+                                                       "Give -cluster the value of cluster_name in cluster.tfvars.");
+}
+
+void AppsCluster::add_to(Flags& flags) {
+  flags.call(
+      "cluster", [this](std::string name) { name_ = std::move(name); }, "NAME",
+      "Work on this cluster without its directory. The region and the credentials are found as the AWS CLI finds "
+      "them.");
+}
+
+bool AppsCluster::open(bool changes) {
+  return name_ ? open_named() && (!changes || is_free()) : open_directory(changes);
+}
+
+bool AppsCluster::open_directory(bool changes) {
+  if (!is_cluster_directory(context_))
+    return context_.refuse("Not a cluster directory",
+                           "This command needs a cluster. Change to its directory, which has a cluster.tfvars and a "
+                           "folder stacks/, or name it with -cluster=NAME.");
+  if (!directory_.connect() || (changes && !directory_.may_change())) return false;
+  values_ = directory_.values();
+  return !values_.text("container_network").empty() ||
+         context_.refuse("Containers are off",
+                         "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");
+}
+
+bool AppsCluster::open_named() {
+  if (!check_cluster_flag(context_, *name_)) return false;
+  values_.name = *name_;
+  named_ = connect_to_aws(context_, directory_.aws_access(), values_);
+  if (!named_) return false;
+  values_.region = named_->region();
+  return check_bucket();
+}
+
+// S3 answers for a bucket of any region, but images, secrets and logs would be looked for in the wrong one.
+bool AppsCluster::check_bucket() {
+  nlohmann::json params{{"Bucket", bucket("cloudinit")}};
+  const aws::ApiResult found = context_.loop.run(aws().client().call("s3", "HeadBucket", std::move(params)));
+  if (found.ok()) {
+    const std::string region = text_at(*found, "BucketRegion");
+    return region.empty() || region == values_.region ||
+           context_.refuse(fmt::format("The cluster {} is not in {}", values_.name, values_.region),
+                           fmt::format("Set AWS_REGION to {}.", region));
+  }
+  const char* advice = "Check the name after -cluster, and which credentials are used.";
+  if (found.error().status == 404)
+    return context_.refuse(fmt::format("The account {} has no cluster {}", aws().account_id, values_.name),
+                           fmt::format("The bucket {} does not exist. {}", bucket("cloudinit"), advice));
+  if (found.error().status == 403)
+    return context_.refuse(fmt::format("These credentials have no access to the cluster {}", values_.name),
+                           fmt::format("{} may not list the bucket {}. {}", text_at(aws().caller_identity, "Arn"),
+                                       bucket("cloudinit"), advice));
+  return refuse("Finding the cluster", found.error());
+}
+
+bool AppsCluster::is_free() {
+  const Result<std::optional<cluster::SessionLock>, aws::ApiError> lock =
+      context_.loop.run(cluster::read_session_lock(aws(), bucket("config")));
+  if (!lock.ok()) return refuse("Reading the cluster's session lock", lock.error());
+  if (!*lock || (*lock)->who == user_at_host()) return true;
+  return context_.refuse("The cluster is locked",
+                         fmt::format("{} holds the session lock. Nothing was changed. Ask them to unlock the cluster.",
+                                     cluster::describe(**lock)));
+}
+
+void AppsCluster::wake_managers() {
+  if (!named_) return wake_etcd_nodes(context_, directory_);
+  aws::CallOptions options;
+  options.max_attempts = 2;
+  nlohmann::json query{{"AutoScalingGroupNames", nlohmann::json::array({values_.name + "-etcd"})}};
+  const aws::ApiResult listed =
+      context_.loop.run(aws().client().call("autoscaling", "DescribeAutoScalingGroups", std::move(query), options));
+  if (!listed.ok()) return;
+  nlohmann::json params;
+  for (const nlohmann::json& group : list_at(*listed, "AutoScalingGroups")) {
+    for (const nlohmann::json& instance : list_at(group, "Instances")) {
+      // One id that EC2 does not know yet would fail the whole request.
+      if (text_at(instance, "LifecycleState").starts_with("Pending")) continue;
+      params["Resources"].push_back(text_at(instance, "InstanceId"));
+    }
+  }
+  if (params.is_null()) return;
+  params["Tags"].push_back({{"Key", node::kWakeTag}, {"Value", context_.random.uuid()}});
+  (void)context_.loop.run(aws().client().call("ec2", "CreateTags", std::move(params), options));
+}
+
+std::string AppsCluster::limits_of_caller() {
+  const RE2 role(fmt::format(".*:assumed-role/({}-deploy-([^/]+))/.*", RE2::QuoteMeta(values_.name)));
+  std::string name, app;
+  if (!RE2::FullMatch(text_at(aws().caller_identity, "Arn"), role, &name, &app)) return "";
+  return fmt::format(
+      "The role {} is only for the application {}, and has no access to secrets. Check the application's name, or ask "
+      "an operator to run this command.",
+      name, app);
+}
+
+int AppsCluster::fail(const std::string& what, const std::string& error) {
+  const std::string limits = is_denial(error) ? limits_of_caller() : "";
+  if (limits.empty()) return context_.fail_action(what, error);
+  return context_.fail(what + " is not allowed", limits + "\n\n" + error);
+}
+
+int AppsCluster::fail(const std::string& what, const aws::ApiError& error) {
+  if (is_denial(error.describe()) && !limits_of_caller().empty()) return fail(what, error.describe());
+  context_.show(request_failure(what, error));
+  return 1;
+}
+
+bool AppsCluster::refuse(const std::string& what, const aws::ApiError& error) {
+  fail(what, error);
+  return false;
+}
+
+}  // namespace terrace::cli
