@@ -8,6 +8,7 @@ namespace terrace::lab {
 namespace {
 
 constexpr std::string_view kRoot = "/latest/";
+constexpr const char* kLifeHeader = "x-aws-ec2-metadata-token-ttl-seconds";
 constexpr int kLongestLife = 21600;  // seconds
 
 }  // namespace
@@ -40,9 +41,10 @@ node::Page MetadataService::answer(const node::PageRequest& request) {
   };
   if (request.path == "/latest/api/token") {
     if (request.method != "PUT") return node::Page{405, "text/plain", ""};
-    const int life = std::atoi(header("x-aws-ec2-metadata-token-ttl-seconds").c_str());
+    const int life = std::atoi(header(kLifeHeader).c_str());
     if (life < 1 || life > kLongestLife) return node::Page{400, "text/plain", ""};
-    return node::Page{200, "text/plain", *tokens_.insert(random_.uuid()).first};
+    // Docker's SDK drops a token that comes without this header.
+    return node::Page{200, "text/plain", *tokens_.insert(random_.uuid()).first, {{kLifeHeader, std::to_string(life)}}};
   }
   if (!tokens_.contains(header("x-aws-ec2-metadata-token"))) return node::Page{401, "text/plain", ""};
   if (request.method != "GET" || !request.path.starts_with(kRoot)) return node::Page{404, "text/plain", ""};

@@ -140,10 +140,12 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
   } catch (const std::exception& error) {
     page.body = fmt::format("unexpected fault: {}\n", error.what());
   }
+  std::string headers;
+  for (const auto& [name, value] : page.headers) headers += fmt::format("{}: {}\r\n", name, value);
   const std::string answer = fmt::format(
       "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n"
-      "Connection: close\r\n\r\n{}",
-      page.status, reason_of(page.status), page.type, page.body.size(), page.body);
+      "Connection: close\r\n{}\r\n{}",
+      page.status, reason_of(page.status), page.type, page.body.size(), headers, page.body);
   const Status<std::string> written = co_await stream->write(answer, kPatience);
   if (written.ok()) stream->finish();
 }

@@ -16,6 +16,7 @@ struct Page {
   int status = 404;
   std::string type = "text/plain";
   std::string body = "not here\n";
+  std::map<std::string, std::string> headers = {};
 };
 
 struct PageRequest {

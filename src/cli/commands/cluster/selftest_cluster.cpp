@@ -22,6 +22,7 @@
 #include "cluster/selftest_app.h"
 #include "lang/quote.h"
 #include "node/apps/parameters.h"
+#include "node/apps/stack_settings.h"
 
 namespace terrace::cli {
 
@@ -233,8 +234,9 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   // The command of a killed self-test may still be saving its states.
   const CommandRun down = run({"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"});
   if (down.code != 0) return down.failure();
-  for (const std::string& name : {cluster::etcd_ca_parameter(values_.name),
-                                  node::secret_parameter(values_.name, cluster::kListedSelftestApp, "database_url")}) {
+  for (const std::string& name :
+       {cluster::etcd_ca_parameter(values_.name),
+        node::secret_parameter(values_.name, cluster::kListedSelftestApp, node::kDatabaseSecret)}) {
     const Result<bool, aws::ApiError> removed = context_.loop.run(cluster::remove_parameter(*backend_, name));
     if (!removed)
       return failed(fmt::format("Deleting the parameter {} failed: {}", name, aws::with_advice(removed.error())));
