@@ -10,6 +10,7 @@
 #include "node/apps/changes.h"
 #include "node/apps/confinement.h"
 #include "node/apps/ecr_login.h"
+#include "node/apps/image_fit.h"
 #include "node/apps/images.h"
 #include "node/apps/migrations.h"
 #include "node/apps/parameters.h"
@@ -151,7 +152,8 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   Result<Loaded, DeploymentError> loaded = co_await load(app, desired.version);
   if (!loaded.ok()) co_return Failure{loaded.error()};
   AppVersion version = std::move(loaded->stored.version);
-  version.images = co_await look_up_images(parts_.docker, loaded->composition, loaded->logins, parts_.log);
+  version.images.reset();
+  version = co_await look_up_images(parts_.docker, version, loaded->composition, loaded->logins, parts_.log);
   version.who = desired.who;
   version.time = desired.time;
   Result<std::string, std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
@@ -162,8 +164,12 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
 Task<Status<std::string>> AppDeployment::keep_running_images(std::string app, std::string version) {
   Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
   if (!stored.ok()) co_return Failure{stored.error()};
-  if (!*stored || (*stored)->version.images) co_return Status<std::string>();
-  (*stored)->version.images = images_in_use(parts_.observed.docker().services, app, version);
+  if (!*stored || (*stored)->version.architectures) co_return Status<std::string>();
+  AppVersion& kept = (*stored)->version;
+  if (!kept.images) kept.images = images_in_use(parts_.observed.docker().services, app, version);
+  const Result<Loaded, DeploymentError> loaded = co_await load(app, version);
+  if (!loaded.ok() && loaded.error().is_retryable) co_return Failure{loaded.error().why};
+  if (loaded.ok()) kept = co_await look_up_images(parts_.docker, kept, loaded->composition, loaded->logins, parts_.log);
   co_return co_await complete_version(parts_.store, app, version, std::move(**stored));
 }
 
@@ -372,11 +378,15 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (done.ok()) done = co_await add_listing(app, *loaded, record);
   if (!done.ok()) co_return Failure{done.error()};
   AppVersion& version = loaded->stored.version;
-  if (!version.images) {  // an older command has stored it
-    version.images = co_await look_up_images(parts_.docker, composition, loaded->logins, parts_.log);
+  if (!version.architectures) {  // an older program has stored it
+    version = co_await look_up_images(parts_.docker, version, composition, loaded->logins, parts_.log);
     const Status<std::string> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
     if (!stored.ok()) co_return Failure{retryable(stored.error())};
   }
+  const Json& nodes = parts_.observed.docker().nodes;
+  const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
+  if (!fits.ok() && name != record.good.version) co_return Failure{permanent(fits.error())};
+  avoid_unfit_nodes(loaded->composition, *version.architectures, nodes);
   std::set<std::string> keys;
   for (const auto& [key, secret] : composition.secrets) {
     if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);

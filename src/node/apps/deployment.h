@@ -40,7 +40,7 @@ class AppDeployment {
 
   // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
-  // Adds the digests that Docker runs to a version that an older agent has deployed.
+  // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
   Task<Status<std::string>> keep_running_images(std::string app, std::string version);
   // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
   // with the rendering. The services of other versions stay, unless a new service needs their port or volume.

@@ -13,6 +13,16 @@ std::string with_tag(const std::string& image) {
   return last != std::string::npos && image[last] == ':' ? image : image + ":latest";
 }
 
+// Attestations are listed with the system "unknown".
+std::set<std::string> linux_architectures(const nlohmann::json& distribution) {
+  std::set<std::string> names;
+  for (const nlohmann::json& platform : list_at(distribution, "Platforms")) {
+    if (text_at(platform, "os") == "linux") names.insert(text_at(platform, "architecture"));
+  }
+  names.erase("");
+  return names;
+}
+
 }  // namespace
 
 std::set<std::string> registries_of(const Composition& composition) {
@@ -22,22 +32,32 @@ std::set<std::string> registries_of(const Composition& composition) {
   return registries;
 }
 
-Task<PinnedImages> look_up_images(DockerEngine& docker, Composition composition, Logins logins, Log& log) {
+Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Composition composition, Logins logins,
+                                Log& log) {
+  PinnedImages pinned = version.images.value_or(PinnedImages());
   std::map<std::string, std::vector<std::string>> users;  // services by image; they all get the same digest
   for (const auto& [name, service] : object_at(composition.document, "services").items())
-    users[text_at(service, "image")].push_back(name);
-  PinnedImages pinned;
+    users[pinned.contains(name) ? pinned[name] : text_at(service, "image")].push_back(name);
+  version.architectures.emplace();
   for (const auto& [image, services] : users) {
-    if (image.find('@') != std::string::npos) continue;
+    const bool has_digest = image.find('@') != std::string::npos;
+    if (version.images && !has_digest) continue;  // its tag may no longer name what runs
     const std::string path = "/distribution/" + percent_encode(image, true) + "/json";
     const std::string auth = registry_auth(logins, image);
     const DockerEngine::Response found = co_await docker.get(path, auth);
-    if (!found.ok()) log.write(LogLevel::kWarn, "looking up " + image + ": " + found.error().message);
-    const std::string digest = found.ok() ? text_at(object_at(*found, "Descriptor"), "digest") : "";
-    if (digest.empty()) continue;
-    for (const std::string& service : services) pinned[service] = with_tag(image) + "@" + digest;
+    if (!found.ok()) {
+      log.write(LogLevel::kWarn, "looking up " + image + ": " + found.error().message);
+      continue;
+    }
+    const std::string digest = text_at(object_at(*found, "Descriptor"), "digest");
+    const std::set<std::string> architectures = linux_architectures(*found);
+    for (const std::string& service : services) {
+      if (!digest.empty() && !has_digest) pinned[service] = with_tag(image) + "@" + digest;
+      if (!architectures.empty()) (*version.architectures)[service] = architectures;
+    }
   }
-  co_return pinned;
+  if (!version.images) version.images = std::move(pinned);
+  co_return version;
 }
 
 PinnedImages images_in_use(const nlohmann::json& services, const std::string& app, const std::string& version) {

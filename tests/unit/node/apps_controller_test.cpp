@@ -39,6 +39,7 @@ class FakeServices final : public Network, public Processes {
       {"/services", Json::array()}, {"/tasks", Json::array()}, {"/nodes", Json::array()}};
   std::vector<std::string> docker_posts;
   std::vector<std::string> deployed;  // the stack of each `docker stack deploy`
+  std::string compose;                // the file of the last one
   std::string docker_logs;
   ExitStatus deploy_status;
   int secret_version = 1;
@@ -62,6 +63,7 @@ class FakeServices final : public Network, public Processes {
                                                 std::function<void(std::string_view)> output) override {
     if (command.arguments.at(1) != "--config") co_return ExitStatus{};
     deployed.push_back(command.arguments.back());
+    std::getline(std::ifstream(command.arguments.at(2) + "/compose.json"), compose, '\0');
     output("invalid mount");
     co_return deploy_status;
   }
@@ -308,18 +310,41 @@ TEST_F(AppsController, DeployerRetriesATimeoutAndLetsApplicationsTakeTurns) {
   EXPECT_THAT(stored_record("blog").services, ElementsAre("web"));
 }
 
+TEST_F(AppsController, ADeployFailsAtOnceIfNoNodeFitsItsImage) {
+  const Json graviton{{"ID", "a"}, {"Description", {{"Platform", {{"Architecture", "aarch64"}}}}}};
+  fake_.docker["/nodes"].push_back(graviton);
+  fake_.docker["/distribution/nginx/json"] = Json::parse(R"({"Descriptor": {"digest": "sha256:1"}, "Platforms": [
+      {"os": "linux", "architecture": "amd64"}, {"os": "windows", "architecture": "arm64"},
+      {"os": "unknown", "architecture": "unknown"}]})");
+  request("shop", "v1");
+  deploy_pass();
+  EXPECT_EQ(stored_record("shop").phase, AppPhase::kFailed);
+  EXPECT_THAT(stored_record("shop").why, HasSubstr("No node can run the image of web. nginx is built for amd64, and"));
+  EXPECT_THAT(fake_.deployed, IsEmpty());
+  fake_.docker["/nodes"].push_back(graviton);
+  fake_.docker["/nodes"][1]["Description"]["Platform"]["Architecture"] = "x86_64";
+  request("shop", "v2");
+  deploy_pass();
+  EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+  EXPECT_THAT(fake_.compose, HasSubstr("node.platform.arch != aarch64"));
+}
+
 TEST_F(AppsController, AVersionOfAnOlderAgentKeepsTheImagesThatRun) {
   request("shop", "v1");
   run_on_one_of_two_nodes();
   Json& spec = fake_.docker["/services"][0]["Spec"];
   spec["Labels"][kVersionLabel] = "v1";
   spec["TaskTemplate"]["ContainerSpec"]["Image"] = "nginx:latest@sha256:old";
+  fake_.docker["/distribution/" + percent_encode("nginx:latest@sha256:old", true) + "/json"] =
+      Json::parse(R"({"Platforms": [{"os": "linux", "architecture": "amd64"}]})");
   const AppTarget target{"v1", {}};
   fake_.etcd[std::string(kAppRecords) + "shop"].text =
       to_text(AppRecord{"v1", AppPhase::kRunning, target, "d", {"web"}, {}, 0, target, "", ""});
   deploy_pass();
   EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images,
             (PinnedImages{{"web", "nginx:latest@sha256:old"}}));
+  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->architectures,
+            (ImageArchitectures{{"web", {"amd64"}}}));
   EXPECT_THAT(fake_.deployed, IsEmpty());
 }
 
