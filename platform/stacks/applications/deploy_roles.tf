@@ -5,8 +5,6 @@ locals {
   github_host     = "token.actions.githubusercontent.com"
   github_audience = local.partition == "aws-cn" ? "sts.amazonaws.com.cn" : "sts.amazonaws.com"
 
-  deployment_user = try(local.iam.deployment_user, null) # a state has no output that is null
-
   cloudinit_arn = local.s3.bucket_arns["cloudinit"]
   config_arn    = local.s3.bucket_arns["config"]
 
@@ -118,33 +116,6 @@ resource "aws_iam_role_policy" "deploy" {
           StringEquals                = { "aws:ResourceTag/Cluster" = var.cluster_name, "aws:ResourceTag/Role" = "etcd" }
           "ForAllValues:StringEquals" = { "aws:TagKeys" = ["TerraceWake"] }
         }
-      },
-    ]
-  })
-}
-
-# The deployment user of the stack iam deploys every application, so it needs their settings and logs.
-resource "aws_iam_user_policy" "deployment" {
-  count = local.deployment_user == null ? 0 : local.count
-
-  name = "applications"
-  user = local.deployment_user
-
-  policy = jsonencode({
-    Version = "2012-10-17"
-    Statement = [
-      {
-        Sid       = "ReadSettings"
-        Effect    = "Allow"
-        Action    = ["s3:GetObject"]
-        Resource  = ["${local.cloudinit_arn}/etcd/settings/*"]
-        Condition = local.own_buckets
-      },
-      {
-        Sid      = "ReadLogs"
-        Effect   = "Allow"
-        Action   = ["logs:FilterLogEvents"]
-        Resource = ["${local.arns.logs}:log-group:/${var.cluster_name}/apps/*"]
       },
     ]
   })

@@ -123,18 +123,18 @@ locals {
         Resource  = [local.cloudinit_arn, local.states_arn]
         Condition = merge(local.own_buckets, { StringLikeIfExists = { "s3:prefix" = ["etcd/apps/*", "s3/terraform.tfstate*"] } })
       },
-      # A deployment stops while an operator has locked the cluster.
+      # A deployment stops while an operator has locked the cluster. The settings say whether an application is listed.
       {
         Effect    = "Allow"
         Action    = ["s3:GetObject"]
-        Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*"]
+        Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*", "${local.cloudinit_arn}/etcd/settings/*"]
         Condition = local.own_buckets
       },
-      # It checks that its secrets exist, and stores those that come from files.
+      # It checks that its secrets exist, and stores those that come from files. It reads the applications' logs.
       {
         Effect   = "Allow"
-        Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter"]
-        Resource = ["${local.parameters}/apps/secrets/*"]
+        Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter", "logs:FilterLogEvents"]
+        Resource = ["${local.parameters}/apps/secrets/*", "arn:${local.partition}:logs:${var.region}:${local.account}:log-group:/${var.cluster_name}/apps/*"]
       },
       # It wakes etcd's nodes with a tag, because they poll the bucket rarely while they are idle.
       {
@@ -302,14 +302,8 @@ resource "aws_iam_user_policy" "deployment" {
     Statement = concat(local.deploys_containers, [
       {
         Effect    = "Allow"
-        Action    = ["s3:ListBucket"]
-        Resource  = [local.config_arn]
-        Condition = local.own_buckets
-      },
-      {
-        Effect    = "Allow"
-        Action    = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-        Resource  = concat(["${local.config_arn}/apps/*"], local.has_containers ? ["${local.cloudinit_arn}/etcd/apps/*"] : [])
+        Action    = ["s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
+        Resource  = concat([local.config_arn, "${local.config_arn}/apps/*"], local.has_containers ? ["${local.cloudinit_arn}/etcd/apps/*"] : [])
         Condition = local.own_buckets
       },
     ])

@@ -9,10 +9,9 @@
 #include "cli/run/cluster_directory.h"
 #include "cli/run/edit_checks.h"
 #include "cli/run/moved_states.h"
-#include "cli/run/own_process.h"
+#include "cli/run/session_check.h"
 #include "cli/run/signals.h"
 #include "cli/views/state_view.h"
-#include "cluster/session_lock.h"
 
 namespace terrace::cli {
 
@@ -130,21 +129,7 @@ bool ClusterAccess::matches_states() {
 }
 
 bool ClusterAccess::is_free() {
-  std::optional<Result<std::optional<cluster::SessionLock>, aws::ApiError>> answer =
-      run_until_signal(context_, cluster::read_session_lock(aws(), bucket("config")));
-  if (!answer) return false;
-  const Result<std::optional<cluster::SessionLock>, aws::ApiError>& lock = *answer;
-  if (!lock) {
-    fail("Reading the cluster's session lock", lock.error());
-    return false;
-  }
-  if (!lock->has_value()) return true;
-  if ((*lock)->who == user_at_host()) return true;
-  context_.fail("The cluster is locked",
-                fmt::format("{} holds the session lock. Nothing was changed. Ask them to unlock the cluster. If they "
-                            "can't, remove the lock with \"terrace session unlock -force\".",
-                            cluster::describe(**lock)));
-  return false;
+  return is_free_of_session_lock(context_, aws(), bucket("config"));
 }
 
 bool holds_in_cluster(Context& context, const std::function<bool(ClusterAccess&)>& check) {

@@ -5,11 +5,10 @@
 
 namespace terrace::cli {
 
-void wake_etcd_nodes(Context& context, ClusterAccess& cluster) {
-  aws::Client& client = cluster.aws().client();
+void wake_etcd_nodes(Context& context, aws::Client& client, const std::string& cluster_name) {
   aws::CallOptions options;
   options.max_attempts = 2;
-  nlohmann::json query{{"AutoScalingGroupNames", nlohmann::json::array({cluster.values().name + "-etcd"})}};
+  nlohmann::json query{{"AutoScalingGroupNames", nlohmann::json::array({cluster_name + "-etcd"})}};
   const aws::ApiResult listed =
       context.loop.run(client.call("autoscaling", "DescribeAutoScalingGroups", std::move(query), options));
   if (!listed.ok()) return;

@@ -5,7 +5,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/curl_network.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/runtime/journal.h"
@@ -19,7 +18,7 @@ using testing::HasSubstr;
 
 constexpr const char* kId = "00000000-0000-4000-8000-000000000001";
 
-class DockerAndSts final : public Network {
+class DockerAndSts final : public Network, public Readiness {
  public:
   explicit DockerAndSts(const Clock& clock) : clock_(clock) {}
 
@@ -27,6 +26,7 @@ class DockerAndSts final : public Network {
   bool has_sts = true;
   std::vector<std::string> assumed;
 
+  Task<bool> ready(int /*fd*/, Want /*want*/, Duration /*timeout*/) override { co_return false; }
   Task<HttpResult> send(HttpRequest request) override {
     if (!request.unix_socket.empty()) {
       const std::string url = percent_decode(request.url);
@@ -74,8 +74,7 @@ class RoleEndpointTest : public testing::Test {
   VirtualWaiter waiter_{clock_};
   Loop loop_{clock_, &waiter_};
   DockerAndSts fake_{clock_};
-  CurlNetwork sockets_;  // never used: the endpoint does not listen here
-  SystemProcesses processes_{sockets_};
+  SystemProcesses processes_{fake_};
   SeededRandom random_{1};
   Journal log_{clock_, "test"};
   aws::Models models_;
@@ -83,7 +82,7 @@ class RoleEndpointTest : public testing::Test {
   aws::Client client_{loop_, fake_, random_, models_, keys_, client_config(), log_};
   DockerEngine docker_{fake_, processes_, "fake.sock"};
   Settings settings_;
-  RoleEndpoint endpoint_{{loop_, sockets_, processes_, client_, docker_, settings_, log_}};
+  RoleEndpoint endpoint_{{loop_, fake_, processes_, client_, docker_, settings_, log_}};
 };
 
 TEST_F(RoleEndpointTest, ServesTheRoleOfTheContainersApplicationAndNoOther) {

@@ -9,6 +9,7 @@
 
 #include "base/age.h"
 #include "cli/run/own_process.h"
+#include "cli/run/wake_nodes.h"
 #include "cluster/health_facts.h"
 #include "cluster/parameters.h"
 #include "node/apps/deployment.h"
@@ -156,7 +157,7 @@ bool AppsAccess::notify_leader() {
   const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
   if (!written.ok()) return refuse("Sending the request", written.error());
   // Once is enough: each notification keeps the leader awake.
-  if (!std::exchange(has_woken_, true)) cluster_.wake_managers();
+  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(context_, cluster_.aws().client(), cluster_.values().name);
   return true;
 }
 

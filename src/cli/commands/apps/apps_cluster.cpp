@@ -5,10 +5,7 @@
 
 #include "base/json_fields.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
-#include "cli/run/wake_nodes.h"
-#include "cluster/session_lock.h"
-#include "node/runtime/activity.h"
+#include "cli/run/session_check.h"
 
 namespace terrace::cli {
 
@@ -30,7 +27,8 @@ void AppsCluster::add_to(Flags& flags) {
 }
 
 bool AppsCluster::open(bool changes) {
-  return name_ ? open_named() && (!changes || is_free()) : open_directory(changes);
+  return name_ ? open_named() && (!changes || is_free_of_session_lock(context_, aws(), bucket("config")))
+               : open_directory(changes);
 }
 
 bool AppsCluster::open_directory(bool changes) {
@@ -73,37 +71,6 @@ bool AppsCluster::check_bucket() {
                            fmt::format("{} may not list the bucket {}. {}", text_at(aws().caller_identity, "Arn"),
                                        bucket("cloudinit"), advice));
   return refuse("Finding the cluster", found.error());
-}
-
-bool AppsCluster::is_free() {
-  const Result<std::optional<cluster::SessionLock>, aws::ApiError> lock =
-      context_.loop.run(cluster::read_session_lock(aws(), bucket("config")));
-  if (!lock.ok()) return refuse("Reading the cluster's session lock", lock.error());
-  if (!*lock || (*lock)->who == user_at_host()) return true;
-  return context_.refuse("The cluster is locked",
-                         fmt::format("{} holds the session lock. Nothing was changed. Ask them to unlock the cluster.",
-                                     cluster::describe(**lock)));
-}
-
-void AppsCluster::wake_managers() {
-  if (!named_) return wake_etcd_nodes(context_, directory_);
-  aws::CallOptions options;
-  options.max_attempts = 2;
-  nlohmann::json query{{"AutoScalingGroupNames", nlohmann::json::array({values_.name + "-etcd"})}};
-  const aws::ApiResult listed =
-      context_.loop.run(aws().client().call("autoscaling", "DescribeAutoScalingGroups", std::move(query), options));
-  if (!listed.ok()) return;
-  nlohmann::json params;
-  for (const nlohmann::json& group : list_at(*listed, "AutoScalingGroups")) {
-    for (const nlohmann::json& instance : list_at(group, "Instances")) {
-      // One id that EC2 does not know yet would fail the whole request.
-      if (text_at(instance, "LifecycleState").starts_with("Pending")) continue;
-      params["Resources"].push_back(text_at(instance, "InstanceId"));
-    }
-  }
-  if (params.is_null()) return;
-  params["Tags"].push_back({{"Key", node::kWakeTag}, {"Value", context_.random.uuid()}});
-  (void)context_.loop.run(aws().client().call("ec2", "CreateTags", std::move(params), options));
 }
 
 std::string AppsCluster::limits_of_caller() {

@@ -21,8 +21,6 @@ class AppsCluster {
   // Connects to AWS. Prints the error and returns false if that fails or containers are off. With `changes`, also fails
   // if another user holds the session lock.
   bool open(bool changes);
-  // Wakes the etcd nodes, which poll the bucket slowly while they are idle.
-  void wake_managers();
 
   // With -cluster, only the name and the region are set.
   const cluster::Values& values() const { return values_; }
@@ -40,7 +38,6 @@ class AppsCluster {
   bool open_directory(bool changes);
   bool open_named();
   bool check_bucket();
-  bool is_free();
 
   Context& context_;
   ClusterAccess directory_;

@@ -157,11 +157,12 @@ int apps_rotate_command(Context& context, const Arguments& arguments) {
               "Gives the database of an application a new password, deploys it, and waits until the old one no longer "
               "works.");
   options.add_to(flags);
+  AppsAccess access(context);
+  access.cluster().add_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret rotate NAME database_url.");
   const std::string& app = rest[0];
-  AppsAccess access(context);
   if (const Status<node::AppProblem> name = node::check_app_name(app); !name.ok()) return access.fail(name.error());
   if (rest[1] != node::kDatabaseSecret)
     return context.fail(fmt::format("Only {} can be rotated", node::kDatabaseSecret),
