@@ -3,7 +3,7 @@
 # These mostly wait for timers. They start early and take one of ctest's slots. All others take two, and run with a
 # lower priority, so that they do not delay those timers.
 set(waiting_tests terraced lab lab_systemd containers first_cluster apps partition configuration node_policies ignition
-  forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_newest ci)
+  forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_faults ci)
 # Each case of these is a test of its own, acceptance/NAME/CASE.
 set(split_tests terraced lab containers partition apps)
 # These compute for the longest time, and start before the other computing tests.
@@ -11,7 +11,7 @@ set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator perm
   edits faults saved_plan variables team lost_states clone)
 # These have the label "extended". `check` leaves them to `lab-test`, to stay within a quarter of an hour.
 set(extended_tests life adopt referee stock older_providers faulty_provider large types_1 types_2 answers_1 answers_2
-  arm64_agent container_image variables database_newest ci)
+  arm64_agent container_image variables database_faults ci)
 # These start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock recorded lives)
 

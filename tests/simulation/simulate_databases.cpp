@@ -326,9 +326,9 @@ const Mutation<node::DatabasePolicy, DatabaseChaos> kDatabaseMutations[] = {
      [](node::DatabasePolicy& policy) { policy.wait_for_users = false; }, nullptr, 1},
     {"a login gets another password while the last may still reach SSM",
      [](node::DatabasePolicy& policy) { policy.wait_for_late_write = false; }, nullptr, 1},
-    {"a repeated step keeps its serial", [](node::DatabasePolicy& policy) { policy.raise_serial = false; }, nullptr, 1},
+    {"a repeated step keeps its serial", [](node::DatabasePolicy& policy) { policy.raise_serial = false; }, nullptr, 8},
     {"a value that was set by hand counts for nothing",
-     [](node::DatabasePolicy& policy) { policy.keep_hand_set = false; }, nullptr, 1},
+     [](node::DatabasePolicy& policy) { policy.keep_hand_set = false; }, nullptr, 11},
 };
 
 int run_database_seeds(uint64_t count, uint64_t first) {

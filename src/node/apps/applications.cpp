@@ -25,8 +25,8 @@ Applications::Applications(const Parts& parts)
           desired_, observed_),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
-      database_effects_({parts.client, parts.store, parts.docker, parts.files, parts.random, *parts.activity,
-                         parts.settings, join_path(parts.root, "run/terrace/psql")}),
+      database_effects_({parts.client, parts.store, parts.processes, parts.random, *parts.activity, parts.settings,
+                         join_path(parts.root, "run/docker.sock")}),
       databases_(parts.loop, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       workers_(

@@ -16,12 +16,11 @@ class NodeDatabases final : public DatabaseEffects {
   struct Parts {
     aws::Client& client;
     BucketStore& store;
-    DockerEngine& docker;
-    FileSystem& files;
+    Processes& processes;
     Random& random;
     Activity& activity;
     const Settings& settings;
-    std::string folder;  // for Psql
+    std::string docker_socket;
   };
   explicit NodeDatabases(Parts parts);
 

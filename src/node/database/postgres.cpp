@@ -1,7 +1,5 @@
 #include "node/database/postgres.h"
 
-#include <filesystem>
-
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
@@ -14,24 +12,16 @@ namespace {
 
 constexpr const char* kPsqlContainer = "terrace-psql";
 constexpr Duration kPsqlTimeout = std::chrono::minutes(5);  // includes a pull
-constexpr Duration kPsqlRemoveTimeout = std::chrono::minutes(1);
-
-// Returns a password file of libpq.
-std::string password_file(const std::string& password) {
-  std::string line = "*:*:*:*:";
-  for (const char c : password) line += c == ':' || c == '\\' ? std::string{'\\', c} : std::string{c};
-  return line + "\n";
-}
 
 // Docker prints its progress before the cause, and both programs print advice after it.
-std::string psql_cause(const DockerError& error) {
-  for (const std::string& line : split(error.message, '\n')) {
+std::string psql_cause(const std::string& output, const std::string& ending) {
+  for (const std::string& line : split(output, '\n')) {
     for (const std::string_view mark : {"ERROR: ", "psql: error: ", "docker: "}) {
       const size_t at = line.find(mark);
       if (at != std::string::npos) return std::string(trim(std::string_view(line).substr(at + mark.size())));
     }
   }
-  return error.last_line();
+  return "psql did not finish: " + ending;
 }
 
 }  // namespace
@@ -62,49 +52,52 @@ Task<Result<DatabaseServer, std::string>> find_postgres(aws::Client& client, std
                            text_at(checked_json(text_at(*secret, "SecretString")), "password")};
 }
 
+Command Psql::docker_command(std::vector<std::string> arguments) const {
+  Command command{std::move(arguments), "", {{"DOCKER_HOST", "unix://" + docker_socket_}}};
+  command.arguments.insert(command.arguments.begin(), "docker");
+  command.timeout = kPsqlTimeout;
+  return command;
+}
+
 // On Docker's own network, the container cannot get the node's AWS role.
-std::vector<std::string> Psql::arguments_for(const DatabaseServer& server) const {
-  return {"run",
-          "--rm",
-          fmt::format("--name={}", kPsqlContainer),
-          "--cap-drop=ALL",
-          "--read-only",
-          "--log-driver=none",
-          "--volume=" + folder_ + ":/etc/terrace:ro,z",
-          "--env=PGPASSFILE=/etc/terrace/password",
-          "--env=PGSSLMODE=require",
-          "--env=PGCONNECT_TIMEOUT=20",
-          "--entrypoint=psql",
-          "--",
-          image_,
-          "--host=" + server.host,
-          "--port=" + server.port,
-          "--username=" + server.user,
-          "--dbname=postgres",
-          "--no-password",
-          "--no-psqlrc",
-          "--quiet",
-          "--output=/dev/null",
-          "--set=ON_ERROR_STOP=on",
-          "--set=VERBOSITY=terse",
-          "--file=/etc/terrace/script.sql"};
+Command Psql::psql_command(const DatabaseServer& server) const {
+  return docker_command({"run",
+                         "--rm",
+                         "--interactive",
+                         fmt::format("--name={}", kPsqlContainer),
+                         "--user=65534:65534",
+                         "--cap-drop=ALL",
+                         "--read-only",
+                         "--log-driver=none",
+                         "--env=PGSSLMODE=require",
+                         "--env=PGCONNECT_TIMEOUT=20",
+                         "--entrypoint=psql",
+                         "--",
+                         image_,
+                         "--host=" + server.host,
+                         "--port=" + server.port,
+                         "--username=" + server.user,
+                         "--dbname=postgres",
+                         "--password",
+                         "--no-psqlrc",
+                         "--quiet",
+                         "--output=/dev/null",
+                         "--set=ON_ERROR_STOP=on",
+                         "--set=VERBOSITY=terse"});
 }
 
 Task<Status<std::string>> Psql::run(DatabaseServer server, std::string script) {
-  Status<FileError> written = files_.make_directories(folder_, 0700);
-  if (written.ok()) written = files_.write_atomic(join_path(folder_, "password"), password_file(server.password), 0600);
-  if (written.ok()) written = files_.write_atomic(join_path(folder_, "script.sql"), script, 0600);
-  Result<std::string, DockerError> ran = std::string();
-  std::vector<std::string> arguments = arguments_for(server);
-  if (written.ok()) ran = co_await docker_.run(std::move(arguments), kPsqlTimeout);
-  std::error_code error;
-  std::filesystem::remove_all(folder_, error);
-  if (!written.ok()) co_return Failure{written.error().message};
-  if (ran.ok()) co_return Status<std::string>();
+  Command command = psql_command(server);
+  command.input = server.password + "\n" + script;  // without a terminal, psql reads its password here
+  std::string output;
+  const std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
+  const Status<std::string> ran = co_await processes_.run(std::move(command), append);
+  if (ran.ok()) co_return ran;
+  const std::string cause = psql_cause(output, ran.error());
   // A container outlives a timeout, and an agent that was killed.
-  arguments = {"rm", "--force", "--volumes", kPsqlContainer};
-  (void)co_await docker_.run(std::move(arguments), kPsqlRemoveTimeout);
-  co_return Failure{psql_cause(ran.error())};
+  command = docker_command({"rm", "--force", "--volumes", kPsqlContainer});
+  (void)co_await processes_.run(std::move(command), append);
+  co_return Failure{cause};
 }
 
 }  // namespace terrace::node

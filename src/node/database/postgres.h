@@ -4,9 +4,8 @@
 #include <string>
 
 #include "aws/client.h"
-#include "base/file_system.h"
+#include "base/processes.h"
 #include "node/database/database_effects.h"
-#include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
 
@@ -17,20 +16,19 @@ Task<Result<DatabaseServer, std::string>> find_postgres(aws::Client& client, std
 
 class Psql {
  public:
-  // `folder` is in memory. It has the script and the administrator's password while psql runs.
-  Psql(DockerEngine& docker, FileSystem& files, std::string image, std::string folder)
-      : docker_(docker), files_(files), image_(std::move(image)), folder_(std::move(folder)) {}
+  Psql(Processes& processes, std::string docker_socket, std::string image)
+      : processes_(processes), docker_socket_(std::move(docker_socket)), image_(std::move(image)) {}
 
   // Runs a script as the administrator, up to its first error. One call at a time.
   Task<Status<std::string>> run(DatabaseServer server, std::string script);
 
  private:
-  std::vector<std::string> arguments_for(const DatabaseServer& server) const;
+  Command docker_command(std::vector<std::string> arguments) const;
+  Command psql_command(const DatabaseServer& server) const;
 
-  DockerEngine& docker_;
-  FileSystem& files_;
+  Processes& processes_;
+  std::string docker_socket_;
   std::string image_;
-  std::string folder_;
 };
 
 }  // namespace terrace::node

@@ -274,6 +274,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("menu", run=on_terminal),
     Case("apps remove -auto-approve -detach shop"),
     Case("apps secret remove shop token"),
+    Case("apps secret rotate shop database_url", codes=(1,), prints="manages no database"),
     Case("apps logout registry.example.com"),
     Case("etcd restore -auto-approve"),
     Scene.stop_etcd_node,

@@ -26,7 +26,7 @@ secrets:
 """
 # Runs the psql of this machine in place of a container, against the test's server. Keeps each command and script.
 DOCKER = """#!{python} -IS
-import os, sys
+import os, subprocess, sys
 words = sys.argv[1:]
 if words[0] == "rm":
     sys.exit()
@@ -34,12 +34,12 @@ if words[0] != "run":
     os.execv("{engine}/docker", sys.argv)
 options, arguments = words[: words.index("--")], words[words.index("--") + 2 :]
 assert words[len(options) + 1] == "my-psql:1", words
-folder, mount, _ = next(each for each in options if each.startswith("--volume="))[9:].split(":")
-environment = dict(each[6:].replace(mount, folder).split("=") for each in options if each.startswith("--env="))
+environment = dict((each[6:].split("=") for each in options if each.startswith("--env=")), PGHOSTADDR="127.0.0.1")
+text = sys.stdin.read() if "--interactive" in options else ""
 with open("{runs}/%03d" % len(os.listdir("{runs}")), "w") as file:
-    file.write("-- " + " ".join(words) + "\\n" + open(folder + "/script.sql").read())
-arguments = [each.replace(mount, folder) for each in arguments]
-os.execve("{psql}", ["psql", *arguments], dict(environment, PGHOSTADDR="127.0.0.1"))
+    file.write("-- " + " ".join(words) + "\\n" + text.partition("\\n")[2])
+done = subprocess.run(["{psql}", *arguments], input=text.encode(), env=environment, start_new_session=True)
+sys.exit(done.returncode)
 """
 
 
@@ -150,6 +150,7 @@ class Databases(unittest.TestCase):
         return base64.b64decode(next(each["Data"] for each in specs if each["Name"] == name)).decode()
 
     def check_creation(self):
+        self.until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"))
         self.apps("secret", "set", "user", "database_url", text="postgres://mine")
         self.list_applications("my-shop", "user")
         self.until("the missing instance is reported", lambda: "RDS has no instance harbor-postgres" in self.problems())
@@ -196,52 +197,16 @@ class Databases(unittest.TestCase):
         self.assertIn("a later step has changed the logins", late.stderr)
         self.assertNotEqual(self.server.query(first).returncode, 0)
 
-    def check_failures(self):
-        old = self.url("my-shop")
-        self.server.stop()
-        self.assertIn("Connection refused", self.rotate("my-shop", code=1))
-        self.until("it is reported", lambda: "Failed to rotate the database password of my-shop" in self.problems())
-        self.engine.refuses = "invalid mount"
-        self.server.start()
-        self.assertIn("does not run with the new password", self.rotate("my-shop", code=1))
-        self.assertEqual(self.query(old), self.query(self.url("my-shop")))
-        self.engine.refuses = None
-        self.apps("deploy", "my-shop")
-        self.until("the old password is gone", lambda: self.server.query(old).returncode != 0)
-        self.query(self.deployed_url(), "DROP TABLE orders")
-
-    def check_names(self):
-        causes = {
-            "postgres": "the database postgres exists",
-            "template1": "the database template1 exists",
-            "postgresdb": "the database postgresdb exists",
-            "rdsadmin": "the role rdsadmin exists",
-            ADMINISTRATOR: "the role postgresadmin exists",
-            "public": 'role name "public" is reserved',
-            "pg": 'role name "pg_a" is reserved',
-        }
-        roles = self.server.as_superuser("SELECT * FROM pg_authid ORDER BY oid")
-        self.list_applications(*causes)
-        for name, cause in causes.items():
-            self.until(f"{name} is reported", lambda: f"database of {name}: {cause}" in self.problems())  # noqa: B023
-        self.assertEqual(self.server.as_superuser("SELECT * FROM pg_authid ORDER BY oid"), roles)
-        self.query(self.url("my-shop"))  # it is no longer listed
-        self.apps("secret", "set", "my-shop", "database_url", text="postgres://mine")
-
     def check_secrecy(self):
         self.node.end()
         places = [self.server.log(), self.node.said(), *(path.read_text() for path in self.runs.iterdir())]
         places += [self.account.object(key) for key in self.account.keys("etcd/apps/")]
         self.assertEqual([each for each in self.passwords if each in "".join(places)], [])
-        self.assertFalse((self.node.root / "run/terrace/psql").exists())
 
     def test_the_life_of_a_database(self):
-        self.until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"))
         self.check_creation()
         self.check_refusals()
         self.check_rotation()
-        self.check_failures()
-        self.check_names()
         self.check_secrecy()
 
 
