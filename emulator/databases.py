@@ -1,15 +1,12 @@
 """Plays RDS's PostgreSQL in the lab, with a real server that exists as long as the lab's first such instance."""
 
 import json
-import pathlib
-import shutil
-import tempfile
 from typing import Any
 
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.rds.models import DBInstance, rds_backends
 
-from .postgres_server import PostgresServer
+from .postgres_server import PostgresServer, debian_programs
 
 
 class Databases:
@@ -29,12 +26,10 @@ class Databases:
             if each.engine == "postgres" and hasattr(each, "master_user_secret")
         ]
         if self.server and self.instance not in instances:
-            self.server.stop()
-            shutil.rmtree(self.server.folder)
+            self.server.close()
             self.server = None
         if instances and not self.server:
             self.instance = instances[0]
             password = json.loads(self.instance.master_user_secret.secret.secret_string)["password"]
-            folder = pathlib.Path(tempfile.mkdtemp(prefix="postgres-", dir="/run"))  # the lab's own /run
-            self.server = PostgresServer(folder, self.address, self.instance.port)
-            self.server.start(self.instance.master_username, password)
+            port, user = self.instance.port, self.instance.master_username
+            self.server = PostgresServer(self.address, port, user, password, debian_programs(), "/run")  # the lab's own

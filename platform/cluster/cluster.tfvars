@@ -119,6 +119,9 @@ protect_data = "@PROTECT_DATA@"
 # An account can have IAM's identity provider for GitHub only once. false uses the one that exists.
 # github_provider = true
 
+# The image with which the cluster creates their databases.
+# psql_image = "public.ecr.aws/docker/library/postgres:17-alpine"
+
 # ---- Databases ----------------------------------------------------------------------------------------------------
 
 # Which servers run. Each costs about $15 a month.

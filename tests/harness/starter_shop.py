@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import world
-from emulator.postgres_server import newest_programs
+from emulator.postgres_server import debian_programs
 from swarm import Swarm
 
 REGISTRY = f"{world.ACCOUNT}.dkr.ecr.{world.REGION}.amazonaws.com"
@@ -30,7 +30,7 @@ def as_ci(swarm: Swarm, *command: str, node: str = "", expect: int | None = 0) -
 
 def write_root(root: pathlib.Path, app: pathlib.Path) -> None:
     """Writes what the Dockerfile would, with Debian's BusyBox and psql: the lab reaches no registry."""
-    psql = (newest_programs() or pathlib.Path()) / "psql"
+    psql = debian_programs() / "psql"
     shutil.copytree(app / "bin", root / "app/bin")
     (root / "tmp").mkdir()
     (root / "bin").mkdir()

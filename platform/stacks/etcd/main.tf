@@ -57,6 +57,7 @@ module "node_config" {
     apps          = var.etcd_apps || var.container_network != null ? var.apps_repository : null
     apps_hooks    = var.etcd_apps || var.container_network == null || var.apps_repository == null ? null : "off"
     apps_branch   = var.apps_branch
+    psql_image    = var.psql_image
   }
 }
 

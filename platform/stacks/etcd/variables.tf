@@ -52,3 +52,14 @@ variable "ssh_tunnel" {
   default     = false
   nullable    = false
 }
+
+variable "psql_image" {
+  description = "Image with psql 10 or later, which the swarm's leader runs for the applications' databases. null uses the agent's choice, public.ecr.aws/docker/library/postgres:17-alpine. Changes a running cluster: with a roll."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.psql_image == null ? true : can(regex("^[a-z0-9][A-Za-z0-9._/:@-]*$", var.psql_image))
+    error_message = "psql_image must be the name of an image, such as postgres:17-alpine, or null."
+  }
+}

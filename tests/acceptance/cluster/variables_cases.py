@@ -73,6 +73,7 @@ CASES = {
     "profile": values(f'"{PROFILE}"'),
     "protect_data": values("false"),
     "proxy_image": values('"haproxy:3.2"'),
+    "psql_image": values('"postgres:17"'),
     "public_https": values("true"),
     "rds_backup_days": values("1", "35"),
     "rds_deletion_protection": values("false"),

@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -13,8 +14,8 @@ import urllib.parse
 import apps_engine
 import cluster
 import nodes
-import postgres
 import world
+from emulator.postgres_server import PostgresServer, debian_programs
 from polling import until
 
 ADMINISTRATOR = "postgresadmin"
@@ -44,7 +45,7 @@ sys.exit(done.returncode)
 
 
 class Databases(unittest.TestCase):
-    programs = postgres.DEBIAN
+    programs = debian_programs()
 
     def setUp(self):
         self.moto = world.Moto()
@@ -67,7 +68,9 @@ class Databases(unittest.TestCase):
         )
         docker.chmod(0o755)
         self.node.start(path=f"{self.folder}:{os.environ['PATH']}")
-        self.server = postgres.Server("127.0.0.1", postgres.free_port(), ADMINISTRATOR, "unused", self.programs)
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            port = probe.getsockname()[1]
+        self.server = PostgresServer("127.0.0.1", port, ADMINISTRATOR, "unused", self.programs)
         self.addCleanup(self.server.close)
         self.server.as_superuser(f"CREATE DATABASE postgresdb OWNER {ADMINISTRATOR}")
         self.cluster = cluster.Cluster(self.moto.endpoint)
@@ -171,6 +174,12 @@ class Databases(unittest.TestCase):
     def check_refusals(self):
         for verb in ("set", "remove"):
             self.assertIn("terrace manages", self.apps("secret", verb, "my-shop", "database_url", code=1, text="x"))
+        folder = self.cluster.directory / "with-file"
+        folder.mkdir()
+        compose = "services: {web: {image: a, secrets: [database_url]}}\nsecrets: {database_url: {file: url}}\n"
+        (folder / "compose.yaml").write_text(compose)
+        (folder / "url").write_text("postgres://other")
+        self.assertIn("terrace manages", self.apps("deploy", "-name=my-shop", "with-file", code=1))
         self.assertIn("Only database_url", self.apps("secret", "rotate", "my-shop", "token", code=1))
         for name in ("plain", "unlisted"):
             self.assertIn("manages no database", self.rotate(name, code=1))

@@ -133,7 +133,7 @@ constexpr Command kAppsSubcommands[] = {
     {"logs", "Show the logs of an application", apps_logs_command, true},
     {"run", "Run a one-off task of a service", apps_run_command, true},
     {"exec", "Open a shell in a running task", apps_exec_command, true},
-    {"secret", "Set, list or remove secrets", apps_secret_command, true},
+    {"secret", "Set, list, rotate or remove secrets", apps_secret_command, true},
     {"login", "Store the password of a private registry", apps_login_command, true},
     {"logout", "Remove that password", apps_logout_command, true},
 };

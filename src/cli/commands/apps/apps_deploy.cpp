@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_access.h"
 #include "cli/commands/apps/apps_folder.h"
+#include "cli/commands/apps/apps_rotate.h"
 #include "cli/views/line_diff.h"
 #include "node/apps/changes.h"
 #include "node/apps/confinement.h"
@@ -244,6 +245,7 @@ class Deploy {
                         "operator run \"terrace apps secret set {} {}\".",
                         app_.name, key));
       if (!read.ok()) return access_.refuse("Reading " + parameter_of(key), read.error());
+      if (!check_unmanaged(access_, app_.name, key)) return false;
       std::optional<node::SecretValue>& stored = *read;
       if (!stored || stored->value != value || (held.contains(key) && held.at(key) != stored->version))
         changed_secrets_.insert(key);
