@@ -37,8 +37,8 @@ class PostgresServer:
             shutil.chown(key, self.owner)
         self.launch("initdb", "--no-sync", "--username=rdsadmin", "--no-locale", "--encoding=UTF8", "data").wait()
         (self.folder / "data/pg_hba.conf").write_text("local all all trust\nhostssl all all all scram-sha-256\n")
-        self.settings = {"listen_addresses": address, "port": port, "unix_socket_directories": self.folder}
-        self.settings |= {"ssl": "on", "ssl_cert_file": key, "ssl_key_file": key, "fsync": "off", "log_statement": "all"}
+        self.options = [f"--listen_addresses={address}", f"--port={port}", f"--unix_socket_directories={self.folder}"]
+        self.options += ["--ssl=on", f"--ssl_cert_file={key}", f"--ssl_key_file={key}"]
         self.start()
         self.as_superuser(f'CREATE ROLE "{user}" LOGIN CREATEROLE CREATEDB')
         self.set_password(password)
@@ -50,7 +50,7 @@ class PostgresServer:
             return subprocess.Popen(command, cwd=self.folder, user=self.owner, stdout=log, stderr=log)
 
     def start(self) -> None:
-        self.process = self.launch("postgres", "-D", "data", *(f"--{key}={value}" for key, value in self.settings.items()))
+        self.process = self.launch("postgres", "-D", "data", "--fsync=off", "--log_statement=all", *self.options)
         end = time.monotonic() + TIMEOUT
         while self.psql(self.local("postgres"), "SELECT 1").stdout != "1\n":
             if self.process.poll() is not None or time.monotonic() > end:

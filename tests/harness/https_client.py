@@ -1,5 +1,6 @@
-"""https_client.py HOST [PATH WORD]: sends GET and POST requests to the lab's load balancer until it is stopped, and never
-retries. Prints "ok" for a response that begins with WORD, or the error. Half of the threads keep their connection alive."""
+"""https_client.py HOST [PATH WORD]: sends GET and POST requests to the lab's load balancer until it is stopped, and
+never retries. Prints "ok" for a response that begins with WORD, or the error. Half of the threads keep their connection
+alive."""
 
 import http.client
 import os
@@ -26,7 +27,8 @@ def send(host: str, method: str, keeps_alive: bool) -> None:
         try:
             connection.request(method, PATH, b"order" if method == "POST" else None)
             response = connection.getresponse()
-            result = "ok" if response.read().startswith(WORD.encode()) and response.status == 200 else f"status {response.status}"
+            is_right = response.read().startswith(WORD.encode()) and response.status == 200
+            result = "ok" if is_right else f"status {response.status}"
         except (OSError, http.client.HTTPException) as error:
             result = repr(error)
         os.write(1, f"{result if result == 'ok' else f'{time.ctime()} {method} {result}'}\n".encode())

@@ -1,5 +1,6 @@
 """The starter application apps/shop in a lab with -applications, and a CI job that deploys it."""
 
+import json
 import pathlib
 import shutil
 import subprocess
@@ -15,7 +16,9 @@ STACKS = ("rds", "efs", "alarms", "applications")
 VALUES = {
     "alarm_emails": '["ops@example.com"]',
     "rds_engines": '["postgres"]',
-    "applications": f'{{ shop = {{ database = true, bucket = true, github = "{SUBJECT}" }}, blog = {{ bucket = true }} }}',
+    "applications": json.dumps(
+        {"shop": {"database": True, "bucket": True, "github": SUBJECT}, "blog": {"bucket": True}}
+    ),
 }
 
 

@@ -79,7 +79,7 @@ class SharedVolumes(lab.LabCase):
         with (one.directory / "lab/cluster.tfvars").open("a") as values:
             values.write("applications = { web = {} }\n")
         one.run("exec", "terrace", "up", "-auto-approve", "-no-wait", "efs", "applications")
-        script = "until /bin/wget -qO /data/role $$AWS_CONTAINER_CREDENTIALS_FULL_URI; do /bin/sleep 5; done; /bin/sleep 9999"
+        script = "until wget -qO /data/role $$AWS_CONTAINER_CREDENTIALS_FULL_URI; do sleep 5; done; sleep 9999"
         compose = {
             "services": {"web": {"image": "web:1", "command": ["/bin/sh", "-c", script], "volumes": ["data:/data"]}},
             "volumes": {"data": {"labels": {"terrace.shared": "true"}}},

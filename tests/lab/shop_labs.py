@@ -46,7 +46,9 @@ class Shop(HttpsCase):
 
     def logins(self) -> set[str]:
         label = '--format={{index .Spec.Labels "terrace.login"}}'
-        return set(self.swarm.docker(self.swarm.leader(), "service", "inspect", label, "shop_web", "shop_worker").split())
+        return set(
+            self.swarm.docker(self.swarm.leader(), "service", "inspect", label, "shop_web", "shop_worker").split()
+        )
 
     def test_the_starter_from_its_two_files(self) -> None:
         self.begin("-size=1", "-workers=2", "-https", "-applications")

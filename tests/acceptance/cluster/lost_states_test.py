@@ -32,7 +32,12 @@ class LostStates(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.first_moto = world.Moto()
         cls.addClassCleanup(cls.first_moto.close)
-        values = cluster.EVERYTHING + cluster.HTTPS + cluster.APPLICATIONS + 'ssh_tunnel = true\ntopology = "private"\nzone_count = 2\n'
+        values = (
+            cluster.EVERYTHING
+            + cluster.HTTPS
+            + cluster.APPLICATIONS
+            + 'ssh_tunnel = true\ntopology = "private"\nzone_count = 2\n'
+        )
         cls.first_cluster = cluster.Cluster(cls.first_moto.endpoint, values, cluster.ALL)
         cls.addClassCleanup(cls.first_cluster.close)
         cls.first_cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
