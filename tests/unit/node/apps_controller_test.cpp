@@ -39,6 +39,7 @@ class FakeServices final : public Network, public Processes {
       {"/services", Json::array()}, {"/tasks", Json::array()}, {"/nodes", Json::array()}};
   std::vector<std::string> docker_posts;
   std::vector<std::string> deployed;  // the stack of each `docker stack deploy`
+  std::string folder;                 // with the files of the last one
   std::string docker_logs;
   ExitStatus deploy_status;
   int secret_version = 1;
@@ -62,6 +63,7 @@ class FakeServices final : public Network, public Processes {
                                                 std::function<void(std::string_view)> output) override {
     if (command.arguments.at(1) != "--config") co_return ExitStatus{};
     deployed.push_back(command.arguments.back());
+    folder = command.arguments.at(2);
     output("invalid mount");
     co_return deploy_status;
   }
@@ -324,7 +326,7 @@ TEST_F(AppsController, ADeployFailsAtOnceIfNoNodeFitsItsImage) {
   request("shop", "v2");
   deploy_pass();
   EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
-  EXPECT_THAT(memory_.read(root_ + "/shop/compose.json").value(), HasSubstr("node.platform.arch != aarch64"));
+  EXPECT_THAT(memory_.text(fake_.folder + "/compose.json"), HasSubstr("node.platform.arch != aarch64"));
 }
 
 TEST_F(AppsController, AVersionOfAnOlderAgentKeepsTheImagesThatRun) {
