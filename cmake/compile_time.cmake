@@ -17,6 +17,7 @@ set(separate_groups
   "src/cli/views/(change_text|test_command_views)"
   "src/lang/(functions_.*|deflate|number)"
   "tests/simulation/(simulate_repair|repair_world)"
+  "tests/simulation/simulate_databases"
   "tests/simulation/simulate_runs"
   "tests/unit/aws/endpoint_test"
   "tests/unit/node/(apps_.*|certificates|membership|etcd_client)_test"

@@ -28,6 +28,7 @@ def as_ci(swarm: Swarm, *command: str, node: str = "", expect: int | None = 0) -
     token.write_text(world.web_identity_token(SUBJECT))
     role = [f"AWS_WEB_IDENTITY_TOKEN_FILE={token}", f"AWS_ROLE_ARN=arn:aws:iam::{world.ACCOUNT}:role/lab-deploy-shop"]
     env = ["env", "-C", swarm.folder.name, "-u", "AWS_ACCESS_KEY_ID", "-u", "AWS_SECRET_ACCESS_KEY", *role]
+    env.append(f"HOME={swarm.folder.name}")  # where the AWS CLI caches the keys, which only this lab knows
     return swarm.run("exec", *([f"-node={node}"] if node else []), *env, *command, expect=expect)
 
 

@@ -75,7 +75,7 @@ class Shop(HttpsCase):
     def ci_is_refused_the_rest(self) -> None:
         folder = self.cluster / self.write_app("bad", {"services": {"web": {"image": "a", "volumes": ["/:/host"]}}})
         self.assertIn("can't use the bind mount /", self.ci("deploy", "-name=shop", str(folder), expect=1))
-        self.ci("deploy", "-name=other", str(folder), expect=1)
+        self.assertIn("is only for the application shop", self.ci("deploy", "-name=other", str(folder), expect=1))
         name = "/lab/apps/secrets/shop/database_url"
         read = [sys.executable, "-m", "awscli", "ssm", "get-parameter", f"--name={name}"]
         self.assertIn("AccessDenied", starter_shop.as_ci(self.swarm, *read, expect=None))

@@ -81,7 +81,7 @@ TEST(ListedApps, AConfinedApplicationCannotReachItsNodeOrAnother) {
 
 TEST(ListedApps, AnOrdinaryApplicationIsAccepted) {
   const auto package = packaged(files_with(
-      R"({"image": "1.dkr.ecr.eu-west-1.amazonaws.com/harbor/shop:1@sha256:00", "cap_drop": ["ALL"], "tmpfs": ["/t"],
+      R"({"image": "1.dkr.ecr.eu-west-1.amazonaws.com/harbor/shop:1", "cap_drop": ["ALL"], "tmpfs": ["/t"],
           "ports": ["80:80", "53:53/udp", "81", {"target": 1, "published": 82, "mode": "host"}], "configs": ["c"],
           "volumes": ["/cache", "d:/d", "s:/s"], "logging": {"driver": "local"}, "networks": ["back"],
           "deploy": {"labels": {"terrace.https": "example.com:80"}}})",
