@@ -46,7 +46,7 @@ Task<Status<std::string>> RoleEndpoint::listen() {
 }
 
 Task<void> RoleEndpoint::run() {
-  const std::string any = kCredentialsLabel;
+  const std::string any;
   while (true) {
     const Status<std::string> listening = co_await catch_exceptions(listen());
     warnings_.check("serving the applications' roles", listening);
@@ -74,9 +74,10 @@ std::string RoleEndpoint::problem() const {
 }
 
 // Docker sets the label with the service's name, APP_SERVICE, whatever the Compose file or the image says.
-Task<Result<std::set<std::string>, std::string>> RoleEndpoint::applications_with(std::string label) {
-  // All, because a task may ask before Docker lists it as running.
-  const std::string path = docker_path("/containers/json", {{"label", {label}}}) + "&all=1";
+Task<Result<std::set<std::string>, std::string>> RoleEndpoint::applications_with(std::string id) {
+  const std::string label = kCredentialsLabel + (id.empty() ? "" : "=" + id);
+  // A task may ask before Docker lists it as running.
+  const std::string path = docker_path("/containers/json", {{"label", {label}}}) + (id.empty() ? "" : "&all=1");
   const DockerEngine::Response found = co_await parts_.docker.get(path);
   if (!found.ok()) co_return Failure{found.error().message};
   std::set<std::string> apps;
@@ -117,7 +118,7 @@ Task<void> RoleEndpoint::assume_role(std::string app) {
 
 Task<Status<std::string>> RoleEndpoint::renew() {
   if (roles_.empty()) co_return Status<std::string>();
-  const std::string any = kCredentialsLabel;
+  const std::string any;
   const Result<std::set<std::string>, std::string> users = co_await applications_with(any);
   if (!users.ok()) co_return Failure{users.error()};
   std::erase_if(roles_, [&](const auto& each) { return !users->contains(each.first); });
@@ -133,10 +134,7 @@ Task<Page> RoleEndpoint::respond(PageRequest request) {
   static const RE2 kPath("/v2/credentials/([0-9a-f-]{36})");
   std::string id;
   Result<std::set<std::string>, std::string> apps = std::set<std::string>();
-  if (RE2::FullMatch(request.path, kPath, &id)) {
-    const std::string label = fmt::format("{}={}", kCredentialsLabel, id);
-    apps = co_await applications_with(label);
-  }
+  if (RE2::FullMatch(request.path, kPath, &id)) apps = co_await applications_with(id);
   if (!apps.ok()) co_return role_error(503, "ServiceUnavailable", "Docker does not respond: " + apps.error());
   if (apps->size() != 1) co_return role_error(403, "InvalidIdInRequest", "No task on this node has this ID.");
   const std::string app = *apps->begin();

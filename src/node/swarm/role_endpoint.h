@@ -50,8 +50,8 @@ class RoleEndpoint {
   };
 
   Task<Status<std::string>> listen();
-  // Returns the applications with a local container that matches a filter on labels.
-  Task<Result<std::set<std::string>, std::string>> applications_with(std::string label);
+  // Returns the applications of the local containers with this ID, or without one, of those that run with any.
+  Task<Result<std::set<std::string>, std::string>> applications_with(std::string id);
   Task<void> assume_role(std::string app);
 
   Parts parts_;

@@ -23,6 +23,7 @@ class DockerAndSts final : public Network, public Readiness {
   explicit DockerAndSts(const Clock& clock) : clock_(clock) {}
 
   std::string service = "shop_web";  // of the one container; empty for none
+  bool is_running = true;
   bool has_sts = true;
   std::vector<std::string> assumed;
 
@@ -32,7 +33,8 @@ class DockerAndSts final : public Network, public Readiness {
       const std::string url = percent_decode(request.url);
       const bool matches = url.find("credentials=") == std::string::npos || url.find(kId) != std::string::npos;
       const Json container{{"Labels", {{"com.docker.swarm.service.name", service}}}};
-      request.on_body(json_text(matches && !service.empty() ? Json::array({container}) : Json::array()));
+      const bool is_listed = !service.empty() && (is_running || url.ends_with("all=1"));
+      request.on_body(json_text(matches && is_listed ? Json::array({container}) : Json::array()));
       co_return HttpResponse{200, {}, ""};
     }
     assumed.push_back(percent_decode(request.body));
@@ -96,6 +98,13 @@ TEST_F(RoleEndpointTest, ServesTheRoleOfTheContainersApplicationAndNoOther) {
   EXPECT_EQ(ask(), "403") << "the tasks have left this node";
   renew_after(minutes(40));
   EXPECT_EQ(fake_.assumed.size(), 1U);
+}
+
+TEST_F(RoleEndpointTest, AStoppedContainerKeepsNoDeletedRoleInUse) {
+  EXPECT_EQ(ask(), "KEY1");
+  fake_.is_running = fake_.has_sts = false;
+  renew_after(minutes(40));
+  EXPECT_EQ(endpoint_.problem(), "");
 }
 
 TEST_F(RoleEndpointTest, RenewsAfterHalfAnHourAndOutlastsAFailureOfSts) {
