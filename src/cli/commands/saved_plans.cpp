@@ -187,11 +187,9 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
       if (!text.empty()) text += ",";
       append_json_string(text, stack.name);
       text.append(":").append(trim(json_format::plan_json(effects.providers, plan, operation.graph())));
-    } else {
+    } else if (plan::has_changes(plan)) {
       text += stack_heading(context, stack.name);
-      text += plan::has_changes(plan)
-                  ? plan_text(plan, effects.providers, context.terminal.color(), context.terminal.width())
-                  : "No changes.\n";
+      text += plan_text(plan, effects.providers, context.terminal.color(), context.terminal.width());
     }
   }
   if (json) {

@@ -180,7 +180,7 @@ Task<bool> ClusterRun::apply_stack(std::string name, StackRun& run, Signals& sig
     if (saved.diagnostics.has_errors()) tell(name, saved.diagnostics);
     run.outcome = saved.diagnostics.has_errors() ? first_error(saved.diagnostics)
                   : run.changed                  ? counts_text(run)
-                                                 : "no changes";
+                                                 : kStackUnchanged;
     if (run.changed && run.view) {
       saved.destroyed = run.destroyed;
       run.view->applied(saved, run.operation->session().state(), false);

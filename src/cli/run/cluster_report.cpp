@@ -77,17 +77,18 @@ std::string stack_heading(const Context& context, const std::string& name) {
 
 std::string total_text(const Context& context, const cluster::Plans& plans) {
   plan::Counts total;
-  std::size_t changed = 0;
+  std::vector<std::string> unchanged;
   for (const auto& [name, plan] : plans) {
     const plan::Counts counts = plan::count_changes(*plan);
     total.create += counts.create;
     total.update += counts.update;
     total.destroy += counts.destroy;
-    changed += plan::has_changes(*plan) ? 1 : 0;
+    if (!plan::has_changes(*plan)) unchanged.push_back(name);
   }
-  return context.style("\n[bold]Total of all stacks:[reset] ") +
+  return (unchanged.empty() ? "" : fmt::format("\nNo changes in {}.", joined(unchanged))) +
+         context.style("\n[bold]Total of all stacks:[reset] ") +
          fmt::format("{} to add, {} to change, {} to destroy, in {} of {} stacks.\n", total.create, total.update,
-                     total.destroy, changed, plans.size());
+                     total.destroy, plans.size() - unchanged.size(), plans.size());
 }
 
 bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics) {
@@ -164,15 +165,13 @@ void ClusterRun::show_plan(const std::string& name, Listing listing) {
   const bool has_plan = run.made && (!run.failed || general_cause(*first_error_of(run.diagnostics)).empty());
   const bool changes = has_plan && plan::has_changes(run.operation->run().plan());
   const Diagnostics unseen = errors_.add(name, run.diagnostics);
-  if (changes || unseen.has_errors() || (listing == Listing::kFull && !run.failed))
+  if (changes || unseen.has_errors() || (listing == Listing::kFull && !unseen.empty()))
     context_.print(stack_heading(context_, name));
   if (changes) {
     const plan::Plan& plan = run.operation->run().plan();
     const bool color = context_.terminal.color();
     context_.print(listing == Listing::kFull ? plan_text(plan, registry(name), color, context_.terminal.width())
                                              : plan_listing(plan, color));
-  } else if (listing == Listing::kFull && !run.failed) {
-    context_.print("No changes.\n");
   }
   context_.show(unseen, access_.stacks().at(name).directory);
 }
@@ -359,12 +358,18 @@ int ClusterRun::summarize() {
                  (failed ? "did not complete:" : "complete!") + context_.style("[reset]") +
                  fmt::format(" {} added, {} changed, {} destroyed in {}.\n", added, updated, destroyed,
                              elapsed_text(context_.clock.monotonic() - begun_)));
+  // After a failure every stack keeps its line, which shows how far the run got.
+  std::vector<std::string> unchanged;
+  std::ranges::copy_if(order, std::back_inserter(unchanged),
+                       [&](const std::string& name) { return !failed && runs_.at(name)->outcome == kStackUnchanged; });
+  std::erase_if(order, [&](const std::string& name) { return std::ranges::count(unchanged, name) > 0; });
   std::size_t widest = 0;
   for (const std::string& name : order) widest = std::max(widest, name.size());
   for (const std::string& name : order) {
     const StackRun& run = *runs_.at(name);
     context_.print(fmt::format("  {} {:<{}}  {}\n", run.not_applied ? "!" : "·", name, widest, visible(run.outcome)));
   }
+  if (!unchanged.empty()) context_.print(fmt::format("  No changes in {}.\n", joined(unchanged)));
   if (!failed && flags_.destroy) show_remaining();
   if (!failed && !flags_.destroy && added > 0) show_addresses();
   if (!failed) return 0;

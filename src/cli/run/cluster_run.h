@@ -35,7 +35,7 @@ struct StackRun;
 
 // Returns the line above a stack's plan.
 std::string stack_heading(const Context& context, const std::string& name);
-// Returns the line below the plans of all stacks.
+// Returns the lines below the plans of all stacks: the unchanged stacks, and the totals.
 std::string total_text(const Context& context, const cluster::Plans& plans);
 // Prints diagnostics that come before any stack's, as JSON lines if `flags` say so. Returns whether they have an error.
 bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics);

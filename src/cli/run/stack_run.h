@@ -14,6 +14,9 @@
 
 namespace terrace::cli {
 
+// The outcome of a stack that an apply left as it was.
+inline constexpr const char* kStackUnchanged = "no changes";
+
 struct StackRun {
   explicit StackRun(Loop& loop) : planned(loop), usable(loop), finished(loop) {}
   std::unique_ptr<RunView> view;  // with -json
