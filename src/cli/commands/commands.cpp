@@ -21,59 +21,65 @@
 namespace terrace::cli {
 namespace {
 
-constexpr Command kCommands[] = {
-    {"alarms", "List or test the alarms that mail the operators", alarms_command, false},
+constexpr Command kClusterCommands[] = {
     {"new", "Create a cluster directory", new_command, true, Place::kHere},
+    {"keys", "Create, find, add or delete the cluster's SSH key", keys_command, true},
+    {"certs", "Create, show, renew or delete the cluster's certificates", certs_command, true},
+    {"doctor", "Check the account and the directory before the first \"up\"", doctor_command, true},
+    {"up", "Create or update stacks and their dependencies", up_command, true},
+    {"status", "Show the cluster's health, stacks and node groups", status_command, true},
+    {"down", "Destroy stacks and the stacks that depend on them", down_command, true},
+    {"nodes", "List the cluster's nodes", nodes_command, true},
+    {"ssh", "Open a shell on a node", ssh_command, true},
+    {"dashboard", "Show the status of the cluster in a browser", dashboard_command, true},
+    {"menu", "Operate the cluster in a full-screen menu", menu_command, true},
+    {"roll", "Replace the nodes of a role one at a time", roll_command, true},
+    {"upgrade", "Update the files of a cluster directory to this version", upgrade_command, true},
+    {"alarms", "List or test the alarms that send email to the operators", alarms_command, true},
+    {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command, true},
+    {"backend", "Show where the states are stored, or move them", backend_command, true},
+    {"cloudtrail", "Create, show or delete the CloudTrail trail", cloudtrail_command, true},
+    {"config", "Show, compare or push the configuration of nodes", config_command, true},
+    {"etcd", "Show the status of etcd, create or restore snapshots", etcd_command, true},
+    {"image", "Compare the newest node image with the images in use", image_command, true},
+    {"lab", "Run a test cluster with real etcd on this machine", lab_command, true, Place::kHere},
+    {"machines", "List the machines registered in etcd", machines_command, true},
+    {"permissions", "Print the IAM policy that an operator needs", permissions_command, true},
+    {"selftest", "Test terrace in your AWS account, on a temporary cluster", selftest_command, true},
+    {"session", "Lock or unlock the whole cluster", session_command, true},
+    {"vpc-id", "Print the VPC's ID", vpc_id_command, true},
+};
+
+constexpr Command kApplicationCommands[] = {
+    {"apps", "Deploy, inspect, roll back or remove applications, and set their secrets", apps_command, true},
+    {"elb-name", "Print the DNS names of the load balancers", elb_name_command, true},
+    {"rds-passwords", "Print the database passwords", rds_passwords_command, true},
+};
+
+constexpr Command kTerraformCommands[] = {
     {"init", "Prepare a directory for other commands", init_command, true, Place::kBoth},
     {"validate", "Check whether the configuration is valid", validate_command, true, Place::kBoth},
     {"plan", "Show the changes that an apply would make", plan_command, true, Place::kBoth},
     {"apply", "Create or update infrastructure", apply_command, true, Place::kBoth},
     {"destroy", "Destroy previously-created infrastructure", destroy_command, true, Place::kBoth},
-    {"up", "Create or update stacks and the stacks they depend on", up_command, true},
-    {"down", "Destroy stacks and the stacks that depend on them", down_command, true},
-    {"status", "Show the cluster's health, stacks and node groups", status_command, true},
-    {"nodes", "List the cluster's nodes", nodes_command, true},
-    {"ssh", "Open a shell on a node", ssh_command, true},
-    {"menu", "Work with the cluster in a full-screen menu", menu_command, true},
-    {"apps", "Deploy applications and show their status", apps_command, false},
-    {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command, false},
-    {"backend", "Show where the states are stored, or move them", backend_command, false},
-    {"certs", "Create, show, renew or delete the cluster's certificates", certs_command, false},
-    {"cloudtrail", "Create, show or delete the CloudTrail trail", cloudtrail_command, false},
-    {"config", "Show, compare or push the configuration of nodes", config_command, false},
-    {"console", "Evaluate expressions interactively", console_command, false, Place::kRoot},
-    {"dashboard", "Show the status of the cluster in a browser", dashboard_command, false},
-    {"doctor", "Check for problems before the first apply", doctor_command, false},
-    {"elb-name", "Print the DNS names of the load balancers", elb_name_command, false},
-    {"etcd", "Show the status of etcd, create or restore snapshots", etcd_command, false},
-    {"fmt", "Reformat configuration files", fmt_command, false, Place::kHere},
-    {"force-unlock", "Remove the locks of a run that has ended", force_unlock_command, false, Place::kBoth},
-    {"get", "Download the modules of a configuration", get_command, false, Place::kBoth},
-    {"graph", "Draw the dependency graph", graph_command, false, Place::kBoth},
-    {"image", "Compare the newest node image with those in use", image_command, false},
-    {"import", "Import existing infrastructure into a state", import_command, false, Place::kBoth},
-    {"lab", "Run a test cluster with real etcd on this machine", lab_command, false, Place::kHere},
-    {"keys", "Create, find, add or delete the cluster's SSH key", keys_command, false},
-    {"machines", "List the machines registered in etcd", machines_command, false},
-    {"metadata", "Describe the language's functions as JSON", metadata_command, false, Place::kHere},
-    {"modules", "List the modules of a configuration", modules_command, false, Place::kRoot},
-    {"output", "Show output values", output_command, false, Place::kBoth},
-    {"permissions", "Print the IAM policy that an operator needs", permissions_command, false},
-    {"providers", "Show which providers a configuration needs", providers_command, false, Place::kRoot},
-    {"rds-passwords", "Print the database passwords", rds_passwords_command, false},
-    {"refresh", "Update the state to match the real infrastructure", refresh_command, false, Place::kBoth},
-    {"roll", "Replace the nodes of a role one after the other", roll_command, false},
-    {"selftest", "Test terrace in your AWS account, on a cluster of its own", selftest_command, false},
-    {"session", "Lock or unlock the whole cluster", session_command, false},
-    {"show", "Show the state or a saved plan", show_command, false, Place::kBoth},
-    {"state", "List, show, move and remove objects in a state", state_command, false, Place::kBoth},
-    {"taint", "Mark an object for replacement", taint_command, false, Place::kRoot},
-    {"test", "Run the tests of a module", test_command, false, Place::kRoot},
-    {"untaint", "Remove the mark for replacement", untaint_command, false, Place::kRoot},
-    {"upgrade", "Update the files of a cluster directory to this version", upgrade_command, false},
-    {"vpc-id", "Print the VPC's ID", vpc_id_command, false},
-    {"version", "Show the current terrace version", version_command, false, Place::kHere},
-    {"workspace", "List, create, select and delete workspaces", workspace_command, false, Place::kRoot},
+    {"console", "Evaluate expressions interactively", console_command, true, Place::kRoot},
+    {"fmt", "Reformat configuration files", fmt_command, true, Place::kHere},
+    {"force-unlock", "Remove the locks of a run that crashed", force_unlock_command, true, Place::kBoth},
+    {"get", "Download the modules of a configuration", get_command, true, Place::kBoth},
+    {"graph", "Draw the dependency graph", graph_command, true, Place::kBoth},
+    {"import", "Import existing infrastructure into a state", import_command, true, Place::kBoth},
+    {"metadata", "Describe the language's functions as JSON", metadata_command, true, Place::kHere},
+    {"modules", "List the modules of a configuration", modules_command, true, Place::kRoot},
+    {"output", "Show output values", output_command, true, Place::kBoth},
+    {"providers", "Show which providers a configuration needs", providers_command, true, Place::kRoot},
+    {"refresh", "Update the state to match the real infrastructure", refresh_command, true, Place::kBoth},
+    {"show", "Show the state or a saved plan", show_command, true, Place::kBoth},
+    {"state", "List, show, move and remove objects in a state", state_command, true, Place::kBoth},
+    {"taint", "Mark an object for replacement", taint_command, true, Place::kRoot},
+    {"test", "Run the tests of a module", test_command, true, Place::kRoot},
+    {"untaint", "Remove the mark for replacement", untaint_command, true, Place::kRoot},
+    {"version", "Show the current terrace version", version_command, true, Place::kHere},
+    {"workspace", "List, create, select and delete workspaces", workspace_command, true, Place::kRoot},
 };
 
 // The commands whose first argument is a subcommand.
@@ -96,23 +102,22 @@ void set_running(const std::string& name, const Arguments& arguments) {
   words.copy(g_running.data(), g_running.size() - 1);
 }
 
-std::string list_of(std::span<const Command> commands, bool main_ones) {
+std::string list_of(std::span<const Command> commands) {
   std::string text;
-  std::size_t width = 14;
+  std::size_t width = 15;
   for (const Command& command : commands) width = std::max(width, command.name.size() + 2);
-  for (const Command& command : commands) {
-    if (command.is_main == main_ones) text += fmt::format("  {:<{}}{}\n", command.name, width, command.summary);
-  }
+  for (const Command& command : commands) text += fmt::format("  {:<{}}{}\n", command.name, width, command.summary);
   return text;
 }
 
 std::string help_text() {
   return "Usage: terrace [global options] <subcommand> [args]\n\n"
-         "The available commands for execution are listed below.\n"
-         "The primary workflow commands are given first, followed by\n"
-         "less common or more advanced commands.\n\n"
-         "Main commands:\n" +
-         list_of(commands(), true) + "\nAll other commands:\n" + list_of(commands(), false) +
+         "terrace creates and operates container clusters on AWS. A cluster consists of\n"
+         "stacks: Terraform configurations with one state each. In a cluster directory,\n"
+         "up, down, plan and output take the names of stacks, or \"all\".\n\n"
+         "Cluster commands:\n" +
+         list_of(kClusterCommands) + "\nApplication commands:\n" + list_of(kApplicationCommands) +
+         "\nTerraform commands:\n" + list_of(kTerraformCommands) +
          "\nGlobal options (use these before the subcommand, if any):\n"
          "  -chdir=DIR    Switch to a different working directory before executing the\n"
          "                given subcommand.\n"
@@ -290,21 +295,26 @@ const char* running_command() {
 }
 
 std::span<const Command> commands() {
-  return kCommands;
+  static const std::vector<Command> all = [] {
+    std::vector<Command> joined;
+    std::ranges::copy(kClusterCommands, std::back_inserter(joined));
+    std::ranges::copy(kApplicationCommands, std::back_inserter(joined));
+    std::ranges::copy(kTerraformCommands, std::back_inserter(joined));
+    return joined;
+  }();
+  return all;
 }
 
 std::string_view similar_name(std::string_view word, const std::vector<std::string_view>& names) {
-  for (const std::string_view name : names) {
-    if (edit_distance(word, name) < 3) return name;
-  }
-  return "";
+  const auto distance = [word](std::string_view name) { return edit_distance(word, name); };
+  const auto nearest = std::ranges::min_element(names, {}, distance);
+  return nearest != names.end() && distance(*nearest) < 3 ? *nearest : "";
 }
 
 int run_subcommand(Context& context, std::string_view parent, std::string_view description,
                    std::span<const Command> subcommands, const Arguments& arguments) {
-  const std::string help =
-      fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n{}{}{}", parent, description,
-                  kSubcommandsHeading, list_of(subcommands, true), list_of(subcommands, false));
+  const std::string help = fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n{}{}",
+                                       parent, description, kSubcommandsHeading, list_of(subcommands));
   if (!arguments.empty()) {
     for (const Command& command : subcommands) {
       if (command.name == arguments[0]) return command.run(context, Arguments(arguments.begin() + 1, arguments.end()));

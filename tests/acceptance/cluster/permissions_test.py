@@ -50,7 +50,7 @@ def size(document):
 def commands_of(terrace, words=()):
     """Lists every command that the help shows below `words`. A command with subcommands is replaced by them."""
     lists = re.findall(
-        r"(?m)^(?:Main commands|All other commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help")
+        r"(?m)^(?:\w+ commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help")
     )
     names = [line.split()[0] for part in lists for line in part.splitlines()]
     return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]

@@ -32,6 +32,15 @@ class StacksTest(unittest.TestCase):
         self.terrace("up", "-auto-approve", "vpc")
         self.assertIn("This destroys everything in the stack vpc. ", self.terrace("down", "vpc", expect=1))
 
+    def test_unchanged_stacks_take_one_line(self):
+        self.addCleanup(self.moto.reset)
+        self.terrace("up", "-auto-approve", "vpc", "s3")
+        self.assertNotIn("──", self.terrace("plan", "vpc", "s3"))
+        planned = self.terrace("plan", "-out=review.tfplan", "vpc", "iam")
+        for output in planned, self.terrace("show", "review.tfplan"):
+            self.assertEqual([line.split()[1] for line in output.splitlines() if line.startswith("──── ")], ["iam"])
+            self.assertIn("\nNo changes in s3, vpc.\nTotal of all stacks: ", output)
+
     def test_refresh_and_down_leave_out_stacks_that_do_not_exist(self):
         self.addCleanup(self.moto.reset)
         self.assertIn("nothing to destroy: the states of etcd, worker are empty", self.terrace("down", "etcd"))
@@ -64,6 +73,8 @@ class StacksTest(unittest.TestCase):
             ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
             ("plan -var worker", 1, "Invalid -var option"),
             ("-help", 0, "-no-color"),
+            ("-help", 0, "Application commands:\n  apps "),
+            ("aply", 1, 'Did you mean "apply"?'),
         ):
             self.assertIn(reported, self.terrace(*words.split(), expect=code))
 
