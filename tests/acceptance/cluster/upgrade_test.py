@@ -78,6 +78,17 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(upgraded, new | {image: before[image]})
         self.assertIn("are up to date", self.terrace("upgrade"))
 
+    def test_the_output_begins_with_the_consequences(self):
+        self.change("cluster.tfvars", 'region = "', 'protect_data = true\nregion = "')
+        output = self.terrace("upgrade", "-auto-approve")
+        notes = " ".join(output.partition("\nFiles:\n")[0].split())
+        self.assertTrue(notes.startswith("Before you upgrade: * Containers stay off."), notes)
+        for words in ("TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms"):
+            self.assertIn(words, notes)
+        self.assertNotIn("protect_data", notes)
+        self.assertRegex(output, r"(?m)^  changed  stacks/vpc/: \d+ files$")
+        self.assertNotIn("@@", output)
+
     def test_an_interrupted_upgrade_is_completed(self):
         before = contents(self.directory)
         self.terrace("upgrade", "-auto-approve")

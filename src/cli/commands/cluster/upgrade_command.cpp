@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 
 #include "cli/commands/cluster/new_command.h"
+#include "cli/commands/cluster/upgrade_report.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/moved_blocks.h"
 #include "cli/commands/text_merge.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/views/line_diff.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/new_cluster.h"
 #include "cluster/platform_record.h"
@@ -22,25 +22,30 @@ namespace terrace::cli {
 
 namespace {
 
-struct FileChange {
-  std::string path;
-  std::string before;
-  std::optional<std::string> after;  // nullopt if the file is removed
-  bool is_new = false;
-  int conflicts = 0;
+// A value that new clusters get, and that an existing cluster only gets when its operator sets it.
+struct OptInValue {
+  const char* variable;
+  const char* placeholder;  // in the platform's cluster.tfvars
+  const char* kept;         // the value that changes nothing
+  const char* note;
+};
+
+constexpr OptInValue kOptInValues[] = {
+    {"container_network", "\"@CONTAINER_NETWORK@\"", "null",
+     "Containers stay off. To run applications, set container_network in cluster.tfvars."},
+    {"load_balancer_tls_policy", "\"@TLS_POLICY@\"", "null",
+     "Load balancers keep accepting TLS 1.0. To require TLS 1.2, set load_balancer_tls_policy in cluster.tfvars."},
+    {"protect_data", "\"@PROTECT_DATA@\"", "false",
+     "A run with -auto-approve can still delete data. To prevent that, set protect_data = true in cluster.tfvars."},
+    {"internal_domain", "\"@CLUSTER_NAME@.internal\"", "\"cluster.local\"",
+     "The internal domain stays cluster.local, which systemd-resolved can't resolve. To change the domain, set "
+     "internal_domain in cluster.tfvars."},
 };
 
 // Returns the path of a platform file in a cluster directory.
 std::string cluster_path(const std::string& path) {
   constexpr std::string_view kCluster = "cluster/";
   return path.starts_with(kCluster) ? path.substr(kCluster.size()) : path;
-}
-
-// Returns the stack or module that a file belongs to: "stacks/vpc" for "stacks/vpc/main.tf".
-std::string unit_of(const std::string& path) {
-  const std::size_t first = path.find('/');
-  const std::size_t second = first == std::string::npos ? first : path.find('/', first + 1);
-  return second == std::string::npos ? std::string() : path.substr(0, second);
 }
 
 class Upgrade {
@@ -62,23 +67,8 @@ class Upgrade {
 
   bool is_up_to_date() const { return changes_.empty() && old_ == new_; }
 
-  void show() const {
-    for (const FileChange& change : changes_) {
-      if (!cluster::is_agent_path(change.path))
-        context_.print(unified_diff(change.is_new ? "/dev/null" : "a/" + change.path,
-                                    change.after ? "b/" + change.path : "/dev/null", change.before,
-                                    change.after.value_or(""), context_.terminal.color()));
-    }
-    context_.print("\n");
-    for (const FileChange& change : changes_)
-      context_.print(fmt::format("  {}  {}{}\n",
-                                 change.is_new   ? "new    "
-                                 : !change.after ? "removed"
-                                                 : "changed",
-                                 change.path, change.conflicts == 0 ? "" : ", with conflicts"));
-    for (const std::string& note : notes_) context_.print("  " + note + "\n");
-    if (changes_.empty()) context_.print("  No file changes.\n");
-  }
+  const std::vector<FileChange>& changes() const { return changes_; }
+  const std::vector<std::string>& notes() const { return notes_; }
 
   // Writes the changes. The record is written last, so that the next run completes an interrupted one.
   bool write() {
@@ -150,15 +140,17 @@ class Upgrade {
       return values.contains(name) ? values[name] : otherwise;
     };
     const std::string name = written("cluster_name", "\"\"");
-    // An existing cluster keeps its names.
-    placeholders_ = {{"\"@CLUSTER_NAME@.internal\"", written("internal_domain", "\"cluster.local\"")},
-                     {"\"@CLUSTER_NAME@\"", name},
-                     {"@CLUSTER_NAME@", name.substr(1, name.size() - 2)},
-                     {"\"@REGION@\"", written("region", "\"\"")},
-                     {"\"@ALLOW_SSH_CIDR@\"", written("allow_ssh_cidr", "[]")},
-                     {"\"@CONTAINER_NETWORK@\"", written("container_network", "null")},
-                     {"\"@PROTECT_DATA@\"", written("protect_data", "false")},
-                     {"\"@TLS_POLICY@\"", written("load_balancer_tls_policy", "null")}};
+    const auto old_values = old_.find(std::string("cluster/") + cluster::kValuesFile);
+    for (const OptInValue& each : kOptInValues) {
+      const std::string value = written(each.variable, each.kept);
+      placeholders_.emplace_back(each.placeholder, value);
+      const bool is_new = old_values == old_.end() || old_values->second.find(each.placeholder) == std::string::npos;
+      if (is_new && value == each.kept) notes_.emplace_back(each.note);
+    }
+    placeholders_.insert(placeholders_.end(), {{"\"@CLUSTER_NAME@\"", name},
+                                               {"@CLUSTER_NAME@", name.substr(1, name.size() - 2)},
+                                               {"\"@REGION@\"", written("region", "\"\"")},
+                                               {"\"@ALLOW_SSH_CIDR@\"", written("allow_ssh_cidr", "[]")}});
     return true;
   }
 
@@ -193,7 +185,7 @@ class Upgrade {
       if (*own == *base)
         changes_.push_back({target, *own, std::nullopt, false, 0});
       else
-        notes_.push_back(target + " is no longer part of the platform. You changed it, so it stays.");
+        notes_.push_back(target + " is no longer part of the platform. The file is kept, because you changed it.");
     } else {
       const OnConflict on_conflict = target == cluster::kValuesFile ? OnConflict::kKeepOwn : OnConflict::kMark;
       MergedText merged = merge_texts(without_moved(path, base.value_or("")), without_moved(path, *own), *incoming,
@@ -212,7 +204,7 @@ class Upgrade {
     if (version && !cluster::changes_minor_version(image, node::image_in_environment(incoming))) return false;
     if (version && *version < newest)
       notes_.push_back(
-          fmt::format("etcd stays at {}. To go to {}, apply these changes and run \"terrace etcd upgrade\".",
+          fmt::format("etcd stays at {}. To upgrade it to {}, apply these changes and run \"terrace etcd upgrade\".",
                       version->text(), newest.text()));
     return true;
   }
@@ -284,10 +276,11 @@ int upgrade_command(Context& context, const Arguments& arguments) {
   bool dry_run = false;
   bool auto_approve = false;
   Flags flags("upgrade [options]",
-              "Updates the files of a cluster directory to this version of terrace. Shows the differences and asks "
-              "first. Your edits are kept. If both changed the same lines, the file gets conflict markers, as in git. "
+              "Updates the files of a cluster directory to this version of terrace. Lists the consequences and the "
+              "files, then asks. Your edits are kept. If you and the new version changed the same lines, the file gets "
+              "conflict markers, as in git. "
               "Nothing in AWS changes before the next apply.");
-  flags.boolean("dry-run", &dry_run, "Only show the differences.");
+  flags.boolean("dry-run", &dry_run, "Show the differences line by line, and write nothing.");
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   if (auto code = context.parse(flags, arguments)) return *code;
   if (!is_cluster_directory(context)) return not_a_cluster(context);
@@ -297,17 +290,24 @@ int upgrade_command(Context& context, const Arguments& arguments) {
     context.print("The files of this directory are up to date.\n");
     return 0;
   }
-  upgrade.show();
-  if (dry_run) return 0;
+  print_upgrade_summary(context, upgrade.notes(), upgrade.changes());
+  if (dry_run) {
+    print_upgrade_differences(context, upgrade.changes());
+    return 0;
+  }
   if (!auto_approve && !approve(context, "Do you want to write these changes?",
-                                "  Only files of this directory change. Only 'yes' will be accepted to approve.")) {
+                                "  Only files in this directory change. \"terrace upgrade -dry-run\" shows each line.\n"
+                                "  Only 'yes' will be accepted to approve.")) {
     context.print("Upgrade cancelled. Nothing was changed.\n");
     return 1;
   }
   if (!upgrade.write()) return 1;
   const std::vector<std::string> conflicts = upgrade.conflicts();
   if (conflicts.empty()) {
-    context.print("\nUpgraded. \"terrace plan all\" shows what that changes in AWS.\n");
+    context.print(
+        "\nUpgraded the directory. Next:\n"
+        "  terrace permissions all    # print the operator's IAM policy, which may need new actions\n"
+        "  terrace plan all           # show the changes in AWS\n");
     return 0;
   }
   std::string listed;
