@@ -78,7 +78,8 @@ int new_command(Context& context, const Arguments& arguments) {
   Flags flags("new NAME [options]",
               "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.");
   flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
-  flags.list("allow-ssh-cidr", &cidrs, "CIDR", "Who may ssh to the nodes. Defaults to this machine's public address.");
+  flags.list("allow-ssh-cidr", &cidrs, "CIDR",
+             "The addresses that may use SSH. Defaults to this machine's public address.");
   Arguments rest;
   // The name may come before the options.
   Arguments ordered = arguments;
@@ -93,7 +94,7 @@ int new_command(Context& context, const Arguments& arguments) {
     rest.clear();
   }
   if (name.empty() || !rest.empty())
-    return context.fail("One name is needed",
+    return context.fail("Expected exactly one cluster name",
                         "Give the cluster's name: terrace new NAME [-region REGION] [-allow-ssh-cidr CIDR].");
   while (name.size() > 1 && name.ends_with('/')) name.pop_back();
   if (region.empty()) region = default_region(context.environment);
@@ -149,9 +150,11 @@ int new_command(Context& context, const Arguments& arguments) {
   context.print(
       fmt::format("Next:\n  cd {}\n"
                   "  $EDITOR cluster.tfvars     # set the values at the top\n"
+                  "  terrace keys create        # create an SSH key for the nodes\n"
                   "  terrace certs create       # create a CA and certificates for etcd\n"
-                  "  terrace plan all           # show everything that would be created\n"
-                  "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n",
+                  "  terrace doctor worker      # check credentials, permissions and quotas\n"
+                  "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n"
+                  "  terrace status             # show whether the cluster is healthy\n",
                   directory));
   return 0;
 }
