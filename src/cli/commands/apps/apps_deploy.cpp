@@ -172,9 +172,7 @@ class Deploy {
       for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
     }
     Status<node::AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
-    // The report may be older than the stack https.
-    if (checked.ok() && access_.settings() && !node::check_certificate(composition, report_.domain.value_or("")).ok())
-      checked = node::check_certificate(composition, access_.settings()->domain);
+    if (checked.ok() && access_.settings()) checked = node::check_certificate(composition, access_.settings()->domain);
     return checked.ok() || access_.refuse(checked.error());
   }
 

@@ -41,12 +41,10 @@ std::optional<DatabaseSecret> read_database_secret(AppsAccess& access, const std
     return std::nullopt;
   // After the secret, because a password is recorded before it is stored.
   const std::optional<node::DatabaseRecord> record = read_database_record(access, app);
-  if (!record) return std::nullopt;
-  const Result<node::StackSettings, std::string> settings =
-      access.context().loop.run(node::read_stack_settings(access.store()));
-  const node::ListedApp* listed = settings.ok() ? settings->find(app) : nullptr;
-  // The deployment user may not read the settings.
-  const bool is_listed = settings.ok() ? listed != nullptr && listed->database : *record != node::DatabaseRecord();
+  if (!record || !access.read_settings()) return std::nullopt;
+  const node::ListedApp* listed = access.listed(app);
+  // The deployment user of a directory that was not upgraded may not read the settings.
+  const bool is_listed = access.settings() ? listed != nullptr && listed->database : *record != node::DatabaseRecord();
   return DatabaseSecret{*record, is_listed,
                         value && node::describe_url(app, value->version, value->value).is_set_by_hand(*record)};
 }
