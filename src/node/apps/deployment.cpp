@@ -214,7 +214,7 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
 std::vector<Json> AppDeployment::retiring_services(const std::string& app, const std::vector<std::string>& kept) const {
   std::vector<Json> services;
   for (const Json& service : parts_.observed.docker().services) {
-    const bool is_own = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel) == app;
+    const bool is_own = text_at(spec_labels(service), kStackLabel) == app;
     if (is_own && std::ranges::count(kept, name_in_stack(service)) == 0) services.push_back(service);
   }
   return services;

@@ -12,10 +12,6 @@ namespace {
 
 constexpr Duration kTokenRetryDelay = std::chrono::seconds(30);
 
-std::string service_label(const nlohmann::json& service, const char* label) {
-  return text_at(object_at(object_at(service, "Spec"), "Labels"), label);
-}
-
 }  // namespace
 
 int64_t LoginUpdater::now() const {
@@ -23,7 +19,7 @@ int64_t LoginUpdater::now() const {
 }
 
 bool LoginUpdater::uses_ecr(const nlohmann::json& service) const {
-  const ListedApp* listed = stacks_.find(service_label(service, kStackLabel));
+  const ListedApp* listed = stacks_.find(text_at(spec_labels(service), kStackLabel));
   return listed != nullptr && listed->is_in_cluster_registry(image_of(service));
 }
 
@@ -54,7 +50,7 @@ Task<Result<std::string, std::string>> LoginUpdater::auth_for(nlohmann::json ser
 }
 
 Task<Status<std::string>> LoginUpdater::update(nlohmann::json service) {
-  const std::string id = service_label(service, kLoginLabel);
+  const std::string id = text_at(spec_labels(service), kLoginLabel);
   if (uses_ecr(service) && token_age(id, now()) == TokenAge::kFresh) co_return Status<std::string>();
   const Result<Login, std::string> login = co_await current_login(service);
   if (!login.ok()) co_return Failure{login.error()};
@@ -83,8 +79,10 @@ Task<Status<std::string>> LoginUpdater::reconcile() {
 
 void LoginUpdater::add_to(AppsReport& report) const {
   for (const nlohmann::json* service : observed_.updatable_services()) {
-    if (!uses_ecr(*service) || token_age(service_label(*service, kLoginLabel), now()) != TokenAge::kOverdue) continue;
-    const auto app = std::ranges::find(report.applications, service_label(*service, kStackLabel), &AppReport::name);
+    if (!uses_ecr(*service) || token_age(text_at(spec_labels(*service), kLoginLabel), now()) != TokenAge::kOverdue)
+      continue;
+    const auto app =
+        std::ranges::find(report.applications, text_at(spec_labels(*service), kStackLabel), &AppReport::name);
     if (app == report.applications.end()) continue;
     const auto view = std::ranges::find(app->services, name_in_stack(*service), &ServiceView::name);
     if (view == app->services.end()) continue;

@@ -25,12 +25,8 @@ std::vector<compose::PublicHost> hosts_in(const Json& labels) {
   return hosts.ok() ? std::move(*hosts) : std::vector<compose::PublicHost>();
 }
 
-const Json& labels_of_service(const Json& service) {
-  return object_at(object_at(service, "Spec"), "Labels");
-}
-
 bool is_public(const Json& service) {
-  return labels_of_service(service).contains(kDeployLabel) && labels_of_service(service).contains(compose::kHttpsLabel);
+  return spec_labels(service).contains(kDeployLabel) && spec_labels(service).contains(compose::kHttpsLabel);
 }
 
 // Returns whether a forced update would start a task on one of the nodes that stay, before it stops one.
@@ -59,8 +55,8 @@ Routes routes_of(const Json& services) {
   }
   Routes routes;
   for (const auto& [created, service] : by_age) {
-    const std::string app = text_at(labels_of_service(*service), kStackLabel);
-    for (const compose::PublicHost& host : hosts_in(labels_of_service(*service))) {
+    const std::string app = text_at(spec_labels(*service), kStackLabel);
+    for (const compose::PublicHost& host : hosts_in(spec_labels(*service))) {
       Route& route = routes.try_emplace(host.name, Route{app, {}}).first->second;
       if (route.app == app) route.ports[name_in_stack(*service)] = host.port;
     }

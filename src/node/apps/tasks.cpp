@@ -255,7 +255,7 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
   std::map<std::string, std::vector<ServiceView>> found;
   const TaskIndex index(docker);
   for (const Json& service : docker.services) {
-    const Json& labels = object_at(object_at(service, "Spec"), "Labels");
+    const Json& labels = spec_labels(service);
     const std::string app = text_at(labels, kStackLabel);
     // Stacks that were deployed by hand are not managed.
     if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(service, index, now));
@@ -279,9 +279,13 @@ std::vector<std::string> instances_with_tasks(const DockerView& docker) {
   return {instances.begin(), instances.end()};
 }
 
+const Json& spec_labels(const Json& object) {
+  return object_at(object_at(object, "Spec"), "Labels");
+}
+
 std::string name_in_stack(const Json& service) {
   const std::string name = text_at(object_at(service, "Spec"), "Name");
-  const std::string prefix = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel) + "_";
+  const std::string prefix = text_at(spec_labels(service), kStackLabel) + "_";
   return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
 }
 
@@ -303,7 +307,7 @@ std::map<std::string, std::string> instances_by_node(const Json& nodes) {
 }
 
 std::string instance_of_node(const Json& node) {
-  return text_at(object_at(object_at(node, "Spec"), "Labels"), "instance");
+  return text_at(spec_labels(node), "instance");
 }
 
 }  // namespace terrace::node

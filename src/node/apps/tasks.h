@@ -53,6 +53,9 @@ struct DockerView {
   nlohmann::json nodes = nlohmann::json::array();
 };
 
+// Returns the labels of a service or a node.
+const nlohmann::json& spec_labels(const nlohmann::json& object);
+
 // Return the name of a service in its Compose file, its image, and the path of a request that updates it.
 std::string name_in_stack(const nlohmann::json& service);
 std::string image_of(const nlohmann::json& service);
