@@ -1,5 +1,5 @@
-# The cluster's commands as make targets. Each is one call of terrace, which knows what needs what, asks before it changes
-# anything, and can be run again after any interruption.
+# The cluster's commands as make targets. Each target runs terrace, which orders the stacks by their dependencies, asks
+# before it changes anything, and can be run again after any interruption.
 #   make help            make plan_etcd          make vpc                make destroy_all
 
 TERRACE ?= terrace
@@ -23,19 +23,19 @@ help:
 	@echo "Usage: make (<stack> | plan_<stack> | refresh_<stack> | show_<stack> | output_<stack> | graph_<stack> |"
 	@echo "             plan_destroy_<stack> | destroy_<stack>)"
 	@echo "Available stacks: $(STACKS); all of them: all; both load balancers: elb"
-	@echo "A stack brings what it needs with it; ARGS=-only leaves that out."
-	@echo "For example: make plan_worker   # shows what would be made for the workers"
+	@echo "A target includes the stack's dependencies; ARGS=-only leaves them out."
+	@echo "For example: make plan_worker   # shows the changes for the workers"
 	@echo
-	@echo "  status show graph menu              how the cluster is; what exists; a picture (graph-all.png); all on one screen"
-	@echo "  get_<role>_ips list_machines        addresses of the nodes; what the nodes say of themselves"
-	@echo "  get_vpc_id get_elb_names get_ami    single answers"
+	@echo "  status show graph menu              health; resources; a diagram (graph-all.png); a full-screen menu"
+	@echo "  get_<role>_ips list_machines        IP addresses of the nodes; the machines registered in etcd"
+	@echo "  get_vpc_id get_elb_names get_ami    the VPC's ID; the load balancers' DNS names; the nodes' AMIs"
 	@echo "  get_rds_passwords                   the databases' users and passwords"
-	@echo "  upload_<role> roll_<role>           push a changed node configuration; replace the nodes in turn"
+	@echo "  upload_<role> roll_<role>           push a changed node configuration; replace the nodes one at a time"
 	@echo "  create_keypair add_keypair keypair_exists destroy_keypair"
-	@echo "  certs show_certs                    certificates: make what is missing, show what there is"
-	@echo "  lock unlock show_lock               the cluster for yourself"
+	@echo "  certs show_certs                    create missing certificates; list the certificates"
+	@echo "  lock unlock show_lock               lock the cluster against other operators; unlock it; show the lock"
 	@echo "  create_cloudtrail_all show_cloudtrail_all delete_cloudtrail_all"
-	@echo "  permissions                         the least IAM policy that you need for all of it"
+	@echo "  permissions                         the least-privilege IAM policy for an operator"
 	@echo "Roles: $(ROLES)"
 
 # Every stack's folder is checked, without a state or the network.

@@ -1,10 +1,10 @@
 output "name" {
-  description = "Name of the load balancer; null if there is none because certs/ has no certificate."
+  description = "Name of the load balancer; null if none was created because certs/ has no certificate."
   value       = module.load_balancer.name
 }
 
 output "id" {
-  description = "Id of the load balancer; null if there is none."
+  description = "ID of the load balancer; null if there is none."
   value       = module.load_balancer.id
 }
 

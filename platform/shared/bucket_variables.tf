@@ -1,11 +1,11 @@
 variable "buckets_force_destroy" {
-  description = "Whether destroying a bucket deletes the objects in it. Otherwise a bucket that is not empty is kept. Changes a running cluster: in place."
+  description = "Whether destroying a bucket also deletes its objects. If false, terrace up refuses to delete a bucket that is not empty, and terrace down asks a second question or needs -force. Changes a running cluster: in place."
   type        = bool
   default     = false
 }
 
 variable "logs_days" {
-  description = "Days that logs are kept, in the logs bucket, of CloudTrail and of listed applications. Changes a running cluster: in place."
+  description = "Days to keep logs: in the logs bucket, in CloudTrail's bucket, and in the log groups of applications. Changes a running cluster: in place."
   type        = number
   default     = 365
 

@@ -1,11 +1,11 @@
 # The same in every stack: what cluster.tfvars says about the cluster as a whole.
 variable "cluster_name" {
-  description = "Name of the cluster. All its resources have it in their names, so that clusters can share an account. Changes a running cluster: not at all, a change is refused."
+  description = "Name of the cluster. It is part of the resources' names, so several clusters can share an account. Changes a running cluster: not at all, a change is refused."
   type        = string
 
   validation {
     condition     = can(regex("^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$", var.cluster_name))
-    error_message = "cluster_name must be 1 to 32 lower-case letters, digits and hyphens, begin with a letter and not end with a hyphen: it becomes part of bucket and role names."
+    error_message = "cluster_name must be 1 to 32 lower-case letters, digits and hyphens, because it becomes part of bucket and role names. It must begin with a letter and must not end with a hyphen."
   }
 }
 
@@ -26,18 +26,18 @@ variable "profile" {
 }
 
 variable "allowed_account_ids" {
-  description = "Accounts that may be changed. With credentials of another account, nothing is changed. Empty allows every account. Changes a running cluster: not at all."
+  description = "AWS accounts that terrace may change. An empty list allows every account. Changes a running cluster: not at all."
   type        = list(string)
   default     = []
 
   validation {
     condition     = alltrue([for id in var.allowed_account_ids : can(regex("^[0-9]{12}$", id))])
-    error_message = "allowed_account_ids must be account ids: twelve digits in quotes."
+    error_message = "allowed_account_ids must be AWS account IDs: twelve digits in quotes."
   }
 }
 
 variable "internal_domain" {
-  description = "Domain of the names inside the VPC, such as harbor.internal. After a change, run terrace certs renew. Changes a running cluster: with a roll."
+  description = "Private DNS domain inside the VPC, such as harbor.internal. After a change, run terrace certs renew. Changes a running cluster: with a roll."
   type        = string
   default     = "cluster.local"
 
@@ -45,7 +45,7 @@ variable "internal_domain" {
     condition = can(
       regex("^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?[.])+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$", var.internal_domain)
     )
-    error_message = "internal_domain must be a domain name in lower case, such as harbor.internal, without a dot at its end."
+    error_message = "internal_domain must be a domain name in lower case, such as harbor.internal, without a trailing dot."
   }
 }
 
@@ -60,7 +60,7 @@ variable "tags" {
       !startswith(lower(name), "aws:") &&
       !(contains(["cluster", "stack"], lower(name)) && !contains(["Cluster", "Stack"], name))
     ])
-    error_message = "tags must not have names that begin with aws:, which AWS reserves, nor cluster or stack, which differ from the tags Cluster and Stack in their case alone."
+    error_message = "tags must not have keys that begin with \"aws:\", or that differ only in case from terrace's own tags Cluster and Stack."
   }
 
   validation {
@@ -69,13 +69,13 @@ variable "tags" {
       can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{1,128}$", name)) &&
       can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{0,256}$", value))
     ])
-    error_message = "tags must have names of 1 to 128 characters and values of at most 256: letters, digits, spaces and _ . : / = + - @."
+    error_message = "tags must have keys of 1 to 128 characters and values of at most 256. Both may contain only letters, digits, spaces and _ . : / = + - @."
   }
 }
 
 # No stack uses it: terrace reads it.
 variable "protect_data" {
-  description = "Whether a plan that deletes or replaces a bucket, a database, the file system, etcd's group, the VPC or nodes with volumes needs -allow-data-loss next to -auto-approve. terrace new sets it. Changes a running cluster: not at all."
+  description = "If true, -auto-approve also needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's Auto Scaling group, the VPC, or nodes with volumes. terrace new sets it to true. Changes a running cluster: not at all."
   type        = bool
   default     = false
   nullable    = false

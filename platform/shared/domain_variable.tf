@@ -1,10 +1,10 @@
 variable "domain" {
-  description = "Public domain, such as example.com. null: none, and names exist only in the VPC. After a change, run terrace certs renew, and give the registrar the new name servers. Changes a running cluster: with a roll."
+  description = "Public DNS domain, such as example.com. With null, DNS names exist only in the VPC. After a change, run terrace certs renew, and give the registrar the new name servers. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
   validation {
     condition     = var.domain == null ? true : can(regex("^([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)+[a-z]{2,}$", var.domain))
-    error_message = "domain must be a domain name in lower case, such as example.com, without a dot at its end."
+    error_message = "domain must be a domain name in lower case, such as example.com, without a trailing dot."
   }
 }

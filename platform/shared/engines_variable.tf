@@ -6,6 +6,6 @@ variable "rds_engines" {
 
   validation {
     condition     = length(setsubtract(var.rds_engines, ["postgres", "mysql"])) == 0
-    error_message = "rds_engines can name postgres and mysql, such as rds_engines = [\"postgres\"]."
+    error_message = "rds_engines may contain only postgres and mysql, such as rds_engines = [\"postgres\"]."
   }
 }

@@ -1,6 +1,6 @@
 # The same in the stacks of nodes: what cluster.tfvars says about nodes of every kind.
 variable "os" {
-  description = "What nodes run: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS, on instance types with NVMe disks). Changes a running cluster: with a roll."
+  description = "Operating system of the nodes: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS, which needs instance types with NVMe disks). Changes a running cluster: with a roll."
   type        = string
   default     = "flatcar"
 
@@ -11,7 +11,7 @@ variable "os" {
 }
 
 variable "update_channel" {
-  description = "Channel for the image and the updates of nodes. Flatcar has stable, beta, alpha and lts, Fedora CoreOS stable, testing and next. Changes a running cluster: with a roll."
+  description = "Release channel for the nodes' image and updates: stable, beta, alpha or lts for Flatcar; stable, testing or next for Fedora CoreOS. Changes a running cluster: with a roll."
   type        = string
   default     = "stable"
 
@@ -25,13 +25,13 @@ variable "update_channel" {
 }
 
 variable "image_id" {
-  description = "Image for new nodes. null: the newest of the channel, kept for image_days. Changes a running cluster: with a roll."
+  description = "AMI for new nodes. null uses the channel's newest AMI, and keeps it until it is image_days old. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
   validation {
     condition     = var.image_id == null ? true : can(regex("^ami-([0-9a-f]{8}|[0-9a-f]{17})$", var.image_id))
-    error_message = "image_id must be the id of an image, such as ami-0123456789abcdef0, or null."
+    error_message = "image_id must be an AMI ID, such as ami-0123456789abcdef0, or null."
   }
 }
 
@@ -42,7 +42,7 @@ variable "image_days" {
 
   validation {
     condition     = var.image_days >= 0 && var.image_days <= 240 && floor(var.image_days) == var.image_days
-    error_message = "image_days must be a whole number from 0, which always takes the newest image, to 240."
+    error_message = "image_days must be a whole number from 0 to 240. With 0, new nodes always get the newest image."
   }
 }
 
@@ -58,7 +58,7 @@ variable "cpu_credits" {
 }
 
 variable "ssh_public_key" {
-  description = "SSH public key for the user core, in OpenSSH format. null: the cluster's key (terrace keys create), if there is one. Changes a running cluster: with a roll."
+  description = "SSH public key for the user core, in OpenSSH format. null uses the key from terrace keys create, if it exists. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -67,12 +67,12 @@ variable "ssh_public_key" {
       "^(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43}|ssh-rsa AAAAB3NzaC1yc2E[A-Za-z0-9+/]{100,}={0,2})(\\s.*)?\\s*$",
       var.ssh_public_key
     ))
-    error_message = "ssh_public_key must be the text of a public key, not its path: one line that begins with ssh-ed25519 or ssh-rsa, the kinds that EC2 accepts."
+    error_message = "ssh_public_key must be the text of a public key, not its path. EC2 accepts one line that begins with ssh-ed25519 or ssh-rsa."
   }
 }
 
 variable "allow_ssh_cidr" {
-  description = "Addresses that may connect to the nodes by SSH, such as [\"203.0.113.7/32\"]. Empty closes it. Changes a running cluster: in place."
+  description = "CIDR blocks that may connect to the nodes by SSH, such as [\"203.0.113.7/32\"]. An empty list allows nobody. Changes a running cluster: in place."
   type        = list(string)
   default     = []
 
@@ -83,12 +83,12 @@ variable "allow_ssh_cidr" {
 
   validation {
     condition     = alltrue([for cidr in var.allow_ssh_cidr : try(cidrhost(cidr, 0) == split("/", cidr)[0], true)])
-    error_message = "allow_ssh_cidr must contain blocks that begin with their first address: ${join(", ", [for cidr in var.allow_ssh_cidr : try(split("/", cidr)[1] < 8 ? "${split("/", cidr)[0]}/32" : "${cidrhost(cidr, 0)}/${split("/", cidr)[1]}", cidr)])}."
+    error_message = "allow_ssh_cidr has a CIDR block with host bits set. Use ${join(", ", [for cidr in var.allow_ssh_cidr : try(split("/", cidr)[1] < 8 ? "${split("/", cidr)[0]}/32" : "${cidrhost(cidr, 0)}/${split("/", cidr)[1]}", cidr)])}."
   }
 }
 
 variable "reboot_window" {
-  description = "When nodes may reboot into updates, one node of a role at a time: a start and a length such as \"05:30 3h\", with a day before it once a week (\"Sun 05:30 3h\"). Empty allows any time. Changes a running cluster: with a roll."
+  description = "When nodes may reboot to install updates: a start time and a duration, daily (\"05:30 3h\") or weekly (\"Sun 05:30 3h\"). An empty string allows any time. The nodes of a group reboot one at a time. Changes a running cluster: with a roll."
   type        = string
   default     = "05:30 3h"
 
@@ -97,7 +97,7 @@ variable "reboot_window" {
       "^(((Sun|Mon|Tue|Wed|Thu|Fri|Sat) )?([01][0-9]|2[0-3]):[0-5][0-9] ([0-9]+h)?([0-9]+m)?)?$",
       var.reboot_window
     )) && !endswith(var.reboot_window, " ")
-    error_message = "reboot_window must be a start and a length, such as \"05:30 3h\" or \"Sun 05:30 90m\", or empty."
+    error_message = "reboot_window must be a start time and a duration, such as \"05:30 3h\" or \"Sun 05:30 90m\", or empty."
   }
 
   validation {
@@ -108,7 +108,7 @@ variable "reboot_window" {
       ])] :
       minutes > 0 && minutes <= (length(split(" ", var.reboot_window)) == 3 ? 7 * 24 * 60 : 24 * 60)
     ])
-    error_message = "reboot_window may last a day at most, or a week where it begins on a day of the week."
+    error_message = "reboot_window must last from 1 minute to 24 hours, or up to 7 days if it starts with a weekday."
   }
 }
 
@@ -119,12 +119,12 @@ variable "time_zone" {
 
   validation {
     condition     = var.time_zone == null ? true : can(regex("^((Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Brazil|Canada|Chile|Etc|Europe|Indian|Mexico|Pacific|US)/[A-Za-z0-9/_+-]+|[A-Z][A-Z0-9+-]{1,8}|Cuba|Egypt|Eire|GB-Eire|Greenwich|Hongkong|Iceland|Iran|Israel|Jamaica|Japan|Kwajalein|Libya|Navajo|Poland|Portugal|Singapore|Turkey|Universal|Zulu)?$", var.time_zone))
-    error_message = "time_zone must be a name of the time zone database, such as Europe/Berlin, America/New_York or UTC."
+    error_message = "time_zone must be an IANA time zone name, such as Europe/Berlin, America/New_York or UTC."
   }
 }
 
 variable "flannel_network" {
-  description = "Network for containers, made by flannel, such as 10.1.0.0/16. It must not overlap vpc_cidr. null: no flannel. It can be turned on and off, but not changed to another block. Changes a running cluster: with a roll."
+  description = "CIDR block of a flannel network for containers, such as 10.1.0.0/16. It must not overlap vpc_cidr. null disables flannel. It can be turned on and off, but not changed to another block. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
@@ -134,7 +134,7 @@ variable "flannel_network" {
       tonumber(split("/", var.flannel_network)[1]) <= 22,
       false
     )
-    error_message = "flannel_network must be an IPv4 block of /22 or larger that begins with its first address, such as 10.1.0.0/16, or null."
+    error_message = "flannel_network must be an IPv4 block of /22 or larger with no host bits set, such as 10.1.0.0/16, or null."
   }
 }
 
@@ -159,7 +159,7 @@ variable "apps_repository" {
       "^(https://[^/\\s]+/\\S+|ssh://[^/\\s]+/\\S+|s3://[a-z0-9.-]{3,63}/\\S*|[\\w.-]+@[\\w.-]+:\\S+)$",
       var.apps_repository
     ))
-    error_message = "apps_repository must be https://HOST/PATH, git@HOST:PATH, ssh://HOST/PATH or s3://BUCKET/PREFIX/. What is fetched runs as root, so plain http is refused."
+    error_message = "apps_repository must be https://HOST/PATH, git@HOST:PATH, ssh://HOST/PATH or s3://BUCKET/PREFIX/. Plain http is refused, because nodes run the repository's scripts as root."
   }
 }
 

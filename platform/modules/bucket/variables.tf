@@ -4,12 +4,12 @@ variable "name" {
 
   validation {
     condition     = can(regex("^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$", var.name))
-    error_message = "A bucket name has 3 to 63 lower-case letters, digits and hyphens."
+    error_message = "A bucket name must have 3 to 63 lower-case letters, digits and hyphens."
   }
 }
 
 variable "force_destroy" {
-  description = "Whether destroying the bucket deletes the objects in it, every version of them."
+  description = "Whether destroying the bucket also deletes all versions of its objects."
   type        = bool
   default     = false
 }
@@ -33,7 +33,7 @@ variable "short_lived_prefixes" {
 }
 
 variable "expiration_days" {
-  description = "Days after which objects are deleted, if old versions also expire. null keeps them."
+  description = "Days after which objects are deleted. null keeps them. Has no effect if noncurrent_days is null."
   type        = number
   default     = null
 }

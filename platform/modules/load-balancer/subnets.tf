@@ -2,8 +2,8 @@
 locals {
   small_subnets = [for cidr in var.subnet_cidrs : cidr if local.is_made && split("/", cidr)[1] > 27]
   subnets_message = join(" ", [
-    "The load balancer ${local.name} needs subnets of /27 or larger to scale, and has ${join(", ", local.small_subnets)}.",
-    "Subnets cannot grow. Do without the stack elb-${var.service}, or create a new cluster, which gets larger ones.",
+    "The load balancer ${local.name} needs subnets of /27 or larger to scale, but has ${join(", ", local.small_subnets)}.",
+    "Subnets cannot be resized. Leave out the stack elb-${var.service}, or create a new cluster.",
   ])
 }
 

@@ -4,7 +4,7 @@ variable "cluster_name" {
 }
 
 variable "service" {
-  description = "What it leads to: ci, dockerhub."
+  description = "Service behind the load balancer: ci or dockerhub."
   type        = string
 }
 
@@ -14,23 +14,23 @@ variable "vpc_id" {
 }
 
 variable "vpc_cidr" {
-  description = "Addresses of the instances."
+  description = "CIDR block of the instances' VPC."
   type        = string
 }
 
 variable "subnet_ids" {
-  description = "Public subnets, one a zone."
+  description = "Public subnets, one per Availability Zone."
   type        = list(string)
 }
 
 variable "subnet_cidrs" {
-  description = "Addresses of these subnets. AWS requires a /27 or larger."
+  description = "CIDR blocks of the subnets. AWS requires a /27 or larger."
   type        = list(string)
   default     = []
 }
 
 variable "instance_port" {
-  description = "Port of the instances that it leads to."
+  description = "Instance port that the load balancer forwards to."
   type        = number
 }
 
@@ -40,7 +40,7 @@ variable "health_check" {
 }
 
 variable "http_cidr" {
-  description = "Addresses that may reach port 80, where nothing is encrypted. null for no port 80. Port 443 is open to everybody once certs/ holds the site's certificate."
+  description = "CIDR blocks that may reach the unencrypted port 80. null disables port 80. Port 443 is open to everyone once certs/site.pem exists."
   type        = list(string)
   default     = null
 }
@@ -52,12 +52,12 @@ variable "tls_policy" {
 }
 
 variable "record" {
-  description = "Name in each zone."
+  description = "Name of the DNS record in each zone."
   type        = string
 }
 
 variable "zones" {
-  description = "Zones that get the record: their ids and domains. public may be null."
+  description = "IDs and domains of the Route 53 zones that get the record. public may be null."
   type = object({
     private = object({ id = string, domain = string })
     public  = optional(object({ id = string, domain = string }))

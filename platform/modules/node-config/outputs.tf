@@ -4,6 +4,6 @@ output "json" {
 }
 
 output "agent" {
-  description = "The agent's archive: its path here, its key in the cloudinit bucket, its sha512. null where nodes/ has none."
+  description = "The agent's archive: its local path, its key in the cloudinit bucket and its SHA-512. null if nodes/ has no archive."
   value       = local.agent
 }

@@ -4,12 +4,12 @@ variable "cluster_name" {
 }
 
 variable "role" {
-  description = "Kind of node. Its own files and units are in nodes/ROLE, those of every node in nodes/common."
+  description = "Role of the node. It gets the files and units in nodes/ROLE and nodes/common."
   type        = string
 }
 
 variable "os" {
-  description = "What the node runs: flatcar or fedora-coreos. Its files are in nodes/OS."
+  description = "Operating system of the node: flatcar or fedora-coreos. Its files are in nodes/OS."
   type        = string
   default     = "flatcar"
 }
@@ -37,13 +37,13 @@ variable "registries" {
 }
 
 variable "environment" {
-  description = "What the node should know about itself and the cluster: written to /etc/terrace/node.env."
+  description = "Environment variables about the node and the cluster, written to /etc/terrace/node.env."
   type        = map(string)
   default     = {}
 }
 
 variable "settings" {
-  description = "What the agent should know in addition to the cluster and the role: keys of /etc/terrace/node.json. Those that are null or empty are left out."
+  description = "Agent settings, written to /etc/terrace/node.json with the cluster's name and the role. Null and empty values are left out."
   type        = map(string)
   default     = {}
 }

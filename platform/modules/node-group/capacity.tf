@@ -6,9 +6,9 @@ locals {
   ]))
   size_fits = length(var.subnet_cidrs) == 0 || var.size.max <= local.capacity
   size_message = join(" ", [
-    "The subnets of ${var.role} hold ${local.capacity} nodes, and ${var.role}_size allows ${var.size.max}.",
-    "Set its min, desired and max to ${local.capacity} at most; a roll needs one address more than desired.",
-    length(var.subnet_cidrs) < 4 ? "A higher zone_count adds subnets." : "Subnets cannot grow.",
+    "The subnets of ${var.role} hold ${local.capacity} nodes, but ${var.role}_size allows ${var.size.max}.",
+    "Set min, desired and max to ${local.capacity} at most; a roll also needs one free address.",
+    length(var.subnet_cidrs) < 4 ? "A higher zone_count adds subnets." : "Subnets cannot be resized.",
   ])
 }
 
@@ -50,7 +50,7 @@ check "size_of_container_networks" {
     error_message = join(" ", [
       "container_network has addresses for ${coalesce(local.swarm_capacity, 0)} nodes and published tasks together,",
       "and ${var.role}_size allows ${var.size.max} nodes.",
-      "Lower it, or create a cluster with a larger block, such as 10.240.0.0/13.",
+      "Lower max, or create a cluster with a larger CIDR block, such as 10.240.0.0/13.",
     ])
   }
 
@@ -58,7 +58,7 @@ check "size_of_container_networks" {
     condition = var.size.max <= coalesce(local.flannel_capacity, var.size.max)
     error_message = join(" ", [
       "flannel_network has subnets for ${coalesce(local.flannel_capacity, 0)} nodes,",
-      "and ${var.role}_size allows ${var.size.max}. Lower it, or create a cluster with a larger block.",
+      "and ${var.role}_size allows ${var.size.max}. Lower max, or create a cluster with a larger CIDR block.",
     ])
   }
 }

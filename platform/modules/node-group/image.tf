@@ -39,7 +39,7 @@ data "aws_ami_ids" "published" {
   lifecycle {
     postcondition {
       condition     = length(self.ids) > 0
-      error_message = "There is no image ${local.image.name} in this region. Images are withdrawn some months after their release: set os_version to a newer release, or to null for the newest."
+      error_message = "There is no image ${local.image.name} in this region. Images are removed some months after their release. Set os_version to a newer release, or to null for the newest."
     }
   }
 }

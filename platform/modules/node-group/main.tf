@@ -121,7 +121,7 @@ resource "aws_launch_template" "this" {
 
     precondition {
       condition     = var.disk_gib.root >= local.image_gib
-      error_message = "The system's disk of ${var.role} nodes is too small: root = ${var.disk_gib.root} GiB, and the image ${local.chosen_image.name} needs ${local.image_gib}. Set root of ${var.role}_disk_gib to at least that."
+      error_message = "The root volume of ${var.role} nodes is too small: root = ${var.disk_gib.root} GiB, and the image ${local.chosen_image.name} needs ${local.image_gib}. Set root in ${var.role}_disk_gib to at least ${local.image_gib}."
     }
 
     precondition {
@@ -131,12 +131,12 @@ resource "aws_launch_template" "this" {
 
     precondition {
       condition     = length(local.other_types) > 0 || alltrue([for type in data.aws_ec2_instance_type.this : contains(type.supported_architectures, local.chosen_image.architecture)])
-      error_message = "The image ${local.chosen_image.name} is for ${local.chosen_image.architecture}, and instances of ${join(", ", keys(data.aws_ec2_instance_type.this))} can't run that. ${var.image_id == null ? "Choose another type, such as t3.micro or t4g.small." : "image_id applies to all groups. To pin a release for both architectures, set os_version instead."}"
+      error_message = "The image ${local.chosen_image.name} is for ${local.chosen_image.architecture}, and instances of ${join(", ", keys(data.aws_ec2_instance_type.this))} can't run this architecture. ${var.image_id == null ? "Choose another type, such as t3.micro or t4g.small." : "image_id applies to all groups. To pin a release for both architectures, set os_version instead."}"
     }
 
     precondition {
       condition     = !local.is_arm || var.agent != null
-      error_message = "The agent for Graviton nodes is missing. ${var.instance_type} needs nodes/terraced-arm64.tar.gz, which the packages of terrace have. Install one, and run \"terrace upgrade\"."
+      error_message = "The agent for Graviton nodes is missing. ${var.instance_type} needs nodes/terraced-arm64.tar.gz, which is part of terrace's packages. Install terrace from a package, then run \"terrace upgrade\"."
     }
   }
 }

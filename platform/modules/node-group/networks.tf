@@ -23,7 +23,7 @@ locals {
       if cidrhost("${one.first}/${min(one.bits, other.bits)}", 0) == cidrhost("${other.first}/${min(one.bits, other.bits)}", 0)
     ]
   ])
-  overlap_message = "Networks must not overlap: ${join("; ", local.overlapping)}. Change one of them in cluster.tfvars; vpc_cidr can't change once there is a VPC."
+  overlap_message = "Networks must not overlap: ${join("; ", local.overlapping)}. Change one of them in cluster.tfvars; vpc_cidr can't change once the VPC exists."
 }
 
 data "aws_s3_object" "applied" {

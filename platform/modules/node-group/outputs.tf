@@ -14,16 +14,16 @@ output "launch_template_id" {
 }
 
 output "image_id" {
-  description = "Image that the next node is launched from."
+  description = "AMI that new nodes are launched from."
   value       = aws_launch_template.this.image_id
 }
 
 output "node_config_url" {
-  description = "Where a node finds its Ignition configuration."
+  description = "S3 URL of the Ignition configuration of the nodes."
   value       = local.config_url
 }
 
 output "architecture" {
-  description = "Architecture of the next node: x86_64 or arm64."
+  description = "Architecture of new nodes: x86_64 or arm64."
   value       = local.architecture
 }

@@ -4,7 +4,7 @@ variable "cluster_name" {
 }
 
 variable "role" {
-  description = "Kind of node: etcd, worker."
+  description = "Role of the nodes: etcd, worker or admiral."
   type        = string
 }
 
@@ -14,18 +14,18 @@ variable "vpc_id" {
 }
 
 variable "vpc_cidr" {
-  description = "Addresses that may reach the ports of vpc_ingress."
+  description = "CIDR block that may reach the ports of vpc_ingress."
   type        = string
 }
 
 variable "flannel_network" {
-  description = "Addresses of containers across nodes, which must be outside of vpc_cidr. null for none."
+  description = "CIDR block of the flannel network. It must not overlap vpc_cidr. null disables flannel."
   type        = string
   default     = null
 }
 
 variable "container_network" {
-  description = "Addresses for the networks of the swarm that the nodes form, which must be outside of vpc_cidr and flannel_network. null for no swarm."
+  description = "CIDR block for the swarm's networks. It must not overlap vpc_cidr or flannel_network. null disables the swarm."
   type        = string
   default     = null
 }
@@ -36,13 +36,13 @@ variable "subnet_ids" {
 }
 
 variable "subnet_cidrs" {
-  description = "Addresses of these subnets, which limit the size. Empty sets no limit."
+  description = "CIDR blocks of the subnets, which limit the group's size. An empty list sets no limit."
   type        = list(string)
   default     = []
 }
 
 variable "size" {
-  description = "How many nodes the group has, and between which bounds that may be changed; automatic: members of etcd change it as containers need."
+  description = "Minimum, desired and maximum number of nodes. With automatic, the agents on the etcd nodes scale the group as the containers need."
   type = object({
     min       = number
     desired   = number
@@ -68,7 +68,7 @@ variable "cpu_credits" {
 }
 
 variable "disk_gib" {
-  description = "Sizes of the disks in GiB: the system, Docker's data, and the data of the role."
+  description = "Volume sizes in GiB: root for the operating system, docker for images and containers, data for the role's data."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -78,12 +78,12 @@ variable "disk_gib" {
 
   validation {
     condition     = var.disk_gib.root >= 13 && var.disk_gib.docker >= 1 && var.disk_gib.data >= 1
-    error_message = "disk_gib needs at least 13 GiB for root and 1 GiB for docker and data each."
+    error_message = "disk_gib.root must be at least 13 GiB, the size of the image. docker and data must be at least 1 GiB each."
   }
 }
 
 variable "os" {
-  description = "What the nodes run: flatcar or fedora-coreos."
+  description = "Operating system of the nodes: flatcar or fedora-coreos."
   type        = string
 
   validation {
@@ -93,12 +93,12 @@ variable "os" {
 }
 
 variable "update_channel" {
-  description = "Channel of the image: stable, beta, alpha or lts of Flatcar, stable, testing or next of Fedora CoreOS."
+  description = "Release channel: stable, beta, alpha or lts for Flatcar; stable, testing or next for Fedora CoreOS."
   type        = string
 }
 
 variable "image_id" {
-  description = "Image for new nodes. null: the newest of the channel, kept for image_days."
+  description = "AMI for new nodes. null uses the channel's newest AMI, and keeps it until it is image_days old."
   type        = string
   default     = null
 }
@@ -115,13 +115,13 @@ variable "instance_profile_name" {
 }
 
 variable "ssh_public_key" {
-  description = "SSH public key for the user core, in OpenSSH format. null: the cluster's key (terrace keys create), if there is one."
+  description = "SSH public key for the user core, in OpenSSH format. null uses the key from terrace keys create, if it exists."
   type        = string
   default     = null
 }
 
 variable "allow_ssh_cidr" {
-  description = "Addresses that may reach port 22. Empty closes it."
+  description = "CIDR blocks that may reach port 22. An empty list closes the port."
   type        = list(string)
   default     = []
 
@@ -132,7 +132,7 @@ variable "allow_ssh_cidr" {
 }
 
 variable "vpc_ingress" {
-  description = "What may be reached from the VPC, or with own_group from nodes of this group alone, by name: a protocol and a range of ports."
+  description = "Ingress rules by name, each with a protocol and a port range. A rule admits the VPC, or with own_group only this group's nodes."
   type = map(object({
     protocol  = string
     from_port = number
@@ -158,7 +158,7 @@ variable "load_balancers" {
 }
 
 variable "agent" {
-  description = "The agent's archive: its path, the key in the bucket that the configuration names, its sha512. null for none."
+  description = "The agent's archive: its local path, its key in the bucket and its SHA-512. null for no agent."
   type = object({
     path   = string
     key    = string
@@ -192,7 +192,7 @@ variable "os_version" {
 }
 
 variable "spot" {
-  description = "Spot instances: their types, the cheapest with capacity first, how many nodes are always on-demand, and the on-demand percentage of the rest. null for none."
+  description = "Spot Instances: the instance types, the number of nodes that are always On-Demand, and the On-Demand percentage of the others. null uses no Spot Instances."
   type = object({
     instance_types    = list(string)
     on_demand_base    = optional(number, 0)

@@ -4,6 +4,6 @@ output "subnet_ids" {
 }
 
 output "subnet_cidrs" {
-  description = "Subnet addresses, in the order of zones."
+  description = "CIDR blocks of the subnets, in the order of zones."
   value       = [for zone in compact(var.zones) : aws_subnet.this[zone].cidr_block]
 }

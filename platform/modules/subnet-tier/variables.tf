@@ -9,22 +9,22 @@ variable "vpc_id" {
 }
 
 variable "cidr" {
-  description = "Addresses of the tier: a quarter for each zone."
+  description = "CIDR block of the tier. Each zone gets a quarter of it."
   type        = string
 
   validation {
     condition     = can(cidrsubnet(var.cidr, 2, 3))
-    error_message = "cidr must be an IPv4 block that can be cut into four."
+    error_message = "cidr must be an IPv4 CIDR block that can be split into four subnets."
   }
 }
 
 variable "zones" {
-  description = "Availability zones, at most four; the position decides which quarter a zone gets. An empty name leaves its quarter unused."
+  description = "At most four Availability Zones. A zone's position in the list selects its quarter of cidr. An empty name leaves that quarter unused."
   type        = list(string)
 
   validation {
     condition     = length(compact(var.zones)) >= 1 && length(var.zones) <= 4
-    error_message = "A tier has room for one to four zones."
+    error_message = "zones must list one to four Availability Zones."
   }
 }
 

@@ -34,7 +34,7 @@ data "terraform_remote_state" "elb_dockerhub" {
   lifecycle {
     postcondition {
       condition     = lookup(self.outputs, "name", null) != null
-      error_message = "admiral_load_balancers names dockerhub, and that load balancer needs the certificate certs/site.pem. Run \"terrace certs create\"."
+      error_message = "admiral_load_balancers includes dockerhub, but that load balancer needs the certificate certs/site.pem. Run \"terrace certs create\"."
     }
   }
 }

@@ -30,7 +30,7 @@ variable "admiral_instance_type" {
 }
 
 variable "admiral_disk_gib" {
-  description = "Disks of each admiral node in GiB: root is the system's, docker the containers', data the services'. Changes a running cluster: with a roll."
+  description = "Volume sizes of each admiral node in GiB: root for the operating system, docker for images and containers, data for the services' data. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -40,7 +40,7 @@ variable "admiral_disk_gib" {
 
   validation {
     condition     = var.admiral_disk_gib.root >= 13 && var.admiral_disk_gib.docker >= 1 && var.admiral_disk_gib.data >= 1
-    error_message = "admiral_disk_gib needs at least 13 GiB for root, which the image takes, and 1 GiB each for docker and data."
+    error_message = "admiral_disk_gib.root must be at least 13 GiB, the size of the image. docker and data must be at least 1 GiB each."
   }
 
   validation {
@@ -50,12 +50,12 @@ variable "admiral_disk_gib" {
 }
 
 variable "admiral_load_balancers" {
-  description = "Load balancers that send requests to the admiral nodes: ci, dockerhub. Their stacks are created first. Changes a running cluster: in place."
+  description = "Load balancers in front of the admiral nodes: ci, dockerhub or both. terrace up creates their stacks first. Changes a running cluster: in place."
   type        = list(string)
   default     = []
 
   validation {
     condition     = alltrue([for name in var.admiral_load_balancers : contains(["ci", "dockerhub"], name)])
-    error_message = "admiral_load_balancers can name ci and dockerhub."
+    error_message = "admiral_load_balancers may contain only ci and dockerhub."
   }
 }

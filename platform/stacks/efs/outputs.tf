@@ -4,7 +4,7 @@ output "file_system_id" {
 }
 
 output "dns_name" {
-  description = "Name that nodes mount it by."
+  description = "DNS name for mounting the file system."
   value       = aws_efs_file_system.this.dns_name
 }
 

@@ -1,5 +1,5 @@
 variable "efs_backups" {
-  description = "Whether AWS Backup saves the file system daily, for 35 days. Changes a running cluster: in place."
+  description = "Whether AWS Backup backs up the file system daily. Backups are kept for 35 days. Changes a running cluster: in place."
   type        = bool
   default     = true
 }

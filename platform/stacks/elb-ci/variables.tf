@@ -1,5 +1,5 @@
 variable "allow_ssh_cidr" {
-  description = "Addresses of operators, such as [\"203.0.113.7/32\"]: they alone reach port 80, where nothing is encrypted. Changes a running cluster: in place."
+  description = "CIDR blocks that may reach the unencrypted port 80, such as [\"203.0.113.7/32\"]. Changes a running cluster: in place."
   type        = list(string)
   default     = []
 

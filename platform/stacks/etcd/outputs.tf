@@ -14,16 +14,16 @@ output "launch_template_id" {
 }
 
 output "image_id" {
-  description = "Image that the next etcd node is launched from."
+  description = "AMI that new etcd nodes are launched from."
   value       = module.nodes.image_id
 }
 
 output "node_config_url" {
-  description = "Where an etcd node finds its Ignition configuration."
+  description = "S3 URL of the Ignition configuration of the etcd nodes."
   value       = module.nodes.node_config_url
 }
 
 output "initial_cluster_url" {
-  description = "Where the membership of the etcd cluster is published."
+  description = "S3 URL of the list of etcd's members."
   value       = local.initial_cluster_url
 }

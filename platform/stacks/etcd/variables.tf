@@ -1,11 +1,11 @@
 variable "etcd_size" {
-  description = "Members of the etcd cluster: an odd number. Changes a running cluster: in place."
+  description = "Number of etcd members: 1, 3, 5, 7 or 9. Changes a running cluster: in place."
   type        = number
   default     = 1
 
   validation {
     condition     = contains([1, 3, 5, 7, 9], var.etcd_size)
-    error_message = "etcd_size must be 1, 3, 5, 7 or 9. An even number of members survives no more failures than the odd number below it, and needs one more of them to agree."
+    error_message = "etcd_size must be 1, 3, 5, 7 or 9. An even size needs a larger quorum than the odd size below it, and survives no more failures."
   }
 }
 
@@ -21,7 +21,7 @@ variable "etcd_instance_type" {
 }
 
 variable "etcd_disk_gib" {
-  description = "Disks of each etcd node in GiB: root is the system's, docker the containers', data etcd's. Changes a running cluster: with a roll."
+  description = "Volume sizes of each etcd node in GiB: root for the operating system, docker for images and containers, data for etcd's data. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -31,7 +31,7 @@ variable "etcd_disk_gib" {
 
   validation {
     condition     = var.etcd_disk_gib.root >= 13 && var.etcd_disk_gib.docker >= 1 && var.etcd_disk_gib.data >= 1
-    error_message = "etcd_disk_gib needs at least 13 GiB for root, which the image takes, and 1 GiB each for docker and data."
+    error_message = "etcd_disk_gib.root must be at least 13 GiB, the size of the image. docker and data must be at least 1 GiB each."
   }
 
   validation {
@@ -41,7 +41,7 @@ variable "etcd_disk_gib" {
 }
 
 variable "etcd_apps" {
-  description = "Whether etcd nodes also run the applications of apps_repository. Everybody who can change these is then root there, and can read the key of etcd's CA. Changes a running cluster: with a roll."
+  description = "Whether etcd nodes also run the scripts of apps_repository. Anyone who can change the repository is then root on those nodes, and can read the private key of etcd's CA. Changes a running cluster: with a roll."
   type        = bool
   default     = false
 }
@@ -54,7 +54,7 @@ variable "ssh_tunnel" {
 }
 
 variable "psql_image" {
-  description = "Image with psql 10 or later, which the swarm's leader runs for the applications' databases. null uses the agent's choice, public.ecr.aws/docker/library/postgres:17-alpine. Changes a running cluster: with a roll."
+  description = "Image with psql 10 or later, which the swarm's leader runs to manage the applications' databases. null uses public.ecr.aws/docker/library/postgres:17-alpine. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

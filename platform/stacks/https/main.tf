@@ -88,7 +88,7 @@ resource "aws_lb" "this" {
 
     precondition {
       condition     = alltrue([for cidr in local.vpc.subnet_cidrs["elb"] : split("/", cidr)[1] <= 27])
-      error_message = "An Application Load Balancer needs subnets of /27 or larger, and subnets cannot grow. Create a new cluster, which gets larger ones."
+      error_message = "An Application Load Balancer needs subnets of /27 or larger, and subnets cannot be resized. Create a new cluster, which gets larger subnets."
     }
   }
 }

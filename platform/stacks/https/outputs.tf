@@ -1,5 +1,5 @@
 output "dns_name" {
-  description = "AWS's name of the load balancer; null without public_https."
+  description = "DNS name of the load balancer; null without public_https."
   value       = one(aws_lb.this[*].dns_name)
 }
 

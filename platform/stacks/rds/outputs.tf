@@ -4,7 +4,7 @@ output "names" {
 }
 
 output "users" {
-  description = "Administrator of each engine."
+  description = "Master user name of each engine."
   value       = { for engine, db in aws_db_instance.this : engine => db.username }
 }
 
@@ -19,7 +19,7 @@ output "endpoints" {
 }
 
 output "secret_arns" {
-  description = "Secret of Secrets Manager that holds the password of each engine."
+  description = "ARN of the Secrets Manager secret with each engine's master password."
   value       = { for engine, db in aws_db_instance.this : engine => one(db.master_user_secret[*].secret_arn) }
 }
 

@@ -5,7 +5,7 @@ variable "rds_instance_class" {
 
   validation {
     condition     = can(regex("^db[.][a-z][a-z0-9-]*[.][a-z0-9-]+$", var.rds_instance_class))
-    error_message = "rds_instance_class must be a class of databases, such as db.t3.micro."
+    error_message = "rds_instance_class must be an RDS instance class, such as db.t3.micro."
   }
 }
 
@@ -60,7 +60,7 @@ variable "rds_multi_az" {
 }
 
 variable "rds_deletion_protection" {
-  description = "Whether AWS refuses to delete the databases. To destroy them, set it to false and apply first. Changes a running cluster: in place."
+  description = "Whether AWS refuses to delete the databases. Apply false before you remove an engine. If true, terrace down asks a second question or needs -force. Changes a running cluster: in place."
   type        = bool
   default     = true
 }

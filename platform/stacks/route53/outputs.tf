@@ -19,6 +19,6 @@ output "private_domain" {
 }
 
 output "name_servers" {
-  description = "Servers of the public zone, for the registrar; empty without one."
+  description = "Name servers of the public zone, to enter at the registrar; empty without a domain."
   value       = length(aws_route53_zone.public) == 0 ? [] : aws_route53_zone.public[0].name_servers
 }

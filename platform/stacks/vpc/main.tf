@@ -63,7 +63,7 @@ check "vpc_cidr" {
 
   assert {
     condition     = !local.in_dockers_pools || local.in_dockers_bridges
-    error_message = "vpc_cidr ${var.vpc_cidr} is among the blocks that Docker uses for the networks of a node. A node with such a network cannot reach other subnets. For a new cluster, use another block, such as 10.10.0.0/16."
+    error_message = "vpc_cidr ${var.vpc_cidr} is in a range that Docker uses for each node's local networks. If Docker creates a network in this block, that node cannot reach other subnets. For a new cluster, use another block, such as 10.10.0.0/16."
   }
 }
 

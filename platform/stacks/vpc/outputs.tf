@@ -4,7 +4,7 @@ output "vpc_id" {
 }
 
 output "vpc_cidr" {
-  description = "Addresses of the VPC."
+  description = "CIDR block of the VPC."
   value       = aws_vpc.this.cidr_block
 }
 
@@ -19,12 +19,12 @@ output "subnet_ids" {
 }
 
 output "subnet_cidrs" {
-  description = "Subnet addresses of each tier, in the order of zones."
+  description = "CIDR blocks of each tier's subnets, in the order of zones."
   value       = { for name, tier in module.tier : name => tier.subnet_cidrs }
 }
 
 output "route_table_ids" {
-  description = "Route tables: public leads to the internet, private stays in the VPC, nat leads out through NAT, with topology private alone."
+  description = "Route table IDs: public (internet gateway), private (VPC only) and, if topology is private, nat (NAT gateway)."
   value       = local.route_tables
 }
 
@@ -39,6 +39,6 @@ output "nat_address" {
 }
 
 output "zone_count" {
-  description = "Zones that were asked for. The region may have fewer."
+  description = "Requested number of Availability Zones. The region may have fewer."
   value       = var.zone_count
 }

@@ -1,16 +1,16 @@
 variable "vpc_cidr" {
-  description = "Addresses of the VPC. The workers get a /19 of it, the other tiers a /24 each, and each zone a quarter of that. Changes a running cluster: not at all, a change is refused."
+  description = "CIDR block of the VPC. The workers' subnets share a /19 of it, and each other tier gets a /24. Each zone gets a quarter of a tier. Changes a running cluster: not at all, a change is refused."
   type        = string
   default     = "10.10.0.0/16"
 
   validation {
     condition     = can(cidrnetmask(var.vpc_cidr)) && try(contains([16, 17, 18], tonumber(split("/", var.vpc_cidr)[1])), false)
-    error_message = "vpc_cidr must be an IPv4 block from /16 to /18, such as 10.10.0.0/16: a smaller one has no room for all subnets."
+    error_message = "vpc_cidr must be an IPv4 block from /16 to /18, such as 10.10.0.0/16: a smaller block has no room for all subnets."
   }
 
   validation {
     condition     = try(cidrhost(var.vpc_cidr, 0) == split("/", var.vpc_cidr)[0], true)
-    error_message = "vpc_cidr must begin with its first address: ${try("${cidrhost(var.vpc_cidr, 0)}/${split("/", var.vpc_cidr)[1]}", "such as 10.10.0.0/16")}."
+    error_message = "vpc_cidr has host bits set. Use ${try("${cidrhost(var.vpc_cidr, 0)}/${split("/", var.vpc_cidr)[1]}", "a block such as 10.10.0.0/16")}."
   }
 
   validation {
@@ -20,18 +20,18 @@ variable "vpc_cidr" {
 }
 
 variable "zone_count" {
-  description = "Availability zones to spread each tier over, or as many as the region has. A zone in which a node or a database runs cannot be removed. Changes a running cluster: in place."
+  description = "Number of Availability Zones. If the region has fewer, all are used. A zone cannot be removed while a node or a database runs in it. Changes a running cluster: in place."
   type        = number
   default     = 3
 
   validation {
     condition     = contains([1, 2, 3, 4], var.zone_count)
-    error_message = "zone_count must be 1, 2, 3 or 4: a tier has room for four zones."
+    error_message = "zone_count must be 1, 2, 3 or 4: the subnet layout has room for four Availability Zones."
   }
 }
 
 variable "topology" {
-  description = "public: nodes have public addresses. private: they have none, and reach the internet through a NAT gateway. Running nodes keep their addresses until terrace roll -all. Changes a running cluster: with a roll."
+  description = "public gives nodes public IP addresses. With private, nodes reach the internet through a NAT gateway. Running nodes keep their addresses until terrace roll -all. Changes a running cluster: with a roll."
   type        = string
   default     = "public"
 

@@ -14,11 +14,11 @@ output "launch_template_id" {
 }
 
 output "image_id" {
-  description = "Image that the next worker is launched from."
+  description = "AMI that new workers are launched from."
   value       = module.nodes.image_id
 }
 
 output "node_config_url" {
-  description = "Where a worker finds its Ignition configuration."
+  description = "S3 URL of the Ignition configuration of the workers."
   value       = module.nodes.node_config_url
 }

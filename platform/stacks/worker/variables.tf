@@ -1,5 +1,5 @@
 variable "worker_size" {
-  description = "Number of workers: minimum, desired and maximum. With automatic = true the cluster changes it as the containers need. Changes a running cluster: in place."
+  description = "Number of workers: minimum, desired and maximum. With automatic = true, the cluster scales between min and max as the containers need. Changes a running cluster: in place."
   type = object({
     min       = optional(number, 1)
     desired   = optional(number, 1)
@@ -20,7 +20,7 @@ variable "worker_size" {
 
   validation {
     condition     = !var.worker_size.automatic || var.container_network != null
-    error_message = "worker_size can't be automatic without container_network: it follows what containers need."
+    error_message = "worker_size can't be automatic without container_network: automatic scaling follows the containers' demand."
   }
 }
 
@@ -36,7 +36,7 @@ variable "worker_instance_type" {
 }
 
 variable "worker_disk_gib" {
-  description = "Disks of each worker in GiB: root is the system's, docker the containers', data the applications'. Changes a running cluster: with a roll."
+  description = "Volume sizes of each worker in GiB: root for the operating system, docker for images and containers, data for the applications' data. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
@@ -46,7 +46,7 @@ variable "worker_disk_gib" {
 
   validation {
     condition     = var.worker_disk_gib.root >= 13 && var.worker_disk_gib.docker >= 1 && var.worker_disk_gib.data >= 1
-    error_message = "worker_disk_gib needs at least 13 GiB for root, which the image takes, and 1 GiB each for docker and data."
+    error_message = "worker_disk_gib.root must be at least 13 GiB, the size of the image. docker and data must be at least 1 GiB each."
   }
 
   validation {
@@ -56,7 +56,7 @@ variable "worker_disk_gib" {
 }
 
 variable "worker_spot" {
-  description = "Spot instances for the workers: the instance types, how many workers are always on-demand, and the on-demand percentage of the others. null: none. Running workers stay as they are until terrace roll -all. Changes a running cluster: with a roll."
+  description = "Spot Instances for the workers: the instance types, the number of workers that are always On-Demand, and the On-Demand percentage of the others. null uses no Spot Instances. Running workers are unchanged until terrace roll -all. Changes a running cluster: with a roll."
   type = object({
     instance_types    = list(string)
     on_demand_base    = optional(number, 0)
@@ -66,17 +66,17 @@ variable "worker_spot" {
 
   validation {
     condition     = var.worker_spot == null ? true : length(var.worker_spot.instance_types) > 0 && var.worker_spot.on_demand_percent >= 0 && var.worker_spot.on_demand_percent <= 100
-    error_message = "worker_spot needs at least one of instance_types, and an on_demand_percent from 0 to 100."
+    error_message = "worker_spot needs at least one entry in instance_types, and an on_demand_percent from 0 to 100."
   }
 
   validation {
     condition     = var.worker_spot == null ? true : alltrue([for type in var.worker_spot.instance_types : can(regex("^[a-z][a-z0-9]*(-[a-z0-9]+)*[.][a-z0-9]+(-[a-z0-9]+)*$", type))])
-    error_message = "worker_spot must name instance types, such as t3.medium."
+    error_message = "worker_spot.instance_types must contain instance types, such as t3.medium."
   }
 }
 
 variable "proxy_image" {
-  description = "Image of HAProxy 2.6 or later, which each worker runs with public_https. null uses the agent's choice, public.ecr.aws/docker/library/haproxy:3.2-alpine. A worker changes to it when it reboots or is replaced. Changes a running cluster: with a roll."
+  description = "Image of HAProxy 2.6 or later, which each worker runs with public_https. null uses public.ecr.aws/docker/library/haproxy:3.2-alpine. A worker switches to a new image when it reboots or is replaced. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
