@@ -31,6 +31,24 @@ locals {
   ]
 }
 
+# Measures etcd's inline policies for the validation of `applications`, which must work before the role exists. Only
+# StoreDatabaseUrls grows with the list. Change these numbers whenever a policy of etcd's role changes.
+locals {
+  partition_length = length(
+    startswith(var.region, "cn-") ? "aws-cn" : startswith(var.region, "us-gov-") ? "aws-us-gov" : "aws"
+  )
+
+  # The policies of the stacks iam, applications and alarms, without the ARNs of StoreDatabaseUrls.
+  etcd_policies_length = sum([
+    4681 + 31 * length(var.cluster_name) + 16 * length(var.region) + 32 * local.partition_length,
+    length(var.alarm_emails) > 0 ? 172 : 0,
+  ])
+  room_for_databases = 10240 - local.etcd_policies_length
+
+  # One ARN of StoreDatabaseUrls with its quotes and comma, but without the application's name.
+  length_per_database = 63 + length(var.cluster_name) + length(var.region) + local.partition_length
+}
+
 resource "aws_iam_role_policy" "managers" {
   count = local.count
 

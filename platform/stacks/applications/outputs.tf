@@ -1,11 +1,11 @@
 # Without applications all are null, so that the empty stack plans nothing.
 output "repository_urls" {
-  description = "Where each application's images are pushed."
+  description = "URL of each application's ECR repository."
   value       = local.count == 0 ? null : { for name, repository in aws_ecr_repository.this : name => repository.repository_url }
 }
 
 output "role_arns" {
-  description = "ARN of the role that each application's tasks have."
+  description = "ARN of the IAM role of each application's tasks."
   value       = local.count == 0 ? null : { for name, role in aws_iam_role.application : name => role.arn }
 }
 

@@ -1,5 +1,5 @@
 variable "applications" {
-  description = "Applications that get an AWS role, an image repository and a log group, by name. Each may have database, bucket, policy, host_access and github. Removing one deletes its images, logs and bucket. Changes a running cluster: in place."
+  description = "Applications by name. Each gets an IAM role, an ECR repository and a log group, and may set database, bucket, policy, host_access and github. Removing an application deletes its images, logs and bucket. Changes a running cluster: in place."
   type = map(object({
     database    = optional(bool, false)
     bucket      = optional(bool, false)
@@ -33,7 +33,7 @@ variable "applications" {
 
   validation {
     condition     = alltrue([for name in keys(var.applications) : length("${var.cluster_name}-deploy-${name}") <= 64])
-    error_message = "With this cluster_name, a name in applications can have at most ${56 - length(var.cluster_name)} characters: both become part of roles' names."
+    error_message = "With this cluster_name, a name in applications can have at most ${56 - length(var.cluster_name)} characters: both become part of IAM role names."
   }
 
   validation {
@@ -49,6 +49,19 @@ variable "applications" {
   validation {
     condition     = contains(var.rds_engines, "postgres") || !anytrue([for app in var.applications : try(app.database, false)])
     error_message = "An application with database = true needs postgres in rds_engines."
+  }
+
+  validation {
+    condition = local.room_for_databases >= sum(concat([0], [
+      for name, app in var.applications : local.length_per_database + length(name) if try(app.database, false)
+    ]))
+    error_message = format(
+      "Too many applications have database = true. Each adds an ARN to the inline policies of the role %s-etcd, which IAM limits to 10,240 characters. With names of this length, %d databases fit. Move the other applications to a second cluster.",
+      var.cluster_name,
+      floor(local.room_for_databases / (local.length_per_database + max(0, [
+        for name, app in var.applications : length(name) if try(app.database, false)
+      ]...))),
+    )
   }
 
   # IAM compares the claim as text, but would read $${...} as a variable.
@@ -73,7 +86,7 @@ variable "applications" {
 }
 
 variable "github_provider" {
-  description = "Whether this stack creates IAM's identity provider for GitHub, once an application has github. An account can have only one: false uses the one that exists. Changes a running cluster: in place."
+  description = "Whether to create the IAM identity provider for GitHub when an application sets github. An account can have only one, so set this to false if yours already has one. Changes a running cluster: in place."
   type        = bool
   default     = true
   nullable    = false
