@@ -9,7 +9,7 @@ its output. Other languages are not commands. A test claims blocks by their head
         shell.run("Renew nodes", answers={"Enter a value:": "yes"})
         shell.run("Upgrade etcd", 1)
 
-tests/platform/blocks_test.py fails for a command block that no test claims. It finds the claims in the tests' source,
+acceptance/blocks fails for a command block that no test claims. It finds the claims in the source of the tests,
 so the arguments of `runs` must be literals.
 """
 import ast

@@ -15,6 +15,7 @@ import lab
 from alarm_labs import Alarming  # noqa: F401
 from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
 from data_labs import KeepingData, KeepingVersions  # noqa: F401
+from document_labs import Newcomer, Operator  # noqa: F401
 from health_labs import FirstClusters, Noticing  # noqa: F401
 from https_labs import PublicDeploys, PublicFaults, PublicRolls, Tunnel  # noqa: F401
 from lab import note
