@@ -3,7 +3,6 @@
 import json
 import os
 import pathlib
-import re
 import signal
 import subprocess
 
@@ -16,17 +15,17 @@ from polling import until
 
 APPROVAL = {"Enter a value: $": "yes"}
 PASSPHRASE = {"passphrase.*: $": "correct horse battery"}
-# The first question of `terrace down` takes the cluster's name, and the second takes "yes".
-DOWN = """terrace() {
+# `up` waits for the nodes as it does on AWS. `down` asks two questions with the same prompt.
+PRELUDE = """export TF_CLI_ARGS_up=-wait
+terrace() {
   if [ "$1" = down ]; then printf 'harbor\\nyes\\n' | command terrace "$@"; else command terrace "$@"; fi
 }"""
 
 
 def shell_in(one: lab.Lab, page: str, **variables: str) -> documents.Shell:
-    """Returns a shell in the lab. There, `terrace up` waits for the nodes as it does on AWS."""
-    environment = lab.environment() | {"EDITOR": "true", "TERM": "dumb", "TF_CLI_ARGS_up": "-wait"} | variables
+    environment = lab.environment() | {"EDITOR": "true", "TERM": "dumb"} | variables
     prefix = (lab.TERRACE, "lab", "exec", f"-dir={one.directory}")
-    return documents.Shell(page, one.cwd, environment, prefix=prefix, functions=DOWN)
+    return documents.Shell(page, one.cwd, environment, prefix=prefix, functions=PRELUDE)
 
 
 class Newcomer(lab.LabCase):
@@ -91,11 +90,11 @@ class Operator(lab.LabCase):
     def test_a_quorum_is_lost(self) -> None:
         self.lab.etcdctl("put", "kept", "before")
         self.lab.run("exec", "terrace", "etcd", "backup")
-        snapshots = re.findall(r"\d{8}T\d{6}Z[\w-]*\.db", self.lab.run("exec", "terrace", "etcd", "snapshots"))
+        newest = json.loads(self.lab.run("exec", "terrace", "etcd", "snapshots", "-json"))[0]
         self.lab.etcdctl("put", "kept", "after")
         self.lab.run("wipe", "etcd")
         self.lab.until("the member waits for a restore", lambda status: "restore a snapshot" in json.dumps(status))
-        self.shell.placeholders["SNAPSHOT"] = max(snapshots)
+        self.shell.placeholders["SNAPSHOT"] = newest
         self.shell.run("A quorum is lost", answers=APPROVAL)
         self.lab.until_well(1, seconds=180)
         self.assertEqual(self.lab.etcdctl("get", "--print-value-only", "kept"), "before\n")

@@ -82,7 +82,8 @@ class Installation(unittest.TestCase):
     def test_the_deb(self) -> None:
         (folder,) = re.findall(r"local folder=\$\{1:-(\S+)\} version", read("terrace-dev"))
         package = self.file_name("tools/package", r"terrace_\$\S+\.deb", "amd64")
-        self.assertEqual(commands(README, "Install"), ["./terrace-dev package", f"sudo apt install ./{folder}/{package}"])
+        expected = ["./terrace-dev package", f"sudo apt install ./{folder}/{package}"]
+        self.assertEqual(commands(README, "Install"), expected)
 
     def test_the_container_image(self) -> None:
         image = self.file_name("tools/package-image", r"terrace-image-\$\S+\.tar\.gz", "arm64")
