@@ -108,7 +108,8 @@ Diagnostics BackendSetup::check_workspace(const state::BackendChoice& choice) {
                                                                  : "Run \"terrace workspace select NAME\"",
                                   selected.value));
   } else if (backends_.workspace_is_fixed()) {
-    diagnostics.warning(summary, "TF_WORKSPACE names it, and the backend has only the workspace \"default\".");
+    diagnostics.warning(summary,
+                        "TF_WORKSPACE selects this workspace, but the backend has only the workspace \"default\".");
   } else if (const Status<FileError> written = backends_.select_workspace(files_, state::kDefaultWorkspace); written) {
     diagnostics.warning(summary, "The backend has only the workspace \"default\", which is now selected.");
   } else {

@@ -14,7 +14,7 @@ namespace terrace::cli {
 namespace {
 
 constexpr const char* kAfterUnlocking =
-    "\n\nOther commands can lock the state again. The next run first completes what the interrupted one left.\n";
+    "\n\nOther commands can lock the state again. The next run first finishes the work of the interrupted run.\n";
 
 bool approve_unlocking(Context& context, const std::string& detail) {
   if (approve(context, "Do you really want to force-unlock?", detail)) return true;

@@ -42,7 +42,7 @@ int output_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "output [options] [NAME]",
       "Shows the output values in the state. In a cluster directory: output [STACK...|all], or output STACK NAME.");
-  flags.boolean("json", &json, "As JSON.");
+  flags.boolean("json", &json, "Print the outputs as JSON.");
   flags.boolean("raw", &raw, "Print the value of the named output as plain text.");
   flags.text("state", &path, "PATH", "The state file.");
   Arguments rest;

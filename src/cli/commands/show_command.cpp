@@ -25,7 +25,7 @@ int show_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "show [options] [PATH]",
       "Shows the current state, a state file or a saved plan. In a cluster directory: show [STACK...|all|PATH].");
-  flags.boolean("json", &json, "As JSON.");
+  flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (is_cluster_directory(context) && (rest.size() != 1 || !names_file(context, rest[0])))

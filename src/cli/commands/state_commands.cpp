@@ -147,8 +147,8 @@ int state_pull(Context& context, const Arguments& arguments) {
   if (root.is_interrupted()) {
     Diagnostics diagnostics;
     diagnostics.warning("The state may be incomplete",
-                        "A run is active, or was interrupted. This copy lacks the objects that it was still creating. "
-                        "Before you move the state, complete it with \"terrace apply\".");
+                        "A run is active, or was interrupted. This copy lacks the objects that the run was still "
+                        "creating. Before you move the state, complete it with \"terrace apply\".");
     context.show(diagnostics);
   }
   if (!state->lineage.empty()) context.print(state::serialize_state(*state));
@@ -227,8 +227,8 @@ std::string push_error(const state::State& pushed, const state::State& state) {
         state.serial);
   if (pushed.serial > state.serial && !pushed.history.empty() &&
       state::ancestry(pushed, state) == state::Ancestry::kDiverged)
-    return fmt::format("The file (serial {}) and the state (serial {}) have both changed since they were the same.",
-                       pushed.serial, state.serial);
+    return fmt::format("The file (serial {}) and the state (serial {}) have both changed independently.", pushed.serial,
+                       state.serial);
   return {};
 }
 

@@ -74,9 +74,9 @@ Task<Diagnostics> StateEdit::lock_and_read() {
     creates.push_back(intent.address.instance_text(intent.key));
   if (!diagnostics.has_errors() && !creates.empty())
     diagnostics.error("An earlier run was interrupted",
-                      fmt::format("It was creating {}, and {} does not have the result. Nothing was changed. Run "
-                                  "\"terrace apply\" first to complete the state. If it can't tell whether an object "
-                                  "exists, look for the object and add it with \"terrace import\".",
+                      fmt::format("The run was creating {}, and {} does not record the result. Nothing was changed. "
+                                  "Run \"terrace apply\" first to complete the state. If the apply can't tell whether "
+                                  "an object exists, look for the object and add it with \"terrace import\".",
                                   joined(creates), session_->store().name()));
   co_return diagnostics;
 }

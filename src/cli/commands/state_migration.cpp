@@ -40,8 +40,7 @@ std::string difference_list(const std::string& heading, const std::vector<std::s
 // Returns why the action must not be taken, or an empty string if it loses nothing.
 std::string conflict_reason(Action action, const state::State& source, const state::State& destination) {
   if (action == Action::kReplacesOther)
-    return source.lineage == destination.lineage ? "have both changed since they were the same"
-                                                 : "were created separately";
+    return source.lineage == destination.lineage ? "have both changed independently" : "were created separately";
   if (source.lineage != destination.lineage || (action != Action::kReplacesOlder && action != Action::kKeepsNewer))
     return {};
   const bool replaces = action == Action::kReplacesOlder;
@@ -50,11 +49,11 @@ std::string conflict_reason(Action action, const state::State& source, const sta
   const state::State& older = replaces ? destination : source;
   const state::Ancestry ancestry = state::ancestry(newer, older);
   if (ancestry != state::Ancestry::kUnknown)
-    return ancestry == state::Ancestry::kDiverged ? "have both changed since they were the same" : "";
+    return ancestry == state::Ancestry::kDiverged ? "have both changed independently" : "";
   // Without a history, the newer state must have every object of the older one. To overwrite it, their attributes too.
   const state::Differences lost = state::differences(older, newer);
   if (lost.only_left.empty() && (!replaces || lost.changed.empty())) return {};
-  return "may both have changed: they do not record their common history";
+  return "may have diverged: they do not record their common history";
 }
 
 std::string conflict_text(const StateMigration::Workspace& workspace, const state::State& source,
@@ -110,7 +109,7 @@ Diagnostics StateMigration::conflicts(const std::string& stack) const {
                        stack, file)
                  : fmt::format(
                        "Delete the state that is out of date, and run the same command again. Then \"terrace import "
-                       "{}\" adds the objects that only it had.",
+                       "{}\" adds the objects that only the deleted state had.",
                        stack);
     diagnostics.error(fmt::format("The stack {} has two different states", stack),
                       fmt::format("{}\n\nNothing was changed. {}", each.conflict, advice));

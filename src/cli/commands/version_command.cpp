@@ -13,7 +13,7 @@ namespace terrace::cli {
 
 int version_command(Context& context, const Arguments& arguments) {
   bool json = false;
-  Flags flags("version [options]", "Displays the version of terrace and of the Terraform language that it speaks.");
+  Flags flags("version [options]", "Displays the version of terrace and of the Terraform language that it supports.");
   flags.boolean("json", &json, "Output the version information as a JSON object.");
   Arguments rest;
   if (const auto code = context.parse(flags, arguments, &rest)) return *code;

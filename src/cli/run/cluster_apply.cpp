@@ -124,8 +124,8 @@ Task<void> ClusterRun::apply_one(std::string name, Signals& signals) {
   if (signals.interrupt.requested)
     reason = "interrupted";
   else if (!blocked.empty())
-    reason =
-        flags_.destroy ? blocked + " depends on it and failed" : fmt::format("depends on {}, which failed", blocked);
+    reason = flags_.destroy ? blocked + " depends on this stack and failed"
+                            : fmt::format("depends on {}, which failed", blocked);
   else if (run.failed)
     reason = "its plan failed";
   if (!reason.empty()) stop(run, reason);
@@ -156,11 +156,11 @@ Task<bool> ClusterRun::plan_again(std::string name, StackRun& run) {
   std::string surprise = plan::unapproved(approved, run.operation->run().plan());
   if (surprise.empty()) co_return true;
   const char* next = flags_.saved == nullptr ? "run the same command again" : "save a new plan";
-  tell_error(name, "The plan has changed",
-             fmt::format("The stacks that {} depends on have changed, and now {} would also change, which the approved "
-                         "plan did not show. The apply of this stack stopped before that. To see and approve the "
-                         "change, {}.",
-                         name, surprise, next));
+  tell_error(
+      name, "The plan has changed",
+      fmt::format("The stacks that {} depends on have changed, and now {} would also change. The approved plan did not "
+                  "show that change, so the apply of this stack stopped before it. To see and approve the change, {}.",
+                  name, surprise, next));
   run.outcome = fmt::format("not started: its plan changed, {}", next);
   co_return false;
 }

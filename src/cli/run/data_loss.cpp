@@ -21,7 +21,7 @@ std::string loss_list(const PlannedLosses& losses) {
                         loss.is_replaced ? "replaced" : "deleted", loss.address, loss.stack);
   }
   if (losses.volumes.empty()) return text;
-  return text + "  AWS chooses the nodes that a smaller group loses, and their volumes go with them:\n" +
+  return text + "  AWS chooses which nodes to terminate when a group shrinks. Their volumes are deleted with them:\n" +
          volume_lines(losses.volumes);
 }
 
@@ -30,13 +30,14 @@ std::string loss_advice(const std::vector<cluster::DataLoss>& losses) {
   const auto etcd = std::ranges::find_if(losses, &cluster::DataLoss::is_etcd_group);
   if (etcd != losses.end()) {
     text +=
-        "etcd's data goes with its nodes. New nodes do not form a new etcd: they wait for \"terrace etcd restore\".\n";
+        "etcd's data is deleted with its nodes. New nodes do not form a new etcd: they wait for \"terrace etcd "
+        "restore\".\n";
     if (etcd->is_requested)
       return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\".";
   }
   const auto tainted = std::ranges::find_if(losses, &cluster::DataLoss::is_tainted);
   if (tainted == losses.end())
-    return text + "Deleted data does not come back. To keep it, undo the edit that causes this.";
+    return text + "Deleted data cannot be recovered. To keep the data, undo the edit that causes this.";
   return text +
          fmt::format("{} is marked as tainted. To keep it, remove the mark:\n  terrace -chdir=stacks/{} untaint '{}'",
                      tainted->name, tainted->stack, tainted->address);
@@ -122,7 +123,7 @@ bool approve_data_loss(Context& context, ClusterAccess& access, PlannedLosses lo
     if (!has_nodes) return false;
     if (*has_nodes) {
       diagnostics.error("etcd's autoscaling group is tainted, and has running nodes",
-                        fmt::format("Nothing was changed.\n\n{}\n\nTo replace it all the same, add -allow-data-loss.",
+                        fmt::format("Nothing was changed.\n\n{}\n\nTo replace it anyway, add -allow-data-loss.",
                                     loss_advice({*tainted})));
       return false;
     }

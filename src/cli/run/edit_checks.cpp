@@ -127,7 +127,7 @@ Diagnostics check_etcd_image(Context& context, ClusterAccess& access, const clus
   if (access.connect())
     stored = run_until_signal(context, cluster::read_etcd_version(access.aws(), access.bucket("cloudinit")));
   if (!stored) {
-    diagnostics.error("The version of etcd was not read", "The plan cannot be checked. Nothing was changed.");
+    diagnostics.error("Cannot read the version of etcd", "The plan cannot be checked. Nothing was changed.");
     return diagnostics;
   }
   if (!stored->ok()) return request_failure("Reading the version of etcd", stored->error());
@@ -147,7 +147,7 @@ Checked<std::vector<cluster::Group>> read_running_nodes(Context& context, Cluste
   std::optional<Result<std::vector<cluster::Group>, aws::ApiError>> groups;
   if (access.connect()) groups = run_until_signal(context, cluster::read_groups(access.aws(), access.values().name));
   if (!groups)
-    result.diagnostics.error("The running nodes were not read", "The plan cannot be checked. Nothing was changed.");
+    result.diagnostics.error("Cannot read the running nodes", "The plan cannot be checked. Nothing was changed.");
   else if (!groups->ok())
     result.diagnostics = request_failure("Reading the cluster's node groups", groups->error());
   else
@@ -177,8 +177,8 @@ Checked<std::map<std::string, const state::State*>> read_other_states(ClusterAcc
 Diagnostics refuse_order(const cluster::StackOrders& orders, const std::string& stack) {
   Diagnostics diagnostics;
   if (orders.contains(stack) && orders.at(stack).deletes_last) {
-    diagnostics.error("Cannot remove objects that are in use in this stack alone",
-                      fmt::format("Running nodes must change over before these objects are deleted. Nothing was "
+    diagnostics.error("Cannot remove objects that are in use by applying only this stack",
+                      fmt::format("Running nodes must stop using these objects before they are deleted. Nothing was "
                                   "changed. Run \"terrace up {}\" in the cluster's directory.",
                                   stack));
   }

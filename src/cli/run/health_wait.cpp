@@ -35,14 +35,15 @@ class ClusterWait {
     Doing doing(context_, "Waiting for the cluster");
     // The verdict is unknown until the first poll finishes.
     verdict_.problems.push_back({cluster::Problem::Level::kUnknown, cluster::HealthArea::kEtcd, "unreadable",
-                                 "AWS does not answer", "No poll of the cluster has finished.", "terrace status"});
+                                 "AWS is not responding", "No request for the cluster's health has finished.",
+                                 "terrace status"});
     for (Duration pause = kMinPollInterval;; pause = std::min(pause + pause / 4, kMaxPollInterval)) {
       poll(std::max(left(), kReadTimeout));
       if (signals_.interrupt.requested) return interrupted();
       // If the cluster is healthy at the first poll, print only the result.
       if (verdict_.state() != cluster::HealthState::kHealthy || !shown_.empty()) show_progress();
       if (verdict_.state() == cluster::HealthState::kHealthy) return succeed();
-      if (is_denied()) return fail("terrace cannot tell whether the cluster works", "AWS denies a request.");
+      if (is_denied()) return fail("terrace cannot tell whether the cluster works", "AWS denied a request.");
       if (verdict_.problems[0].code == cluster::kDataLost)
         return fail("etcd cannot form by itself", "The nodes that had its data are gone.");
       if (left() <= Duration{0})
@@ -61,7 +62,7 @@ class ClusterWait {
       poll(kReadTimeout);
     if (std::any_of(facts_.groups.begin(), facts_.groups.end(),
                     [](const cluster::Group& group) { return group.in_service() < group.desired; }))
-      show_verdict("A group lacks instances");
+      show_verdict("A group has fewer instances than desired");
   }
 
  private:

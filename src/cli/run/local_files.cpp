@@ -83,15 +83,17 @@ class LocalFileSharing {
     if (const std::optional<aws::StoredObject>& object = **stored)
       return object->body == key ||
              warn("The SSH key of this machine is not the cluster's",
-                  fmt::format("The config bucket has another key than {}. To download it, run \"terrace keys fetch\".",
-                              key_path(name)));
+                  fmt::format(
+                      "The config bucket has a different key from {}. To download it, run \"terrace keys fetch\".",
+                      key_path(name)));
     const auto pair = request(kAction, cluster::read_key_pair(access_.aws(), name));
     if (!pair) return false;
     const std::optional<std::string> half = pki::openssh_public_half(key);
     if (!half || !**pair || !cluster::is_same_key(*half, (**pair)->public_key))
-      return warn("The SSH key was not stored",
-                  fmt::format("{} is not the key of an EC2 key pair {}. To compare them, run \"terrace keys exists\".",
-                              key_path(name), name));
+      return warn(
+          "The SSH key was not stored",
+          fmt::format("{} does not match an EC2 key pair named {}. To compare them, run \"terrace keys exists\".",
+                      key_path(name), name));
     const Status<aws::ApiError> written = context_.loop.run(cluster::store_key(access_.aws(), bucket_, name, key));
     if (!written) return access_.refuse(kAction, written.error());
     say_stored("the SSH key", "keys fetch");
@@ -116,7 +118,7 @@ class LocalFileSharing {
       case cluster::Published::kNodes:
         return "The etcd CA in certs/ is not published for this cluster. To publish it, run \"terrace certs create\".";
       default:
-        return "The cluster uses another or a newer etcd CA than the one in certs/. The operator who created it must "
+        return "The cluster uses a different or newer etcd CA than the one in certs/. The operator who created it must "
                "run \"terrace up s3\", which stores it. Then run \"terrace certs fetch\".";
     }
   }

@@ -116,7 +116,7 @@ std::vector<ExternalNeed> wanted_providers(const plugins::Needs& needs, const Ch
       diagnostics.add(not_installed_warning(need, "TERRACE_EXTERNAL_PROVIDERS=none forbids external providers",
                                             "To install it, unset the variable."));
     } else if (setup.install.lock_readonly && !need.is_required() && !locked.contains(source)) {
-      diagnostics.add(not_installed_warning(need, "the lock file lacks it and is read-only",
+      diagnostics.add(not_installed_warning(need, "the lock file is read-only and does not list it",
                                             "To install it, run \"terrace init\" without -lockfile=readonly."));
     } else {
       wanted.push_back(need);

@@ -58,7 +58,7 @@ std::string StackErrors::unsaved_text() const {
   }
   const std::string text = states_named(unsaved_) + " could not be saved. ";
   if (commands.empty()) return text + "The next run recovers the changes from the journal. Fix the problem.\n";
-  return text + "Fix the problem, and store the local copies:\n" + commands;
+  return text + "Fix the problem, then push the local copies:\n" + commands;
 }
 
 std::string StackErrors::take_locks_text() {

@@ -98,8 +98,8 @@ Diagnostics ambiguities(const std::vector<cluster::Stray>& strays) {
   Diagnostics diagnostics;
   if (!commands.empty())
     diagnostics.error("Several objects have the same tags",
-                      "terrace cannot tell which object belongs to which address. Run those of these commands that "
-                      "are correct, and then the same command again:\n" +
+                      "terrace cannot tell which object belongs to which address. Run the correct commands from this "
+                      "list, then run the same command again:\n" +
                           commands);
   return diagnostics;
 }

@@ -117,7 +117,7 @@ bool creates_no_duplicates(Context& context, ClusterAccess& access, const cluste
     return false;
   }
   diagnostics.error(
-      "What this plan would create exists already",
+      "This plan would create objects that already exist",
       fmt::format(
           "AWS has at least {} of this cluster that no state contains: a state was lost, or is an old copy. Nothing "
           "was changed.\n\nIf you have the newest state, put it back. terraform.tfstate.backup next to a state file "

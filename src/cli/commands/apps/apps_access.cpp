@@ -94,7 +94,7 @@ int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) cons
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const std::string& each : report.problems) detail += each + " ";
   if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
-  context_.fail("The swarm does not answer", detail + "To see why, run \"terrace status\".");
+  context_.fail("The swarm is not responding", detail + "To see why, run \"terrace status\".");
   return code;
 }
 
@@ -148,7 +148,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
     has_request_ = *written;
     if (*written) return notify_leader() ? std::optional<std::string>(desired.request) : std::nullopt;
   }
-  context_.fail("Failed to send the request", fmt::format("Others keep changing {}. Try again.", app));
+  context_.fail("Failed to send the request", fmt::format("{} is being changed by someone else. Try again.", app));
   return std::nullopt;
 }
 
@@ -235,7 +235,7 @@ std::optional<std::string> AppsAccess::write_parameter(const std::string& parame
   const Result<std::optional<node::SecretValue>, std::string> written =
       context_.loop.run(node::read_secret(cluster_.aws().client(), parameter, std::to_string(*number)));
   if (written.ok() && *written) return (*written)->version;
-  fail("Reading " + parameter, written.ok() ? "it was removed meanwhile" : written.error());
+  fail("Reading " + parameter, written.ok() ? "it was removed in the meantime" : written.error());
   return std::nullopt;
 }
 

@@ -60,7 +60,7 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() > 1) return context.fail("Too many folders", "Check one after the other.");
+  if (rest.size() > 1) return context.fail("Too many folders", "Check one folder at a time.");
   const std::optional<node::Variables> variables = variables_without_aws(context, cluster_name);
   if (!variables) return 1;
   const Result<LocalApp, node::AppProblem> app =

@@ -16,7 +16,7 @@ bool is_denial(const std::string& error) {
 bool check_cluster_flag(Context& context, const std::string& name) {
   static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
   return RE2::FullMatch(name, kName) || context.refuse(fmt::format("Invalid cluster name \"{}\"", visible(name)),
-                                                       "Give -cluster the value of cluster_name in cluster.tfvars.");
+                                                       "Set -cluster to the value of cluster_name in cluster.tfvars.");
 }
 
 void AppsCluster::add_to(Flags& flags) {
@@ -39,7 +39,7 @@ bool AppsCluster::open_directory(bool changes) {
   if (!directory_.connect() || (changes && !directory_.may_change())) return false;
   values_ = directory_.values();
   return !values_.text("container_network").empty() ||
-         context_.refuse("Containers are off",
+         context_.refuse("Containers are not enabled",
                          "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");
 }
 

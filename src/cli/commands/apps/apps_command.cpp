@@ -135,7 +135,7 @@ constexpr Command kAppsSubcommands[] = {
     {"exec", "Open a shell in a running task", apps_exec_command, true},
     {"secret", "Set, list, rotate or remove secrets", apps_secret_command, true},
     {"login", "Store the password of a private registry", apps_login_command, true},
-    {"logout", "Remove that password", apps_logout_command, true},
+    {"logout", "Remove the password of a private registry", apps_logout_command, true},
 };
 
 }  // namespace

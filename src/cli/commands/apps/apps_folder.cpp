@@ -58,7 +58,7 @@ Status<node::AppProblem> check_assignment(const std::string& assignment) {
   static const RE2 kVariableName(R"([A-Za-z_]\w*)");
   const size_t equals = assignment.find('=');
   if (equals == std::string::npos)
-    return Failure{node::AppProblem{"A -set has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
+    return Failure{node::AppProblem{"The -set option has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
   const std::string name = assignment.substr(0, equals);
   if (!RE2::FullMatch(name, kVariableName))
     return Failure{node::AppProblem{fmt::format("Invalid variable name \"{}\"", to_utf8(name)),
@@ -104,7 +104,7 @@ Status<node::AppProblem> AppFolder::check() const {
   }
   const Status<node::AppProblem> name = node::check_app_name(name_);
   if (name.ok()) return {};
-  return Failure{node::AppProblem{name.error().summary, name.error().detail + " Give another one with -name."}};
+  return Failure{node::AppProblem{name.error().summary, name.error().detail + " Choose another name with -name."}};
 }
 
 Result<LocalApp, node::AppProblem> AppFolder::read(node::Variables variables) const {
@@ -124,7 +124,7 @@ Result<LocalApp, node::AppProblem> AppFolder::read(node::Variables variables) co
   if (!secrets.ok()) return Failure{secrets.error()};
   for (const char* name : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
     if (!context_.environment.get(name).empty())
-      package->warnings.push_back(fmt::format("{} of your shell is not used: only the file .env counts.", name));
+      package->warnings.push_back(fmt::format("{} from your shell is ignored. Set it in the file .env instead.", name));
   }
   const std::string version = node::version_of(package->files);
   return LocalApp{name_, version, std::move(*package), std::move(*secrets)};

@@ -98,8 +98,10 @@ class LogsCommand {
   int show(LogReader reader) {
     std::optional<node::LogResponse> first = reader.next();
     if (first && first->lines.empty() && reader.uses_group() && options_.since == Duration{0})
-      note(fmt::format("{} has no such lines. For tasks from before {} was listed, add -from-nodes.", sources_.group,
-                       app_.name));
+      note(
+          fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
+                      "cluster.tfvars, add -from-nodes.",
+                      sources_.group, app_.name));
     return show(reader, std::move(first));
   }
 
@@ -211,7 +213,7 @@ std::optional<node::LogResponse> LogReader::request_lines() {
   const std::string response_key = node::kLogResponses + id;
   const Status<std::string> put = context_.loop.run(access_.store().put(key, to_text(request_)));
   if (!put.ok() && is_denial(put.error()))
-    return node::LogResponse{{}, "These credentials may not ask the nodes for logs"};
+    return node::LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
   if (!put.ok()) access_.fail("Requesting the logs", put.error());
   if (!put.ok() || !access_.notify_leader()) return std::nullopt;
   const Duration end = context_.clock.monotonic() + kResponseTimeout;
@@ -248,12 +250,13 @@ void LogReader::continue_after(const std::string& newest) {
 int apps_logs_command(Context& context, const Arguments& arguments) {
   LogOptions options;
   Flags flags("apps logs [options] NAME [SERVICE|RUN]",
-              "Shows the logs of an application, or of one service or run. Those of a listed application come from "
-              "CloudWatch, also while its nodes are down.");
+              "Shows the logs of an application, or of one service or run. If the application is listed in "
+              "cluster.tfvars, its logs come from CloudWatch, even while its nodes are down.");
   flags.integer("tail", &options.tail, "N", "The number of lines for each task. Defaults to 100.");
   flags.duration("since", &options.since, "DURATION", "Only show lines newer than this, such as 10m.");
   flags.boolean("follow", &options.follows, "Keep showing new lines until Ctrl-C.");
-  flags.boolean("from-nodes", &options.from_nodes, "Read the nodes' copies, also of a listed application.");
+  flags.boolean("from-nodes", &options.from_nodes,
+                "Read the logs from the nodes, even if they are also in CloudWatch.");
   flags.boolean("json", &options.json, "Print each line as JSON.");
   AppsAccess access(context);
   access.cluster().add_to(flags);

@@ -51,7 +51,7 @@ class RunWait {
         if (!output) break;
         for (const node::LogLine& line : output->lines) context_.print(visible(line.text) + "\n");
         if (!output->error.empty() && run_.exit_code)
-          context_.terminal.print_error(visible("Not all of its output can be read: " + output->error) + "\n");
+          context_.terminal.print_error(visible("Cannot read all of the run's output: " + output->error) + "\n");
       }
       if (!run_.is_active()) return ended();
       context_.sleep(kRunPollInterval);
@@ -70,7 +70,7 @@ class RunWait {
     if (!access_.is_recent(*report)) return access_.fail_unresponsive(*report, 2);
     const auto app = std::ranges::find(report->applications, run_.app, &node::AppReport::name);
     if (app == report->applications.end())
-      return context_.fail(fmt::format("{} was removed", run_.app), "That stops its runs.");
+      return context_.fail(fmt::format("{} was removed", run_.app), "Removing an application stops its runs.");
     for (const node::Run& each : app->runs.value_or(std::vector<node::Run>())) {
       if (each.id == run_.id) run_ = each;
     }
@@ -103,9 +103,9 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   bool detach = false;
   bool json = false;
   Flags flags("apps run [options] NAME SERVICE [-- COMMAND...]",
-              "Runs one more task of a service, with its image, variables, secrets, volumes and networks, and without "
-              "its ports. Shows the output, and exits with the task's exit code. The task has no input. Ctrl-C ends "
-              "only the waiting.");
+              "Runs a one-off task of a service, with its image, variables, secrets, volumes and networks, and without "
+              "its ports. Shows the output, and exits with the task's exit code. The task has no input. Ctrl-C stops "
+              "waiting, but the task keeps running.");
   flags.boolean("detach", &detach, "Don't wait for the result.");
   flags.boolean("json", &json, "Print the result as JSON, instead of the output.");
   AppsAccess access(context);
@@ -165,8 +165,9 @@ int apps_exec_command(Context& context, const Arguments& arguments) {
   if (!app->runs && !access.refuse_old_agent("\"terrace apps exec\"")) return 1;
   const auto task = instance.empty() ? service->containers.begin() : service->containers.find(instance);
   if (task == service->containers.end())
-    return context.fail(fmt::format("No task of {} runs{}", service->name, instance.empty() ? "" : " on " + instance),
-                        fmt::format("To see why, run \"terrace apps status {}\".", app->name));
+    return context.fail(
+        fmt::format("No task of {} is running{}", service->name, instance.empty() ? "" : " on " + instance),
+        fmt::format("To see why, run \"terrace apps status {}\".", app->name));
   if (!access.is_recent(*report))
     context.terminal.print_error(
         context.style("[yellow]Warning:[reset] ") +

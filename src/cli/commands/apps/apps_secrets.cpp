@@ -92,7 +92,7 @@ bool check_names(AppsAccess& access, const Arguments& names) {
 int set(Context& context, const Arguments& arguments) {
   Flags flags("apps secret set [options] NAME KEY",
               "Stores the value of a secret, which is asked for or read from standard input. Services that use it are "
-              "deployed again at once.");
+              "redeployed immediately.");
   AppsAccess access(context);
   access.cluster().add_to(flags);
   Arguments rest;
@@ -145,7 +145,7 @@ int list(Context& context, const Arguments& arguments) {
 int remove(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps secret remove [options] NAME KEY",
-      "Deletes the stored value of a secret. Tasks that run keep theirs; a later deploy that needs it is refused.");
+      "Deletes the stored value of a secret. Running tasks keep the value, but a later deploy that needs it fails.");
   AppsAccess access(context);
   access.cluster().add_to(flags);
   Arguments rest;
@@ -198,8 +198,9 @@ bool add_login(AppsAccess& access, Json& auths, const std::string& registry, con
   if (json_text(auths).size() <= kMaxSharedLoginBytes) return remove_long_login(access, before, registry);
   auths[registry] = {{"long", true}, {"id", id}};
   if (credentials.size() > kMaxValueBytes)
-    return access.context().refuse("The password is too long",
-                                   fmt::format("With the user's name it may have {} bytes.", kMaxValueBytes - 1));
+    return access.context().refuse(
+        "The password is too long",
+        fmt::format("The user name and password together can have up to {} bytes.", kMaxValueBytes - 1));
   if (json_text(Json{{"auths", auths}}).size() > kMaxValueBytes)
     return access.context().refuse("There are too many logins", "Remove one with \"terrace apps logout HOST\".");
   const std::string parameter = node::long_login_parameter(access.cluster().values().name, registry);

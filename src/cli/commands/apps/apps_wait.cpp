@@ -55,9 +55,9 @@ class Wait {
     if (!desired) return 1;
     if (desired->request != request_) {
       clear();
-      return context_.fail(
-          fmt::format("Replaced by {} from {}", desired->is_removed ? "a removal" : desired->version, desired->who),
-          fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
+      return context_.fail(fmt::format("This request was superseded by {} from {}",
+                                       desired->is_removed ? "a removal" : desired->version, desired->who),
+                           fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
     }
     if (desired->is_removed && !exists && !report.time.empty()) {
       clear();
@@ -101,8 +101,8 @@ class Wait {
         if (each.digest == "")
           context_.terminal.print_error(
               context_.style("[yellow]Warning:[reset] ") +
-              fmt::format("This version has no digest of {}, because its registry did not serve it at the deploy. Each "
-                          "node runs what it gets under that tag.\n",
+              fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
+                          "during the deploy. Each node runs the image that it finds under that tag.\n",
                           visible(each.image)));
       }
       return 0;
@@ -115,7 +115,7 @@ class Wait {
     const std::string after = app.state == "rolled back" ? fmt::format("{} is back at version {}.", app_, app.version)
                               : app.failed != app.version
                                   ? fmt::format("{} is at version {}, which does not run either.", app_, app.version)
-                                  : "There is no other version to roll back to, so it stays as it is.";
+                                  : "There is no other version to roll back to, so this version stays deployed.";
     return context_.fail(fmt::format("Version {} of {} failed", app.failed, app_),
                          fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", app.why, after, app_));
   }

@@ -51,7 +51,7 @@ std::optional<ClusterAlarms> read_alarms(Context& context, ClusterAccess& access
 
 int list_alarms(Context& context, const Arguments& arguments) {
   bool json = false;
-  Flags flags("alarms list [options]", "Lists the alarms with their states, and the addresses that get their mails.");
+  Flags flags("alarms list [options]", "Lists the alarms with their states, and the email addresses that they notify.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
@@ -72,7 +72,7 @@ int list_alarms(Context& context, const Arguments& arguments) {
     context.print(json_text(result, 2) + "\n");
     return 0;
   }
-  context.print(table_text(std::move(rows), context.terminal.color()) + "\nMails go to " +
+  context.print(table_text(std::move(rows), context.terminal.color()) + "\nEmails go to " +
                 (found->recipients.empty() ? "nobody" : visible(joined(found->recipients))) + ".\n");
   if (!found->unconfirmed.empty()) context.print("Not confirmed: " + visible(joined(found->unconfirmed)) + ".\n");
   return 0;
@@ -81,7 +81,8 @@ int list_alarms(Context& context, const Arguments& arguments) {
 int test_alarm(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("alarms test [options]",
-              "Sets off the quorum's alarm, so that its mail is sent. CloudWatch ends it at its next evaluation.");
+              "Triggers the alarm for etcd's quorum, so that its email is sent. CloudWatch resets the alarm at its "
+              "next evaluation.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
@@ -89,35 +90,38 @@ int test_alarm(Context& context, const Arguments& arguments) {
       access.connect() && access.may_change() ? read_alarms(context, access) : std::nullopt;
   if (!found) return 1;
   if (found->recipients.empty())
-    return context.fail("Nobody would get the mail",
-                        "No address has confirmed its subscription. Open the link in the mail from AWS Notifications.");
+    return context.fail(
+        "Nobody would receive the email",
+        "No address has confirmed its subscription. Open the link in the email from AWS Notifications.");
   const std::string name = access.values().name + "-quorum";
   const auto alarm = std::ranges::find_if(found->alarms, [&](const auto& each) { return each["AlarmName"] == name; });
   if (alarm == found->alarms.end())
     return context.fail(fmt::format("The alarm {} does not exist", name), "To create it, run \"terrace up alarms\".");
   if (text_at(*alarm, "StateValue") == "ALARM")
-    return context.fail(fmt::format("The alarm {} is already firing", name),
-                        "CloudWatch mails only when a state changes. To see why it fires, run \"terrace status\".");
+    return context.fail(
+        fmt::format("The alarm {} is already firing", name),
+        "CloudWatch sends an email only when an alarm changes its state. To see why it fires, run \"terrace status\".");
   nlohmann::json params = {
       {"AlarmName", name}, {"StateValue", "ALARM"}, {"StateReason", "This is a test by \"terrace alarms test\"."}};
   const aws::ApiResult set =
       context.loop.run(access.aws().client().call("cloudwatch", "SetAlarmState", std::move(params)));
-  if (!set) return access.fail("Setting off " + name, set.error());
+  if (!set) return access.fail("Triggering " + name, set.error());
   context.print(
       json ? json_text({{"alarm", name}, {"recipients", found->recipients}}, 2) + "\n"
-           : fmt::format("Set off {}. Check that a mail reaches {}.\n", name, visible(joined(found->recipients))));
+           : fmt::format("Triggered {}. Check that an email reaches {}.\n", name, visible(joined(found->recipients))));
   return 0;
 }
 
 constexpr Command kAlarmsSubcommands[] = {
-    {"list", "List the alarms, and who gets their mails", list_alarms, true},
-    {"test", "Set off an alarm", test_alarm, true},
+    {"list", "List the alarms and their recipients", list_alarms, true},
+    {"test", "Trigger a test alarm", test_alarm, true},
 };
 
 }  // namespace
 
 int alarms_command(Context& context, const Arguments& arguments) {
-  return run_subcommand(context, "alarms", "This command has subcommands for the alarms that mail alarm_emails.",
+  return run_subcommand(context, "alarms",
+                        "This command has subcommands for the alarms that notify the addresses in alarm_emails.",
                         kAlarmsSubcommands, arguments);
 }
 

@@ -73,7 +73,7 @@ class RepairAccess {
       }
       if (!read()) return false;
     }
-    return context_.refuse("The record of auto-repair keeps changing", "Run the same command again.");
+    return context_.refuse("Another process keeps changing the record of auto-repair", "Run the same command again.");
   }
 
   bool terminate(const std::string& id) {
@@ -102,10 +102,11 @@ class RepairAccess {
     Result<node::RepairRecord, std::string> record = node::RepairRecord();
     if (object->has_value()) record = node::parse_repair_record((*object)->body);
     if (!record)
-      return context_.refuse("The record of auto-repair is damaged",
-                             fmt::format("s3://{}/{}. No node is replaced meanwhile. Restore the object's previous "
-                                         "version in S3.",
-                                         bucket, visible(record.error())));
+      return context_.refuse(
+          "The record of auto-repair is damaged",
+          fmt::format(
+              "s3://{}/{}. No node is replaced until it is repaired. Restore the object's previous version in S3.",
+              bucket, visible(record.error())));
     facts.repairs = std::move(*record);
     etag_ = object->has_value() ? (*object)->etag : "";
     return true;
@@ -165,7 +166,7 @@ int repair_status_command(Context& context, const Arguments& arguments) {
   for (const node::NodeReplacement& each : record.replacements)
     rows.push_back({each.instance, each.role, age_text(each.time_s, access.facts.now_s), to_string(each.state),
                     each.successor.empty() ? "-" : each.successor, each.reason});
-  context.print(rows.size() == 1 ? "\nIt has replaced no node.\n" : "\n" + table_text(rows, color));
+  context.print(rows.size() == 1 ? "\nNo node has been replaced.\n" : "\n" + table_text(rows, color));
   return 0;
 }
 
@@ -218,8 +219,9 @@ int repair_resume_command(Context& context, const Arguments& arguments) {
   const auto& pauses = access.facts.repairs->pauses;
   if (!is_for_all && !pauses.contains(target) && access.find(target) == nullptr) return access.no_such_node(target);
   if (!is_for_all && pauses.contains(node::kAllNodes))
-    return context.fail("Auto-repair is paused for all nodes",
-                        "It cannot be resumed for one of them. Run \"terrace autorepair resume\".");
+    return context.fail(
+        "Auto-repair is paused for all nodes",
+        "It cannot be resumed for a single node. To resume it for all, run \"terrace autorepair resume\".");
   const bool changed = access.change([&](node::RepairRecord& record) {
     if (is_for_all) {
       node::resume_repairs(record);
@@ -234,9 +236,10 @@ int repair_resume_command(Context& context, const Arguments& arguments) {
 
 int repair_replace_command(Context& context, const Arguments& arguments) {
   bool approved = false;
-  Flags flags("autorepair replace [options] ID",
-              "Terminates a failed node that auto-repair keeps, so that its group launches a new one. This deletes the "
-              "node's disks. A member of etcd is refused while it votes, and while etcd has no quorum.");
+  Flags flags(
+      "autorepair replace [options] ID",
+      "Terminates a failed node that auto-repair has not replaced, so that its group launches a new one. This deletes "
+      "the node's disks. An etcd node is not terminated while it is a voting member, or while etcd has no quorum.");
   flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
@@ -280,18 +283,18 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kAutorepairSubcommands[] = {
-    {"status", "Show what was replaced, and why a failed node is not", repair_status_command, true},
+    {"status", "Show past replacements, and why failed nodes are kept", repair_status_command, true},
     {"pause", "Stop replacing one node, or all nodes", repair_pause_command, true},
     {"resume", "End a pause, or try again after a failed replacement", repair_resume_command, true},
-    {"replace", "Replace a failed node that auto-repair keeps", repair_replace_command, true},
+    {"replace", "Replace a failed node that auto-repair has not replaced", repair_replace_command, true},
 };
 
 }  // namespace
 
 int autorepair_command(Context& context, const Arguments& arguments) {
   return run_subcommand(context, "autorepair",
-                        "This command has subcommands for auto-repair. The node of etcd's leader has nodes replaced "
-                        "that are silent for long or cannot use their disks, one at a time.",
+                        "This command has subcommands for auto-repair. Auto-repair replaces nodes that have long been "
+                        "unreachable or cannot use their disks, one at a time. It runs on the node of etcd's leader.",
                         kAutorepairSubcommands, arguments);
 }
 

@@ -308,7 +308,7 @@ constexpr Command kBackendCommands[] = {
 
 int backend_command(Context& context, const Arguments& arguments) {
   return run_subcommand(context, "backend",
-                        "This command has subcommands for the place where a cluster's states are stored.",
+                        "This command has subcommands to show and change where a cluster's states are stored.",
                         kBackendCommands, arguments);
 }
 

@@ -294,9 +294,9 @@ int Certs::renew(const Arguments& names, cluster::Renewal how) {
     certificates_->renew(name, how);
   }
   if (how == cluster::Renewal::kNewKey && names.size() != 1)
-    return context_.fail(
-        "-new-key needs one certificate",
-        "Give the name of one certificate: the nodes must receive a CA's new key before the next one is changed.");
+    return context_.fail("-new-key needs one certificate",
+                         "Give the name of one certificate. Keys are changed one at a time, because the nodes must "
+                         "receive each new CA key first.");
   if (names.empty()) certificates_->renew_expiring();
   return bring_up();
 }

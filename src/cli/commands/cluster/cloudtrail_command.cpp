@@ -81,7 +81,8 @@ int show(Context& context, const Arguments& arguments) {
   }
   const std::string error = answer["last_error"];
   context.print(fmt::format("trail    {}\nbucket   {}\nregions  {}\nlogging  {}\n", answer["name"].get<std::string>(),
-                            answer["bucket"].get<std::string>(), answer["all_regions"].get<bool>() ? "all" : "its own",
+                            answer["bucket"].get<std::string>(),
+                            answer["all_regions"].get<bool>() ? "all" : "only the trail's region",
                             answer["is_logging"].get<bool>() ? "on" : "OFF"));
   if (!error.empty()) context.print("error    " + error + "\n");
   return 0;

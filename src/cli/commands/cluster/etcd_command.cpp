@@ -61,9 +61,8 @@ Task<Result<node::ClusterReport, std::string>> read_report(node::BucketStore& st
   const Result<std::optional<node::StoredObject>, std::string> object = co_await store.get(key);
   if (!object.ok()) co_return Failure{object.error()};
   if (!*object)
-    co_return Failure{
-        std::string("the etcd nodes have published nothing yet: no cluster has formed (see their logs: ") +
-        "terrace ssh etcd journalctl -u terraced)"};
+    co_return Failure{std::string("the etcd nodes have not reported yet, so no cluster has formed (see their logs: ") +
+                      "terrace ssh etcd journalctl -u terraced)"};
   co_return node::parse_cluster_report((*object)->body);
 }
 
@@ -239,7 +238,7 @@ Task<Status<std::string>> ask_for_restore(node::BucketStore& store, std::string 
   if (!written.ok()) co_return Failure{written.error()};
   if (!*written)
     co_return Failure{
-        std::string("another process changed the cluster's marker at the same time. Nothing was changed. Run the same "
+        std::string("another process changed etcd's cluster record at the same time. Nothing was changed. Run the same "
                     "command again")};
   co_return Status<std::string>();
 }
@@ -311,8 +310,8 @@ Task<Result<std::string, std::string>> request_snapshot(Loop& loop, node::Bucket
     co_return report->backup->snapshot;
   }
   co_return Failure{
-      std::string("no node has answered in two minutes: etcd may have no leader. The request stays and is ") +
-      "carried out when it has one"};
+      std::string("no node has responded in two minutes: etcd may have no leader. The request is saved and ") +
+      "runs when etcd has a leader"};
 }
 
 int etcd_command(Context& context, const Arguments& arguments) {

@@ -81,9 +81,9 @@ class EtcdUpgrade {
   // `terrace roll etcd` takes the same lock.
   bool lock_directory() {
     auto lock = context_.files.try_lock(access_.stacks().at("etcd").directory + "/.terraform.roll.lock");
-    if (!lock) return context_.refuse("The stack etcd can't be locked", lock.error().message);
+    if (!lock) return context_.refuse("Cannot lock the stack etcd", lock.error().message);
     if (!lock->has_value())
-      return context_.refuse("Another terrace is upgrading or rolling etcd",
+      return context_.refuse("Another run is upgrading etcd or replacing its nodes",
                              "Nothing was changed. Wait until it is done, or interrupt it.");
     directory_lock_ = std::move(**lock);
     return true;
@@ -130,7 +130,7 @@ class EtcdUpgrade {
     const std::optional<std::string> image = cluster::image_with_version(file_image_, target_);
     if (!image)
       return context_.refuse(
-          "Cannot tell which image has etcd " + target_.text(),
+          "Cannot determine the image for etcd " + target_.text(),
           fmt::format("ETCD_IMAGE in {} has a digest, or no version. Nothing was changed. Set it to the image with the "
                       "tag v{}, and run the same command again.",
                       cluster::kEtcdImageFile, target_.text()));
@@ -167,25 +167,25 @@ class EtcdUpgrade {
                       each.status.version + " -> " + target_.text()});
     }
     if (!options_.json && is_complete()) return;
-    print_event(
-        {{"type", "plan"},
-         {"version", target_.text()},
-         {"image", request_.image},
-         {"members", report_.members.size()},
-         {"outdated", members}},
-        members.empty()
-            ? fmt::format("All members run etcd {}. Their configuration gets {}.", target_.text(), request_.image)
-            : fmt::format("{} of {} members restart with {}, in this order:\n\n{}", members.size(),
-                          report_.members.size(), request_.image, table_text(rows, context_.terminal.color())));
+    print_event({{"type", "plan"},
+                 {"version", target_.text()},
+                 {"image", request_.image},
+                 {"members", report_.members.size()},
+                 {"outdated", members}},
+                members.empty()
+                    ? fmt::format("All members run etcd {}. Their configuration will be updated to {}.", target_.text(),
+                                  request_.image)
+                    : fmt::format("{} of {} members will restart with {}, in this order:\n\n{}", members.size(),
+                                  report_.members.size(), request_.image, table_text(rows, context_.terminal.color())));
   }
 
   bool is_approved() const {
     if (options_.json) return context_.refuse("The upgrade needs approval", "With -json, add -auto-approve.");
     const std::string detail = fmt::format(
         "  A snapshot is taken first. {}\n  {}Only 'yes' will be accepted to approve.",
-        report_.members.size() == 1 ? "etcd does not answer while its only member restarts."
+        report_.members.size() == 1 ? "etcd is unavailable while its only member restarts."
                                     : "A member restarts only while all are healthy.",
-        cluster::changes_minor_version(request_.previous_image, request_.image) ? "There is no downgrade. " : "");
+        cluster::changes_minor_version(request_.previous_image, request_.image) ? "etcd cannot be downgraded. " : "");
     if (approve(context_, fmt::format("Do you want to upgrade etcd to {}?", target_.text()), detail)) return true;
     context_.print("Upgrade cancelled. Nothing was changed.\n");
     return false;
@@ -193,12 +193,13 @@ class EtcdUpgrade {
 
   int print_done() const {
     const node::EtcdVersion of_platform = cluster::platform_etcd_version();
-    print_event({{"type", "done"}, {"version", target_.text()}, {"restarted", restarted_}},
-                fmt::format("All members run etcd {} and are healthy.{}{}", target_.text(),
-                            file_image_ == request_.image ? "" : fmt::format(" Commit {}.", cluster::kEtcdImageFile),
-                            target_ < of_platform
-                                ? fmt::format(" To go on to {}, run \"terrace etcd upgrade\".", of_platform.text())
-                                : ""));
+    print_event(
+        {{"type", "done"}, {"version", target_.text()}, {"restarted", restarted_}},
+        fmt::format("All members run etcd {} and are healthy.{}{}", target_.text(),
+                    file_image_ == request_.image ? "" : fmt::format(" Commit {}.", cluster::kEtcdImageFile),
+                    target_ < of_platform
+                        ? fmt::format(" To upgrade further to {}, run \"terrace etcd upgrade\".", of_platform.text())
+                        : ""));
     return 0;
   }
 
@@ -212,7 +213,7 @@ class EtcdUpgrade {
     if (!write_request()) return false;
     if (must_roll_back_ && configure(request_.previous_image) && delete_request())
       print_event({{"type", "back"}, {"image", request_.previous_image}},
-                  fmt::format("Rolled back: the file and the configuration name {} again.", request_.previous_image));
+                  fmt::format("Rolled back: the file and the configuration use {} again.", request_.previous_image));
     return false;
   }
 
@@ -281,10 +282,10 @@ class EtcdUpgrade {
     const auto stored = context_.loop.run(store_->get(cluster::kEtcdConfiguration));
     if (!stored.ok()) return succeeded("Reading the configuration of etcd", Failure{stored.error()});
     if (!stored->has_value() || cluster::etcd_image_in((*stored)->body) != image)
-      return context_.refuse("The configuration does not name " + image,
-                             "No member was restarted. See what it has with \"terrace config show etcd\".");
+      return context_.refuse("The configuration does not use the image " + image,
+                             "No member was restarted. To see the configuration, run \"terrace config show etcd\".");
     configuration_ = node::node_configuration_version((*stored)->body);
-    return succeeded("Telling the members of their configuration",
+    return succeeded("Notifying the members of the new configuration",
                      context_.loop.run(store_->put(node::apply_marker_key(cluster::kEtcdConfiguration),
                                                    node::apply_marker(configuration_))));
   }
@@ -337,7 +338,7 @@ class EtcdUpgrade {
     Result<node::ClusterReport, std::string> report = node::parse_cluster_report(*object ? (*object)->body : "");
     if (!report.ok()) return report.error();
     if (report->members.empty() || !cluster::is_recent_report(report->time, access_.aws()))
-      return "no leader of etcd has published since " + report->time;
+      return "no leader of etcd has reported since " + report->time;
     const std::size_t size = report_.members.size();
     if (report->members.size() < size) return fmt::format("etcd has {} of {} members", report->members.size(), size);
     if (const node::MemberReport* each = first_unhealthy(*report))
@@ -398,10 +399,11 @@ int etcd_upgrade_command(Context& context, const Arguments& arguments) {
   std::string to;
   Flags flags("etcd upgrade [options]",
               "Upgrades etcd, by default to the version that new clusters run. Takes a snapshot, changes the image in "
-              "etcd.env, applies the configuration on the members, and restarts one at a time, each while all are "
-              "healthy. After an interruption, run the same command again to continue.");
-  flags.text("to", &to, "VERSION", "A later release of the same minor version, or of the next one.");
-  flags.boolean("dry-run", &options.dry_run, "Make the checks, show which members would restart, and change nothing.");
+              "etcd.env, applies the configuration on the members, and restarts them one at a time, and only while all "
+              "are healthy. After an interruption, run the same command again to continue.");
+  flags.text("to", &to, "VERSION",
+             "The version to upgrade to: a later release of the same minor version, or of the next one.");
+  flags.boolean("dry-run", &options.dry_run, "Run the checks, show which members would restart, and change nothing.");
   flags.boolean("json", &options.json, "Print each step as a line of JSON.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
   flags.duration("timeout", &options.timeout, "DURATION", "How long to wait for each member. Defaults to 10m.");

@@ -21,11 +21,11 @@ std::string obstacle_to_upgrade(const cluster::HealthFacts& facts) {
   const cluster::Verdict verdict =
       cluster::judge_health(facts).about({cluster::HealthArea::kEtcd, cluster::HealthArea::kNodes});
   if (verdict.state() != cluster::HealthState::kHealthy) return verdict.problems.front().summary;
-  if (!facts.etcd || facts.etcd->members.empty()) return "Its nodes have published nothing";
+  if (!facts.etcd || facts.etcd->members.empty()) return "The etcd nodes have not reported yet";
   if (const node::MemberReport* member = first_unhealthy(*facts.etcd))
     return fmt::format("The member at {} is not a healthy voter", member->member.address);
-  if (!facts.etcd->alarms.empty()) return "It has the alarm " + facts.etcd->alarms.front();
-  if (facts.etcd->members.size() == 2) return "It has two members, so that neither can restart";
+  if (!facts.etcd->alarms.empty()) return "etcd has the alarm " + facts.etcd->alarms.front();
+  if (facts.etcd->members.size() == 2) return "etcd has two members, so restarting either one would lose the quorum";
   return {};
 }
 
@@ -89,7 +89,7 @@ bool require_applied_files(Context& context, ClusterAccess& access, const std::s
   return context.refuse(
       "The cluster has changes that are not applied",
       fmt::format("The files differ from the {}. Nothing was changed. {} \"terrace up etcd\", then this command.",
-                  is_applied ? "nodes' permissions" : "configuration of etcd's nodes in more than etcd's image",
+                  is_applied ? "nodes' permissions" : "configuration of etcd's nodes, and not only in etcd's image",
                   cluster::changes_minor_version(file_image, stored_image)
                       ? fmt::format("Go back to ETCD_IMAGE={} in {}, run", stored_image, cluster::kEtcdImageFile)
                       : "Run"));

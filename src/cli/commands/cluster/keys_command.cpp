@@ -132,7 +132,7 @@ bool Keys::import_pair(const std::string& public_text) {
 
 bool Keys::store() {
   if (!has_bucket()) {
-    say("The key is not stored in the config bucket, which does not exist yet. \"terrace up\" stores it.\n");
+    say("The key is not stored in the config bucket, which does not exist yet. \"terrace up\" stores the key.\n");
     return true;
   }
   const Status<aws::ApiError> written =

@@ -88,7 +88,7 @@ int elb_name_command(Context& context, const Arguments& arguments) {
   if (found.empty())
     return context.fail(
         only.empty() ? "The cluster has no load balancer" : "The stack " + only + " has no load balancer",
-        only.empty() ? "No state contains one. To create the load balancer for CI, run \"terrace up elb-ci\"."
+        only.empty() ? "To create the load balancer for CI, run \"terrace up elb-ci\"."
                      : "To list the load balancers of all stacks, run \"terrace elb-name\".");
   if (found.size() == 1) {
     context.print(found[0].dns_name + "\n");
@@ -155,7 +155,7 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
     return 0;
   }
   if (found.empty() && access.was_created("rds"))
-    return context.fail("The cluster has no database", "Name one in rds_engines, and run \"terrace up rds\".");
+    return context.fail("The cluster has no database", "Add an engine to rds_engines, and run \"terrace up rds\".");
   if (found.empty()) return access.never_created("rds");
   std::vector<std::vector<std::string>> rows = {{"DATABASE", "USER", "PASSWORD", "ENDPOINT"}};
   for (const Database& one : found)

@@ -83,9 +83,10 @@ std::optional<std::string> tunnel_command(Context& context, ClusterAccess& acces
     access.fail("Reading the Instance Connect Endpoint", found.error());
   } else if (list_at(*found, "InstanceConnectEndpoints").empty()) {
     context.fail("The cluster has no Instance Connect Endpoint",
-                 "cluster.tfvars sets ssh_tunnel, but that is not applied. Run \"terrace up etcd\".");
+                 "cluster.tfvars sets ssh_tunnel, but that change has not been applied. Run \"terrace up etcd\".");
   } else if (find_program(context, "aws").empty()) {
-    context.fail("The AWS CLI is not installed", "With ssh_tunnel, ssh connects through it. Install its version 2.");
+    context.fail("The AWS CLI is not installed",
+                 "With ssh_tunnel, ssh connects through the AWS CLI. Install version 2 of the AWS CLI.");
   } else {
     const std::string endpoint = text_at(found->at("InstanceConnectEndpoints")[0], "InstanceConnectEndpointId");
     std::string command =
@@ -162,7 +163,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
   flags.boolean(
       "forward-agent", &forwards_agent,
       "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
-  flags.boolean("tty", &has_terminal, "Give the command a terminal, as ssh -t does.");
+  flags.boolean("tty", &has_terminal, "Allocate a terminal for the command, as ssh -t does.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty()) return context.fail("Node missing", "Give a role or an instance ID. For example: terrace ssh etcd");

@@ -58,7 +58,7 @@ bool check_architecture_change(Context& context, ClusterAccess& access, const cl
   if (unknown.empty()) return true;
   Diagnostics diagnostics;
   diagnostics.warning(fmt::format("Cannot tell whether some images run on {}", next),
-                      fmt::format("The swarm's leader has not learned their architectures from a registry:\n{}\nCheck "
+                      fmt::format("The swarm's leader could not get their architectures from a registry:\n{}\nCheck "
                                   "them with \"docker manifest inspect\".",
                                   unknown));
   context.show(diagnostics);

@@ -131,9 +131,9 @@ class Roll {
     if (found == stacks.end()) return true;  // a role without a stack has no folder to lock
     Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock =
         context_.files.try_lock(found->second.directory + "/.terraform.roll.lock");
-    if (!lock) return context_.refuse("The role can't be locked", lock.error().message);
+    if (!lock) return context_.refuse("Cannot lock the node group", lock.error().message);
     if (!lock->has_value())
-      return context_.refuse("Another terrace is rolling this role",
+      return context_.refuse("Another run is replacing these nodes",
                              "Nothing was changed. Wait until it is done, or interrupt it.");
     lock_ = std::move(**lock);
     return true;
@@ -178,7 +178,7 @@ class Roll {
   bool can_restore(const cluster::Launch& launch) const { return launch.architecture == view_.group.architecture(); }
 
   int refuse_other_architecture() {
-    return context_.fail("A change of the architecture cannot be rolled back",
+    return context_.fail("Cannot roll back a change of CPU architecture",
                          fmt::format("The previous nodes of {0} were {1}, and their agent is no longer in the bucket. "
                                      "Set {0}_instance_type back in cluster.tfvars, and run \"terrace up -roll {0}\".",
                                      role_, node::to_string(record_.before->architecture)));
@@ -213,7 +213,7 @@ class Roll {
                           ? "older configuration"
                           : "-all"});
     context_.print(fmt::format("{} of {} nodes of {} {}:\n\n{}\n", outdated.size(), view_.group.nodes.size(),
-                               view_.group.name, options_.back ? "go back" : "are out of date",
+                               view_.group.name, options_.back ? "will be rolled back" : "are out of date",
                                table_text(rows, context_.terminal.color())));
     if (!volumes.empty())
       context_.print("These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
@@ -242,7 +242,7 @@ class Roll {
       images.push_back(cluster::etcd_image_in(object->has_value() ? (*object)->body : ""));
     }
     if (cluster::changes_minor_version(images[0], images[1]))
-      kept = fmt::format("the previous one has {}, and etcd cannot be downgraded", images[1]);
+      kept = fmt::format("the previous configuration has {}, and etcd cannot be downgraded", images[1]);
     return true;
   }
 
@@ -306,7 +306,7 @@ class Roll {
           "The first new node did not become ready",
           fmt::format(
               "{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
-              before_ ? fmt::format(" New nodes also get the previous image and configuration. The files still have "
+              before_ ? fmt::format(" The image and configuration for new nodes were rolled back. The files still have "
                                     "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
                                     role_)
                       : ""));

@@ -60,7 +60,7 @@ Diagnostics RollObserver::read_etcd(cluster::RollView& view) {
   view.voters.emplace();
   view.members.clear();
   if (!object->has_value()) {
-    etcd_problem_ = "etcd's nodes have published nothing";
+    etcd_problem_ = "the etcd nodes have not reported yet";
     return {};
   }
   const Result<node::ClusterReport, std::string> report = node::parse_cluster_report((*object)->body);
@@ -71,7 +71,7 @@ Diagnostics RollObserver::read_etcd(cluster::RollView& view) {
   }
   etcd_problem_.clear();
   if (!cluster::is_recent_report(report->time, access_.aws())) {
-    etcd_problem_ = "no leader of etcd has published since " + report->time;
+    etcd_problem_ = "no leader of etcd has reported since " + report->time;
     return {};
   }
   for (const node::MemberReport& each : report->members) {

@@ -86,8 +86,9 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   add("registry", "A pull from the cluster's registry, and a node behind a load balancer, need an admiral node");
   add("ecr", "A pull from ECR needs an image there, and a deploy role needs a workflow on GitHub");
   add("https", "A certificate from ACM needs a domain that is delegated to the cluster");
-  add("node-roles", "That a worker cannot write another node's request needs a worker's credentials");
-  add("long-term", "Memory after a day, the bill, password rotation and the end of database support take days");
+  add("node-roles", "Checking that a worker cannot write another node's request needs a worker's credentials");
+  add("long-term",
+      "Checking memory after a day, the bill, password rotation and the end of database support takes days");
   return results;
 }
 
@@ -168,7 +169,8 @@ CheckResult SelftestChecks::account() {
   const Result<std::vector<std::string>, aws::ApiError> taken =
       context_.loop.run(cluster::find_leftovers(cluster_.aws(), cluster_.values().name));
   if (!taken) return failed(taken.error());
-  if (!taken->empty()) return failed("The self-test's name is in use. Run it again", joined(*taken, "\n"));
+  if (!taken->empty())
+    return failed("The self-test's cluster name is already in use. Run the self-test again", joined(*taken, "\n"));
   CommandRun doctor;
   for (const int workers : {2, 1}) {
     if (const Status<FileError> set = cluster_.set_workers(workers); !set) return failed(set.error().message);
@@ -226,7 +228,7 @@ CheckResult SelftestChecks::conditional_write() {
 CheckResult SelftestChecks::application() {
   if (auto failure = deploy()) return *failure;
   int64_t free_kib = 0;
-  if (auto failure = wait_for_probes("an answer of the published port", 0, [&](const Lines& lines) {
+  if (auto failure = wait_for_probes("a response from the published port", 0, [&](const Lines& lines) {
         if (!lines.empty()) free_kib = lines.back().free_kib;
         return !lines.empty() && lines.back().web_answers;
       }))
@@ -337,7 +339,7 @@ CheckResult SelftestChecks::proxy() {
   if (!written) return failed(written.error());
   app_.is_public = true;
   if (auto failure = deploy()) return *failure;
-  if (auto failure = wait_for_probes("an answer through the proxy", now_s(), [](const Lines& lines) {
+  if (auto failure = wait_for_probes("a response through the proxy", now_s(), [](const Lines& lines) {
         return std::ranges::any_of(lines, &cluster::ProbeLine::proxy_answers);
       }))
     return *failure;

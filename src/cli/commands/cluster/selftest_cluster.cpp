@@ -75,8 +75,9 @@ bool SelftestCluster::lock() {
   Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock = context_.files.try_lock(folder_ + kSelftestLock);
   if (!lock) return context_.refuse("Cannot lock the self-test's folder", lock.error().message + ".");
   if (!lock->has_value())
-    return context_.refuse("A self-test is running",
-                           fmt::format("Another terrace uses {}. Wait until it ends, or interrupt it.", folder_));
+    return context_.refuse(
+        "A self-test is running",
+        fmt::format("Another terrace process is using {}. Wait until it finishes, or interrupt it.", folder_));
   lock_ = std::move(**lock);
   return true;
 }
@@ -149,8 +150,8 @@ bool SelftestCluster::open_folder() {
   has_changed_aws_ = flag_at(record, "changed_aws");
   if (!RE2::FullMatch(values_.name, R"(selftest-[0-9a-f]{8}|.+-st0[0-9a-f]{3})"))
     return context_.refuse("The self-test's record cannot be read",
-                           fmt::format("{0}{1} names no cluster of a self-test. Nothing was removed. To see what the "
-                                       "folder's states have, run \"terrace -chdir={0}/cluster status\".",
+                           fmt::format("{0}{1} does not name a self-test cluster. Nothing was removed. To see the "
+                                       "objects in the folder's states, run \"terrace -chdir={0}/cluster status\".",
                                        folder_, kSelftestRecord));
   owns_folder_ = true;
   return !has_changed_aws_ || connect();
@@ -244,7 +245,7 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   for (int poll = 1;; ++poll) {
     const Result<std::vector<std::string>, aws::ApiError> left =
         context_.loop.run(cluster::find_leftovers(*backend_, values_.name));
-    if (!left) return failed("Listing what is left failed: " + aws::with_advice(left.error()));
+    if (!left) return failed("Listing the remaining resources failed: " + aws::with_advice(left.error()));
     if (left->empty()) return std::nullopt;
     if (poll == kLeftoverPolls || !pause(kLeftoverPause)) return failed("AWS still has: " + joined(*left));
   }

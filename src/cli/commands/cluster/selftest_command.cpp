@@ -136,7 +136,7 @@ class Selftest {
     for (const SelftestChecks::Check& check : SelftestChecks::checks()) {
       if (cluster_.is_interrupted()) return;
       if (!missing.empty()) {
-        add({Outcome::kLeftOut, "It needs the check " + missing, "", check.name});
+        add({Outcome::kLeftOut, "Depends on the check " + missing, "", check.name});
       } else if (!record(check.name, [&] { return (checks.*check.run)(); }) && check.is_needed) {
         missing = check.name;
       }
@@ -240,12 +240,11 @@ class Selftest {
 
 int selftest_command(Context& context, const Arguments& arguments) {
   SelftestOptions options;
-  Flags flags(
-      "selftest [options]",
-      "Checks that terrace works in your AWS account. Shows what it will create and what that costs, and asks. Then "
-      "creates a small cluster under a name of its own, deploys an application, writes to etcd, replaces nodes, "
-      "restores a snapshot, and removes everything. Writes a report without secrets or account IDs. In a cluster's "
-      "directory it uses that cluster's region and profile, and does not touch the cluster.");
+  Flags flags("selftest [options]",
+              "Checks that terrace works in your AWS account. Shows what it will create and what that costs, and asks. "
+              "Then creates a small cluster with a unique name, deploys an application, writes to etcd, replaces "
+              "nodes, restores a snapshot, and removes everything. Writes a report without secrets or account IDs. In "
+              "a cluster's directory it uses that cluster's region and profile, and does not touch the cluster.");
   flags.boolean("clean", &options.clean, "Remove what an interrupted or failed self-test has left, and nothing else.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
   flags.boolean("json", &options.json, "Print each check as a line of JSON. Needs -auto-approve or -clean.");
@@ -261,7 +260,8 @@ int selftest_command(Context& context, const Arguments& arguments) {
     return context.fail("An option is empty", "-dir, -report and -image need a value.");
   if (options.timeout <= Duration{0}) return context.fail("Invalid value for -timeout", "-timeout must be positive.");
   if (options.json && !options.approved && !options.clean)
-    return context.fail("-json needs -auto-approve", "With -json, terrace cannot ask before it creates the cluster.");
+    return context.fail("-json needs -auto-approve",
+                        "With -json, terrace cannot ask for confirmation before it creates the cluster.");
   Selftest selftest(context, options);
   return options.clean ? selftest.clean() : selftest.run();
 }

@@ -55,7 +55,8 @@ int lock_command(Context& context, const Arguments& arguments) {
         context.loop.run(change_reason(access.aws(), access.bucket("config"), *held));
     if (!changed) return access.fail("Changing the reason of the lock", changed.error());
     if (!changed->has_value())
-      return context.fail("The lock has changed", "Nothing was changed. To see it, run \"terrace session show\".");
+      return context.fail("Someone else changed the lock in the meantime",
+                          "Nothing was changed. To see the lock, run \"terrace session show\".");
   }
   if (json && held->who == requested.who) {
     context.print(cluster::session_lock_json(*held));

@@ -65,9 +65,9 @@ void LabBoot::find_etcd() {
 
 bool LabBoot::check(bool needs_pinned_etcd) {
   if (utsname host{}; ::uname(&host) != 0 || std::string_view(host.machine) != "x86_64")
-    return context_.refuse("Nodes that boot need an x86-64 machine", "Leave out -systemd and -machines.");
+    return context_.refuse("Booting nodes requires an x86-64 machine", "Leave out -systemd and -machines.");
   if (lab_user_cache(context_).empty())
-    return context_.refuse("There is no folder for the nodes' image", "Set HOME or XDG_CACHE_HOME.");
+    return context_.refuse("Cannot find a cache directory for the nodes' image", "Set HOME or XDG_CACHE_HOME.");
   std::vector<std::pair<std::string, std::string>> programs = {
       {"bash", "bash"}, {"unshare", "util-linux"}, {"nsenter", "util-linux"}};
   if (kind_ == lab::NodeKind::kMachines)
@@ -82,15 +82,15 @@ bool LabBoot::check(bool needs_pinned_etcd) {
   const std::string device = kind_ == lab::NodeKind::kMachines ? "/dev/net/tun" : "/dev/loop-control";
   if (!context_.files.exists(device))
     return context_.refuse(device + " does not exist",
-                           fmt::format("A lab with -{} needs it. Load its kernel module; in a container, run that with "
-                                       "--privileged and the host's /dev.",
+                           fmt::format("A lab with -{} needs it. Load its kernel module; in a container, run the "
+                                       "container with --privileged and the host's /dev.",
                                        lab::kind_name(kind_)));
   find_etcd();
   const std::string pinned = pinned_etcd_version();
   if (needs_pinned_etcd ? etcd_folders_.contains(pinned) : !etcd_folders_.empty()) return true;
   return context_.refuse(
       fmt::format("etcd {} is not installed", pinned),
-      "The lab makes etcd's image from a folder on PATH with etcd, etcdctl and etcdutl. Unpack etcd's release of this "
+      "The lab builds etcd's image from a folder on PATH with etcd, etcdctl and etcdutl. Unpack etcd's release of this "
       "version and add its folder to PATH, or build it with src/lab/build-etcd.");
 }
 
@@ -141,7 +141,7 @@ bool LabBoot::make_image(const std::string& image, const std::string& program, c
   if (!written.ok()) return context_.refuse("Cannot write the lab's files", written.error().message);
   const std::string log = scripts + "/image.log";
   if (run_on_host({scripts + "/program-image", image, archive, program}, log)) return true;
-  return !interrupts_.noted() && context_.refuse("Cannot make an image of " + program, end_of_log(context_, log, 5));
+  return !interrupts_.noted() && context_.refuse("Cannot build an image of " + program, end_of_log(context_, log, 5));
 }
 
 bool LabBoot::kvm_works() {

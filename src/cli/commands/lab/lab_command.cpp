@@ -39,7 +39,7 @@ int down_subcommand(Context& context, const Arguments& arguments) {
     return 0;
   }
   if (!lab.clear()) return 1;
-  context.print("The lab is gone.\n");
+  context.print("The lab was removed.\n");
   return 0;
 }
 
@@ -50,9 +50,9 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   flags.text("dir", &options.directory, "DIR", "The lab's directory.");
   flags.text("terraced", &options.nodes.terraced, "FILE", "The agent.");
   flags.boolean("containers", &options.nodes.containers, "Each node has a Docker Engine.");
-  flags.boolean("applications", &options.emulator.applications, "Play ECR, PostgreSQL and EFS.");
+  flags.boolean("applications", &options.emulator.applications, "Emulate ECR, PostgreSQL and EFS.");
   flags.text("preload", &options.nodes.preload, "DIR", "Image archives that each engine loads.");
-  flags.text("python", &options.emulator.python, "FILE", "A Python that has moto.");
+  flags.text("python", &options.emulator.python, "FILE", "A Python interpreter that has moto installed.");
   LabKindFlags nodes;
   nodes.add_to(flags);
   flags.text("image", &options.nodes.image, "FILE", "The machines' image.");
@@ -61,8 +61,8 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   with_account_options(flags, &options.emulator);
   if (auto code = context.parse(flags, arguments)) return *code;
   if (::getpid() != 1)
-    return context.fail("This is not a lab's namespace",
-                        "\"terrace lab up\" creates one, and runs this command in it.");
+    return context.fail("This command only runs inside a lab",
+                        "\"terrace lab up\" creates a lab, and runs this command in it.");
   options.nodes.kind = nodes.kind();
   options.nodes.scripts = lab::scripts_folder(options.directory);
   options.nodes.path = context.environment.get("PATH");
@@ -75,7 +75,7 @@ int with_clock_subcommand(Context& context, const Arguments& arguments) {
   int seconds = 0;
   Flags flags("lab with-clock [options] PROGRAM [ARGUMENT...]", "Runs a program with a wall clock that is wrong.");
   flags.passes_on();
-  flags.integer("seconds", &seconds, "N", "How far ahead of the right time it is.");
+  flags.integer("seconds", &seconds, "N", "How far ahead of the real time the clock is.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty()) return context.fail("Program missing", "Usage: terrace lab with-clock [options] PROGRAM.");
@@ -100,15 +100,14 @@ int act(Context& context, const Arguments& arguments, const std::string& verb, c
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty() && !needs_nodes) rest = {"all", "api"};
   if (rest.empty())
-    return context.fail(
-        "Node missing",
-        "Name one or more: by name (etcd-1), instance id or role, or leader, follower, majority, all. \"terrace lab "
-        "status\" lists them.");
+    return context.fail("Node missing",
+                        "Give one or more nodes by name (etcd-1), instance ID or role, or as leader, follower, "
+                        "majority or all. \"terrace lab status\" lists them.");
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   const std::string path = fmt::format("/{}?nodes={}{}", verb, fmt::join(rest, ","), details.query());
   const Result<Json, std::string> done = lab.control("POST", path);
-  if (!done.ok()) return context.fail("Nothing was done", done.error());
+  if (!done.ok()) return context.fail("The lab could not carry out the command", done.error());
   for (const Json& name : (*done)["nodes"]) context.print(verb + " " + name.get<std::string>() + "\n");
   return 0;
 }
@@ -129,8 +128,9 @@ int clock_subcommand(Context& context, const Arguments& arguments) {
   Duration ahead{0};
   Duration behind{0};
   const Details details = {[&](Flags& flags) {
-                             flags.duration("ahead", &ahead, "DURATION", "How far ahead of the right time: 10m, 36h.");
-                             flags.duration("behind", &behind, "DURATION", "How far behind it.");
+                             flags.duration("ahead", &ahead, "DURATION",
+                                            "How far to set the clocks ahead, such as 10m or 36h.");
+                             flags.duration("behind", &behind, "DURATION", "How far to set the clocks behind.");
                            },
                            [&] { return fmt::format("&ahead={}", whole_seconds(ahead - behind)); }};
   return act(context, arguments, "clock",
@@ -161,7 +161,7 @@ int replace_subcommand(Context& context, const Arguments& arguments) {
   const Details details = {[&](Flags& flags) {
                              flags.boolean(
                                  "same-address", &same_address,
-                                 "Power the nodes off for good, and give their addresses to the replacements.");
+                                 "Power the nodes off permanently, and give their addresses to the replacements.");
                            },
                            [&] { return same_address ? "&same-address=1" : ""; }};
   return act(context, arguments, "replace", "Terminates the instances. Their group launches replacements.", details);
@@ -206,18 +206,18 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
     return context.fail("Size missing", "Usage: terrace lab scale [etcd|worker] N.");
   const int size = std::stoi(number);
   if (role == "worker" && size > kMaxLabWorkers)
-    return context.fail("Invalid number of workers", fmt::format("From 0 to {}.", kMaxLabWorkers));
+    return context.fail("Invalid number of workers", fmt::format("The number must be from 0 to {}.", kMaxLabWorkers));
   Lab lab(context, directory);
   if (!enter_own_cluster(context, lab)) return 1;
   const std::string path = lab.cluster() + "/cluster.tfvars";
   const Result<std::string, FileError> values = context.files.read(path);
-  if (!values.ok()) return context.fail("The lab's cluster", values.error().message);
+  if (!values.ok()) return context.fail("Cannot read the lab's cluster.tfvars", values.error().message);
   const std::string text = role == "etcd"
                                ? with_value(*values, "etcd_size", number)
                                : with_value(*values, "worker_size",
                                             fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMaxLabWorkers));
   const Status<FileError> written = context.files.write_atomic(path, text);
-  if (!written.ok()) return context.fail("The lab's cluster", written.error().message);
+  if (!written.ok()) return context.fail("Cannot write the lab's cluster.tfvars", written.error().message);
   const int code = inner(context, lab, {"apply", "-auto-approve", role});
   if (code != 0) (void)context.files.write_atomic(path, *values);
   return code;
@@ -226,7 +226,7 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
 int roll_subcommand(Context& context, const Arguments& arguments) {
   std::string directory;
   Flags flags("lab roll [options] [ROLE]",
-              "Replaces every node of a role in turn, by default etcd's, with \"terrace roll -all\".");
+              "Replaces every node of a role (by default etcd), one at a time, with \"terrace roll -all\".");
   with_lab_directory(flags, &directory);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
@@ -241,14 +241,14 @@ std::optional<Json> one_lab_node(Context& context, Lab& lab, const std::string& 
   const Result<Json, std::string> selected = lab.control("POST", "/select?nodes=" + percent_encode(word));
   const Result<Json, std::string> status = lab.control("GET", "/status");
   if (!status.ok()) {
-    context.fail("The lab does not answer", status.error());
+    context.fail("The lab is not responding", status.error());
     return std::nullopt;
   }
   const Json names = selected.ok() ? (*selected)["nodes"] : Json::array();
   for (const Json& each : (*status)["nodes"]) {
     if (names.size() == 1 && each["name"] == names[0]) return std::optional<Json>(std::in_place, each);
   }
-  context.fail(names.size() > 1 ? word + " means more than one node" : "No node is called " + word,
+  context.fail(names.size() > 1 ? word + " matches more than one node" : "No node is called " + word,
                "To list the nodes, run \"terrace lab status\".");
   return std::nullopt;
 }
@@ -295,22 +295,21 @@ int lab_push_subcommand(Context& context, const Arguments& arguments) {
 int exec_subcommand(Context& context, const Arguments& arguments) {
   std::string directory;
   std::string node;
-  Flags flags(
-      "lab exec [options] COMMAND [ARGUMENT...]",
-      "Runs a command inside the lab, in its cluster's directory and with its API in the place of AWS: \"terrace lab "
-      "exec terrace status\". In a lab that was started with -empty, it runs in the current directory.");
+  Flags flags("lab exec [options] COMMAND [ARGUMENT...]",
+              "Runs a command inside the lab, in its cluster's directory and with its emulated AWS: \"terrace lab exec "
+              "terrace status\". In a lab that was started with -empty, it runs in the current directory.");
   flags.passes_on();
   with_lab_directory(flags, &directory);
   flags.text("node", &node, "NODE",
-             "Run it on this node. In a lab with -systemd or -machines, that is a program of the node, run as root; in "
-             "others, one of this machine.");
+             "Run the command on this node. With -systemd or -machines, the node's own program runs as root. In other "
+             "labs, a program of this machine runs.");
   bool of_host = false;
   flags.boolean("host", &of_host, "With -node, always run a program of this machine, in the node's network.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.empty()) return context.fail("Command missing", "Usage: terrace lab exec [options] COMMAND [ARGUMENT...].");
   if (of_host && node.empty())
-    return context.fail("-host needs -node", "Without -node, the program is always one of this machine.");
+    return context.fail("-host needs -node", "Without -node, the command always runs a program of this machine.");
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   std::string network;
@@ -328,7 +327,7 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
       if (network.empty())
         return context.fail(
             "-host does not work with -machines",
-            "A machine has a kernel of its own. Leave out -host, or leave out -node and use the node's address.");
+            "Each QEMU machine has its own kernel. Leave out -host, or leave out -node and use the node's address.");
       if (shell.empty()) docker = "unix://" + (*found)["disk"].get<std::string>() + "/run/docker.sock";
     }
   }
@@ -346,12 +345,12 @@ constexpr Command kLabSubcommands[] = {
     {"wipe", "Erase the disks of nodes", wipe_subcommand, true},
     {"disks", "Detach or attach the disks of nodes", disks_subcommand, true},
     {"clock", "Set the clocks of nodes ahead or behind", clock_subcommand, true},
-    {"replace", "Let the group replace nodes", replace_subcommand, true},
+    {"replace", "Terminate nodes, so that their group replaces them", replace_subcommand, true},
     {"cut", "Cut nodes, or the API, off the network", cut_subcommand, true},
-    {"heal", "Reconnect them", heal_subcommand, true},
+    {"heal", "Reconnect nodes or the API", heal_subcommand, true},
     {"scale", "Change the size of a role", scale_subcommand, true},
-    {"roll", "Replace every node of a role in turn", roll_subcommand, true},
-    {"exec", "Run a command inside", exec_subcommand, true},
+    {"roll", "Replace every node of a role, one at a time", roll_subcommand, true},
+    {"exec", "Run a command inside the lab", exec_subcommand, true},
     {"console", "Print the console of a node", console_subcommand, true},
     {"push", "Push images to the lab's registry", lab_push_subcommand, true},
     {"down", "Remove the lab", down_subcommand, true},

@@ -132,7 +132,7 @@ bool Lab::enter() {
     return false;
   }
   const Status<std::string> joined = lab::join_network(pid);
-  if (!joined.ok()) context_.fail("The lab cannot be entered", joined.error());
+  if (!joined.ok()) context_.fail("Cannot enter the lab's namespaces", joined.error());
   return joined.ok();
 }
 
@@ -198,7 +198,7 @@ lab::NodeKind LabKindFlags::kind() const {
 void with_account_options(Flags& flags, lab::EmulatorOptions* options) {
   flags.boolean("new-account", &options->new_account,
                 "Emulate an AWS account that was opened today: a quota of 5 vCPUs, no service-linked roles, a first "
-                "launch that fails, and late answers.");
+                "launch that fails, and eventual consistency.");
   flags.boolean("free-plan", &options->free_plan, "A new account on AWS's Free plan.");
   flags.boolean("pending-verification", &options->pending_verification,
                 "A new account that can't launch instances until it is verified.");

@@ -77,7 +77,7 @@ int watch(Context& context, Lab& lab) {
     if (getch() == 'q') break;
   }
   endwin();
-  return problem.empty() ? 0 : context.fail("The lab does not answer", problem);
+  return problem.empty() ? 0 : context.fail("The lab is not responding", problem);
 }
 
 }  // namespace
@@ -125,7 +125,7 @@ int lab_status_command(Context& context, const Arguments& arguments) {
   if (!lab.enter()) return 1;
   if (watching) return watch(context, lab);
   const Result<Json, std::string> status = lab.control("GET", "/status");
-  if (!status.ok()) return context.fail("The lab does not answer", status.error() + "\nIts log: " + lab.log());
+  if (!status.ok()) return context.fail("The lab is not responding", status.error() + "\nIts log: " + lab.log());
   context.print(json ? status->dump(2) + "\n" : lab_status_text(*status, context.terminal.color()));
   return 0;
 }

@@ -81,7 +81,7 @@ bool are_machine_options_valid(Context& context, const LabUpOptions& options) {
     return context.refuse("-systemd and -machines do not work together", "A lab has one kind of node. Choose one.");
   if (!options.nodes.machines && (!options.image.empty() || options.memory_mib))
     return context.refuse(fmt::format("{} needs -machines", options.image.empty() ? "-memory" : "-image"),
-                          "Only a QEMU machine has an image and memory of its own.");
+                          "-image and -memory apply only to QEMU machines.");
   if (options.memory_mib && (*options.memory_mib < kLeastMemoryMib || *options.memory_mib > kMostMemoryMib))
     return context.refuse("Invalid memory size",
                           fmt::format("-memory is in MiB, from {} to {}.", kLeastMemoryMib, kMostMemoryMib));
@@ -117,9 +117,10 @@ bool are_valid(Context& context, const LabUpOptions& options) {
     return context.refuse("The cluster is too large for a new account",
                           "Its quota of 5 vCPUs allows two nodes. Add -size=1 -workers=1, or -empty.");
   if (options.https && !options.containers)
-    return context.refuse("-https needs -containers", "The load balancer leads to the containers of applications.");
+    return context.refuse("-https needs -containers",
+                          "The load balancer forwards requests to the containers of applications.");
   if (options.emulator.applications && (!options.containers || options.boots()))
-    return context.refuse("-applications needs -containers, and nodes that do not boot",
+    return context.refuse("-applications needs -containers, and does not work with -systemd or -machines",
                           "Add -containers, and leave out -systemd and -machines.");
   if (!options.preload.empty() && !options.containers && !options.boots())
     return context.refuse("-preload needs -containers", "Without -containers the nodes have no Docker Engine.");
@@ -185,8 +186,9 @@ class Up {
       return false;
     }
     if (options_.https &&
-        !has_tools({"haproxy"},
-                   "With -https it is the load balancer and the workers' proxy. Install Debian's package haproxy."))
+        !has_tools(
+            {"haproxy"},
+            "With -https, HAProxy runs as the load balancer and the workers' proxy. Install Debian's package haproxy."))
       return false;
     constexpr const char* kForApplications =
         "With -applications the lab runs ECR and PostgreSQL. Install Debian's packages docker-registry and postgresql.";
@@ -220,12 +222,12 @@ class Up {
       return false;
     }
     if (lab_.exists()) {
-      context_.print("Clearing what a killed lab left in " + lab_.directory() + ".\n");
+      context_.print("Removing the files of a killed lab in " + lab_.directory() + ".\n");
       return lab_.clear();
     }
     if (context_.files.exists(lab_.directory())) {
       context_.fail("The directory already exists",
-                    lab_.directory() + " was not made by a lab. To use another directory, add -dir=DIR.");
+                    lab_.directory() + " was not created by a lab. To use another directory, add -dir=DIR.");
       keep_ = true;
       return false;
     }
@@ -342,7 +344,7 @@ class Up {
       return false;
     const std::string path = lab_.cluster() + "/cluster.tfvars";
     Result<std::string, FileError> values = context_.files.read(path);
-    if (!values.ok()) return context_.refuse("The lab's cluster", values.error().message);
+    if (!values.ok()) return context_.refuse("Cannot read the lab's cluster.tfvars", values.error().message);
     std::string text = with_value(*values, "etcd_size", std::to_string(options_.size));
     text = with_value(text, "worker_size",
                       fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
@@ -355,7 +357,7 @@ class Up {
       text = with_value(text, "container_network", network);
     if (options_.https) text = with_value(with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
     const Status<FileError> written = context_.files.write_atomic(path, text);
-    if (!written.ok()) return context_.refuse("The lab's cluster", written.error().message);
+    if (!written.ok()) return context_.refuse("Cannot write the lab's cluster.tfvars", written.error().message);
     return step({"up", "-auto-approve", "etcd", options_.https ? "https" : "worker"}, lab_.cluster());
   }
 
@@ -376,7 +378,7 @@ class Up {
     while (!interrupts_.noted()) {
       show_events();
       const Result<Json, std::string> status = lab_.control("GET", "/status");
-      if (!status.ok()) return context_.fail("The lab does not answer", status.error());
+      if (!status.ok()) return context_.fail("The lab is not responding", status.error());
       if (const Json& broken = (*status)["broken"]; !broken.empty()) {
         keep_ = false;
         return context_.fail("Cannot create a node", broken.front());
@@ -457,11 +459,10 @@ class Up {
 int lab_up_command(Context& context, const Arguments& arguments) {
   std::string directory;
   LabUpOptions options;
-  Flags flags(
-      "lab up [options]",
-      "Creates a cluster on this machine: an emulated AWS, the platform's etcd and worker stacks on it, and for each "
-      "instance a network namespace that runs the agent and real etcd. With -systemd or -machines, the nodes really "
-      "boot. Nothing of it reaches the host's network.");
+  Flags flags("lab up [options]",
+              "Creates a cluster on this machine: an emulated AWS, the platform's etcd and worker stacks on it, and "
+              "for each instance a network namespace that runs the agent and real etcd. With -systemd or -machines, "
+              "the nodes really boot. The lab is isolated from the host's network.");
   with_lab_directory(flags, &directory);
   flags.integer("size", &options.size, "N", "Members of etcd: 1, 3, 5, 7 or 9. Defaults to 3.");
   flags.integer("workers", &options.workers, "N", "Workers. Defaults to 1.");
@@ -469,14 +470,14 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   flags.boolean("https", &options.https,
                 "Add public HTTPS for the names under lab.localhost, with this machine's haproxy. Needs -containers.");
   flags.boolean("applications", &options.emulator.applications,
-                "Play ECR, RDS's PostgreSQL and EFS for listed applications, with this machine's docker-registry and "
-                "PostgreSQL. Needs -containers.");
+                "Emulate ECR, RDS's PostgreSQL and EFS for listed applications, with this machine's docker-registry "
+                "and PostgreSQL. Needs -containers.");
   options.nodes.add_to(flags);
   flags.text("image", &options.image, "FILE",
-             "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to a stand-in built from Debian.");
+             "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to an image built from Debian.");
   int memory_mib = std::numeric_limits<int>::min();
   flags.integer("memory", &memory_mib, "MIB",
-                "With -machines, the memory of each. Defaults to 1024, with -image to 2048.");
+                "With -machines, the memory of each machine. Defaults to 1024, or to 2048 with -image.");
   flags.list("preload", &options.preload, "FILE",
              "An archive of \"docker save\" whose images all nodes can run. Can be repeated.");
   flags.boolean(
