@@ -68,7 +68,7 @@ Request parse(const std::vector<std::string>& arguments) {
       if (value != "systemd" && value != "process")
         request.problem = "-supervisor=" + value + ": it must be systemd or process";
     } else {
-      request.problem = "there is no option -" + name;
+      request.problem = "unknown option -" + name;
     }
   }
   using node::Part;
@@ -83,7 +83,7 @@ Request parse(const std::vector<std::string>& arguments) {
   if (part != kParts.end()) request.options.part = part->second;
   const bool known = part != kParts.end() || request.command == "status";
   if (request.problem.empty() && !request.help && !known)
-    request.problem = request.command.empty() ? "which command?" : "there is no command " + request.command;
+    request.problem = request.command.empty() ? "no command was given" : "unknown command " + request.command;
   return request;
 }
 
@@ -137,7 +137,7 @@ int main(int argc, char** argv) {
   try {
     code = loop.run(program.run(stop));
   } catch (const std::exception& error) {
-    std::fprintf(stderr, "terraced: unexpected fault: %s\n", error.what());
+    std::fprintf(stderr, "terraced: unexpected error: %s\n", error.what());
   }
   loop.drop_tasks();
   return code;

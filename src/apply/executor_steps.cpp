@@ -167,8 +167,7 @@ Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolv
     Diagnostics diagnostics;
     diagnostics.error(
         "Journal could not be written",
-        fmt::format("{} was not created: {}. Without a record of what is about to be created, a run that is "
-                    "stopped could lose it.",
+        fmt::format("{} was not created: {}. terrace records each object before creating it, so that an interrupted run cannot lose it.",
                     plan_.address_of(change), written.error().message));
     add_diagnostics(std::move(diagnostics), change);
     journal_failed_ = true;
@@ -347,7 +346,7 @@ Task<Executor::Outcomes> Executor::read(const ResourceChange& change) {
     if (!instance) {
       diagnostics.error(
           "Provider produced inconsistent final plan",
-          fmt::format("{} is no longer in the configuration with the values that are known now. Plan again.", address));
+          fmt::format("{} is no longer in the configuration, now that more values are known. Plan again.", address));
     } else {
       Checked<Value> evaluated = final_config(change, *instance);
       diagnostics.append(std::move(evaluated.diagnostics));

@@ -67,7 +67,7 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
     diagnostics.error(
         "Provider produced inconsistent final plan",
         fmt::format(
-            "{} is in the plan and, with the values that are known now, no longer in the configuration. Plan again.",
+            "{} is in the plan but no longer in the configuration, now that more values are known. Plan again.",
             plan_.address_of(change)));
   }
   if (!diagnostics.has_errors()) {
@@ -86,8 +86,7 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
       if (prior.is_null() || (was && will && was->identical(*will))) continue;
       diagnostics.error(
           "Provider produced inconsistent final plan",
-          fmt::format("{} was to be updated in place, and with the values that are known now its attribute {} "
-                      "forces a replacement. Plan again.",
+          fmt::format("{} was planned as an in-place update, but the final value of its attribute {} forces a replacement. Plan again.",
                       plan_.address_of(change), lang::path_text(path)));
     }
   }

@@ -181,8 +181,7 @@ Checked<std::map<std::string, lang::Value>> Operation::compare_with_planned_vari
   for (const auto& [name, value] : given.value) {
     if (!differs(name, value)) continue;
     given.diagnostics.error("Can't change variable when applying a saved plan",
-                            fmt::format("-var or -var-file sets the variable \"{}\" to another value than the plan was "
-                                        "made with. Nothing was changed. Leave it out, or make a new plan with it.",
+                            fmt::format("-var or -var-file gives the variable \"{}\" a different value than the saved plan has. Nothing was changed. Omit the option, or create a new plan with it.",
                                         name));
   }
   sources = settings_.variables;
@@ -196,7 +195,7 @@ Checked<std::map<std::string, lang::Value>> Operation::compare_with_planned_vari
     if (!is_exported || given.value.contains(name) || !differs(name, value)) continue;
     given.diagnostics.warning(
         "Ignoring variable when applying a saved plan",
-        fmt::format("TF_VAR_{} has another value than the plan was made with. The plan's value is used.", name));
+        fmt::format("TF_VAR_{} differs from the value in the saved plan. The plan's value is used.", name));
   }
   return given;
 }

@@ -79,7 +79,7 @@ bool kind_fits(const Reference& reference, const Json& value) {
 
 void check(const Reference& reference, const Json& value, const std::string& path, std::vector<std::string>& problems) {
   if (!kind_fits(reference, value)) {
-    problems.push_back(fmt::format("{}: {} is needed", path, kind_name(reference.shape->type)));
+    problems.push_back(fmt::format("{}: {} is required", path, kind_name(reference.shape->type)));
     return;
   }
   const Shape& shape = *reference.shape;

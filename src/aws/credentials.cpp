@@ -490,7 +490,7 @@ struct CredentialChain::Impl {
     HttpResult answer = co_await send_patiently(loop, network, random, std::move(request), kAttempts);
     if (!answer.ok()) co_return broken(answer.error().message);
     if (answer->status != 200)
-      co_return broken(fmt::format("the container host answered with status {}", answer->status));
+      co_return broken(fmt::format("the container host responded with status {}", answer->status));
     co_return credentials_of_json(checked_json(answer->body), "the container");
   }
 
@@ -516,7 +516,7 @@ struct CredentialChain::Impl {
   // The body, or why there is none.
   static Result<std::string, std::string> body_of(HttpResult answer, const std::string& path) {
     if (!answer.ok()) return Failure(answer.error().message);
-    if (answer->status != 200) return Failure(fmt::format("{} answered with status {}", path, answer->status));
+    if (answer->status != 200) return Failure(fmt::format("{} responded with status {}", path, answer->status));
     return std::move(answer->body);
   }
 

@@ -138,7 +138,7 @@ struct ServiceModel::Parser {
     bool whole = shape.type == ShapeType::kList  ? shape.element.shape != nullptr
                  : shape.type == ShapeType::kMap ? shape.key.shape != nullptr && shape.value.shape != nullptr
                                                  : true;
-    if (!whole) fail("shape " + shape.name + " does not say what it holds");
+    if (!whole) fail("shape " + shape.name + " does not define its member types");
   }
 
   void metadata(const Json& json) {

@@ -69,7 +69,7 @@ Task<Response> send_request(SignInEffects effects, HttpRequest request) {
     std::string why = text_at(json, "error_description");
     if (why.empty()) why = text_at(json, "message");
     co_return Failure(
-        fmt::format("{} answered with status {}{}", host, response->status, why.empty() ? "" : ": " + why));
+        fmt::format("{} responded with status {}{}", host, response->status, why.empty() ? "" : ": " + why));
   }
   if (!json.is_object()) co_return Failure(host + " did not return a JSON object");
   co_return json;

@@ -15,7 +15,7 @@ constexpr int kLockRounds = 5;
 Failure<aws::ApiError> restless(const std::string& name) {
   aws::ApiError error;
   error.kind = aws::ApiError::Kind::kResponse;
-  error.message = name + " is constantly taken and released by other runs. Try again later";
+  error.message = name + " is repeatedly locked and unlocked by other runs. Try again later";
   return Failure<aws::ApiError>{std::move(error)};
 }
 

@@ -68,7 +68,7 @@ Task<Result<std::optional<std::string>, FileError>> S3Journal::read() {
     if (!object->has_value())
       co_return Failure<FileError>{FileError{
           0, fmt::format(
-                 "s3://{}/{} is listed, but S3 can't return it. Another run may be ending. Run the same command again",
+                 "s3://{}/{} is listed, but S3 can't return it. Another run may be finishing. Run the same command again",
                  place.bucket, key)}};
     text = text.value_or("") + (*object)->body;
   }

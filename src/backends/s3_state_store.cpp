@@ -126,7 +126,7 @@ Task<Diagnostics> S3StateStore::write(std::string text) {
           failed("Failed to delete the old state", moved.error(), "s3://" + place_.bucket + "/" + place_.former_key));
   }
   if (journal_.is_denied() && !std::exchange(told_of_journal_, true))
-    diagnostics.warning("Run without a journal",
+    diagnostics.warning("Running without a journal",
                         fmt::format("The credentials are not allowed to write {0}. If a run is killed, these objects "
                                     "tell the next one what it created. Allow s3:GetObject, s3:PutObject "
                                     "and s3:DeleteObject for {0}*, and s3:ListBucket for that prefix.",
@@ -156,9 +156,7 @@ Task<Diagnostics> S3StateStore::check_digest(const std::string* text) {
   if (text == nullptr)
     diagnostics.error(
         "Error loading state",
-        fmt::format("{0} is gone, but {1} still has its MD5 sum, {2}: the state was deleted. If the bucket has "
-                    "versioning, restore the last version. To start with an empty state, delete the item {3}-md5 of "
-                    "that table.",
+        fmt::format("{0} is missing, but {1} still has its MD5 sum, {2}: the state was deleted. If the bucket has versioning, restore the last version. To start with an empty state, delete the item {3}-md5 of that table.",
                     name(), place_.lock_table, wanted, place_.path()));
   else
     diagnostics.error(

@@ -8,7 +8,7 @@ namespace terrace {
 
 void VirtualWaiter::wait(std::optional<Duration> timeout) {
   if (!timeout) {
-    std::fputs("the loop waits for ever: no timer and nothing outside can wake it\n", stderr);
+    std::fputs("deadlock: the event loop has no timer or I/O to wait for\n", stderr);
     std::abort();
   }
   clock_.advance(*timeout);

@@ -47,7 +47,7 @@ Result<std::string, std::string> CurlTlsPeer::certificates(const std::string& ho
       if (text.starts_with(kField)) pem += std::string(text.substr(kField.size())) + "\n";
     }
   }
-  if (pem.empty()) return Failure<std::string>{url + ": the server showed no certificate"};
+  if (pem.empty()) return Failure<std::string>{url + ": the server presented no certificate"};
   return pem;
 }
 

@@ -241,7 +241,7 @@ void Certificates::judge_signature(const Plan& plan, CertificateReport& report, 
   };
   size_t index = index_of(plan.name);
   if (plan.issuer.empty()) {
-    if (!pki::issued_by(certificate, certificate)) is(CertificateState::kForeign, "is not signed by itself");
+    if (!pki::issued_by(certificate, certificate)) is(CertificateState::kForeign, "is not self-signed");
     return;
   }
   const CertificateReport& issuer = this->report(plan.issuer);
@@ -258,7 +258,7 @@ void Certificates::judge_signature(const Plan& plan, CertificateReport& report, 
     return is(CertificateState::kStale, "is signed by an earlier " + plan.issuer);
   // A chain up to the root goes with it, where there is something between.
   std::string chain = plan.issuer == kRootCa ? "" : issuer.certificate->pem;
-  if (text != certificate.pem + chain) return is(CertificateState::kStale, "carries an earlier " + plan.issuer);
+  if (text != certificate.pem + chain) return is(CertificateState::kStale, "includes an earlier " + plan.issuer);
   if (names_of(certificate.names) != names_of(plan.names))
     return is(CertificateState::kStale, "is not valid for the names of this cluster");
   if (plan.is_ca() || !checks_keys_) return;
@@ -358,7 +358,7 @@ Status<std::string> Certificates::issue(size_t index, std::string_view passphras
   CertificateReport& report = reports_[index];
   if (report.state == CertificateState::kForeign)
     return Failure<std::string>{fmt::format(
-        "{} {}, so it is not overwritten. To get a certificate from this cluster's CA, move it and {} away.",
+        "{} {}, so terrace does not overwrite it. To get a certificate from this cluster's CA, move this file and {} elsewhere.",
         report.file, report.why, report.key_file)};
   bool is_root = plan.issuer.empty();
   Result<pki::PrivateKey, std::string> issuer_key =
@@ -485,11 +485,10 @@ std::optional<CertificateWarning> warning_about(const CertificateReport& report)
              "terrace certs create"}};
   if (report.state == CertificateState::kForeign && (report.is_ca || !report.certificate))
     return {
-        {"A certificate is from another CA", fmt::format("{} {}. It is not changed.", report.file, report.why), ""}};
+        {"A certificate is from another CA", fmt::format("{} {}. terrace does not change it.", report.file, report.why), ""}};
   if (report.state == CertificateState::kForeign && report.days_left <= kForeignWarningDays)
     return {{report.days_left < 0 ? "A certificate has expired" : "A certificate expires soon",
-             fmt::format("{} {}, and is valid until {}. It is not changed: renew it there, and put the new one "
-                         "in its place.",
+             fmt::format("{} {}, and is valid until {}. terrace does not change it. Renew the certificate with its issuer, and replace the file.",
                          report.file, report.why, pki::moment_text(report.certificate->validity.not_after)),
              ""}};
   return std::nullopt;

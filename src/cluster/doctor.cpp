@@ -127,9 +127,9 @@ class Examination {
       co_return found(Finding::Level::kWarning, "clock", "Cannot read the time from AWS",
                       "Check this machine's clock.");
     const auto ahead = whole_seconds(backend_.loop().clock().wall() - *theirs);
-    if (std::abs(ahead) <= 60) co_return found(Finding::Level::kOk, "clock", "agrees with AWS's");
+    if (std::abs(ahead) <= 60) co_return found(Finding::Level::kOk, "clock", "matches AWS's clock");
     found(std::abs(ahead) > 300 ? Finding::Level::kError : Finding::Level::kWarning, "clock",
-          fmt::format("this machine's clock is {} s {} AWS's", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
+          fmt::format("this machine's clock is {} s {} AWS's clock", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
           "Set the clock, for example with \"timedatectl set-ntp true\". New certificates are valid from this "
           "machine's time.");
   }
@@ -197,7 +197,7 @@ class Examination {
     params["Filters"] = filter_by("image-id", {id});
     const aws::ApiResult response = co_await call("ec2", "DescribeImages", std::move(params));
     if (!response || list_at(*response, "Images").empty())
-      co_return found(Finding::Level::kError, "image", fmt::format("{} has no image {} for you", backend_.region(), id),
+      co_return found(Finding::Level::kError, "image", fmt::format("{} has no image {} that this account can use", backend_.region(), id),
                       "Fix image_id in cluster.tfvars, or remove it to use the newest image of the channel.");
     const std::string actual = text_at(list_at(*response, "Images").front(), "Architecture");
     if (actual != node::to_string(architecture))
@@ -243,7 +243,7 @@ class Examination {
               "Set another instance type in cluster.tfvars.");
       else
         found(Finding::Level::kWarning, "types", fmt::format("{} is not offered in {}", name, fmt::join(missing, ", ")),
-              "The nodes are spread over the other zones. For all of them, set another instance type.");
+              "The nodes are spread over the other zones. To use all zones, set another instance type.");
     }
     if (all_offered) found(Finding::Level::kOk, "types", fmt::format("{} in all zones", fmt::join(names, ", ")));
   }
@@ -317,20 +317,20 @@ class Examination {
   void judge_dry_run(const std::string& what, const std::set<std::string>& stacks, const aws::ApiResult& response) {
     if (response)
       return found(Finding::Level::kWarning, "dry-run", fmt::format("the endpoint ignored the dry run of {}", what),
-                   "Check whether it created something, and delete that.");
+                   "Check whether the request created a resource, and delete that resource.");
     const aws::ApiError& error = response.error();
     if (error.code == "DryRunOperation") return;
     Finding::Level level = level_for(stacks);
     std::string fix =
-        "\"terrace up\" would get the same answer. If it names nothing that you can change, ask AWS Support.";
+        "\"terrace up\" would get the same error. If the error names nothing that you can change, ask AWS Support.";
     if (error.code == "PendingVerification") {
       fix = "AWS is still verifying the account. Wait for its email, then run \"terrace doctor\" again.";
     } else if (error.code == "VPCIdNotSpecified") {
       level = Finding::Level::kWarning;
-      fix = "The dry run needs a default VPC, and the cluster does not. This check was not made.";
+      fix = "This check was skipped: the dry run needs a default VPC. The cluster itself does not need one.";
     } else if (error.status == 0 || error.status >= 500 || error.code == "RequestLimitExceeded") {
       level = Finding::Level::kWarning;
-      fix = "This check was not made. Run \"terrace doctor\" again.";
+      fix = "This check was skipped. Run \"terrace doctor\" again.";
     } else if (error.code.ends_with("LimitExceeded")) {
       if (std::ranges::includes(created_, stacks)) level = Finding::Level::kWarning;
       fix = kIncreaseQuota;
@@ -488,7 +488,7 @@ class Examination {
     const Result<AlarmRecipients, aws::ApiError> confirmed = co_await read_alarm_recipients(backend_, values_.name);
     if (!confirmed) co_return found(Finding::Level::kWarning, "alarms", confirmed.error().describe(), kPolicy);
     if (!confirmed->has_value())
-      co_return found(Finding::Level::kOk, "alarms", "AWS will mail each address a link to confirm");
+      co_return found(Finding::Level::kOk, "alarms", "AWS will email each address a confirmation link");
     const std::vector<std::string> waiting = unconfirmed_addresses(values_.texts("alarm_emails"), **confirmed);
     if (waiting.empty()) co_return found(Finding::Level::kOk, "alarms", "all addresses have confirmed");
     found(Finding::Level::kWarning, "alarms", fmt::format("not confirmed: {}", fmt::join(waiting, ", ")),
@@ -579,9 +579,8 @@ class Examination {
     }
     if (checked == 0) co_return;
     if (taken.empty()) co_return found(Finding::Level::kOk, "names", fmt::format("{} names are free", checked));
-    found(Finding::Level::kError, "names", fmt::format("taken already: {}", fmt::join(taken, ", ")),
-          "If they belong to this cluster, its states are missing here: restore them. Otherwise choose another "
-          "cluster_name.");
+    found(Finding::Level::kError, "names", fmt::format("names already in use: {}", fmt::join(taken, ", ")),
+          "If these resources belong to this cluster, restore its missing state files. Otherwise choose another cluster_name.");
   }
 
   aws::Backend& backend_;

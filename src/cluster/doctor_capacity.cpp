@@ -150,12 +150,12 @@ std::vector<Finding> vcpu_findings(const VcpuDemand& demand, std::optional<doubl
     findings.push_back({Finding::Level::kWarning, "quota",
                         fmt::format("\"terrace up all\" would use {} {}, and the quota is {:.0f}", demand.in_use + all,
                                     demand.what, *allowed),
-                        std::string("\"terrace up worker\" fits. ") + kIncreaseQuota});
+                        std::string("The quota is enough for \"terrace up worker\". ") + kIncreaseQuota});
   const int rolling = demand.in_use + (all_fit ? all : demand.needed) + demand.roll;
   if (demand.roll > 0 && rolling > *allowed)
     findings.push_back(
         {Finding::Level::kWarning, "quota",
-         fmt::format("replacing a node launches its successor first, which would use {} {}, and the quota is {:.0f}",
+         fmt::format("a roll launches each new node before it terminates the old one, which would use {} {}, and the quota is {:.0f}",
                      rolling, demand.what, *allowed),
          std::string(kIncreaseQuota) + " Until then, \"terrace roll -max-surge=0 worker\" terminates a worker first."});
   return findings;

@@ -130,7 +130,7 @@ Diagnostics check_image_edit(const StoredEtcdVersion& stored, const std::string&
   if (!current && !stored.running.empty()) current = stored.running.back();
   if (!current) return diagnostics;
   const std::string undo =
-      fmt::format("To keep the cluster as it is, go back to {} in {}.",
+      fmt::format("To keep the cluster as it is, restore {} in {}.",
                   stored.image.empty() ? "the tag v" + current->text() : "ETCD_IMAGE=" + stored.image, kEtcdImageFile);
   const std::optional<EtcdVersion> wanted = node::version_of_image(image);
   if (!wanted) {
@@ -145,9 +145,9 @@ Diagnostics check_image_edit(const StoredEtcdVersion& stored, const std::string&
     return diagnostics;
   const bool is_next = is_next_minor(*current, *wanted);
   diagnostics.error(
-      fmt::format("Cannot change etcd from {} to {}{}", current->text(), wanted->text(), is_next ? " this way" : ""),
+      fmt::format("Cannot change etcd from {} to {}{}", current->text(), wanted->text(), is_next ? " by editing its image" : ""),
       fmt::format("{} Nothing was changed.\n\n{}{}",
-                  is_next ? "Members would change over at their next reboot, without a snapshot or any check."
+                  is_next ? "Members would switch versions at their next reboot, without a snapshot or any check."
                   : *wanted < *current ? "An earlier minor version of etcd does not start on the data of a later one."
                                        : "etcd cannot skip a minor version.",
                   undo, *wanted < *current ? "" : "\nTo upgrade, run \"terrace etcd upgrade\"."));

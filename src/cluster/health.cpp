@@ -129,8 +129,8 @@ class Judge {
         {Part::kSnapshots, {HealthArea::kEtcdUpkeep, "The snapshots"}},
         {Part::kCa, {HealthArea::kEtcdUpkeep, "The published CA"}},
         {Part::kImages, {HealthArea::kUpkeep, "The nodes' images"}},
-        {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problems of etcd's nodes"}},
-        {Part::kRepairs, {HealthArea::kUpkeep, "The record of auto-repair"}},
+        {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problem reports of the etcd nodes"}},
+        {Part::kRepairs, {HealthArea::kUpkeep, "The auto-repair record"}},
         {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}},
         {Part::kHttps, {HealthArea::kApplications, "The targets of the load balancer"}}};
     const auto& [area, name] = kParts.at(each.part);
@@ -180,10 +180,10 @@ class Judge {
                                          [&](const std::string& id) { return observed_.machine(id) != nullptr; });
     if (facts_.marker && !is_running(facts_.marker->seed) && !has_members && facts_.has(Part::kMachines))
       return add_outage(kDataLost, "etcd has no leader",
-                        fmt::format("The node that formed etcd, {}, is gone. The other nodes wait for a restore.",
+                        fmt::format("The node that formed etcd, {}, no longer exists. The other nodes are waiting for a restore.",
                                     facts_.marker->seed),
                         "terrace etcd restore");
-    if (group.nodes.empty()) return add_outage("etcd_no_report", "etcd has not formed", "Its group has no instances.");
+    if (group.nodes.empty()) return add_outage("etcd_no_report", "etcd has not formed", "The etcd group has no instances.");
     const int64_t launched_s = group.nodes.back().launched_s;
     if (facts_.now_s - launched_s < kBootTimeout_s)
       return add_outage(
@@ -213,8 +213,7 @@ class Judge {
         facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id;
     if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s) && !is_replaced) {
       add_outage(kDataLost, "etcd has lost its quorum",
-                 fmt::format("Only {} of its {} still run as instances. Unless the others come back, etcd needs a "
-                             "restore, which loses what was written after the snapshot.",
+                 fmt::format("Only {} of its {} still have a running instance. Unless the others recover, etcd needs a restore, which loses all data written after the snapshot.",
                              existing, count_text(voters, "member")),
                  "terrace etcd restore");
     } else if (!observed_.is_recent(reported_s)) {
@@ -233,8 +232,7 @@ class Judge {
       if (!unhealthy.empty()) add_unhealthy_members(counted, unhealthy, healthy - voters / 2 - 1);
       if (is_replaced)
         add({Level::kWarning, HealthArea::kEtcd, "etcd_other_cluster", "The bucket names another etcd cluster",
-             "etcd/cluster.json and the last report have different cluster IDs. After a restore the next report ends "
-             "this. Otherwise the object is a wrong copy, and new members cannot join.",
+             "etcd/cluster.json and the last report have different cluster IDs. After a restore, the next report clears this warning. Otherwise etcd/cluster.json is the wrong copy, and new members cannot join.",
              console_command(running_[0])});
       for (const std::string& alarm : std::set(report.alarms.begin(), report.alarms.end()))
         add({Level::kCritical, HealthArea::kEtcdUpkeep, "etcd_alarm", "etcd has raised the alarm " + alarm,
@@ -329,7 +327,7 @@ class Judge {
         causes.push_back(fmt::format("{} {} {}.", some_of(ids), ids.size() == 1 ? "is" : "are", to_string(stage)));
     }
     if (std::count(group.suspended.begin(), group.suspended.end(), "Launch") > 0)
-      causes.emplace_back("The group's process Launch is suspended.");
+      causes.emplace_back("The group's Launch process is suspended.");
     add({in_service == 0 ? Level::kCritical : Level::kWarning,
          group.role == "etcd" ? HealthArea::kEtcd : HealthArea::kNodes, "group_capacity",
          fmt::format("The {} group has {} of {} in service", group.role, in_service, count_text(group.desired, "node")),
@@ -345,7 +343,7 @@ class Judge {
     const char* why = !etcd_works_ ? "Nodes register when etcd has a quorum."
                       : facts_.now_s - launched_s < kBootTimeout_s
                           ? "A new node needs a few minutes to boot and register."
-                          : "It is down, cannot reach etcd, or could not fetch its configuration.";
+                          : "The node is down, cannot reach etcd, or could not fetch its configuration.";
     add_about(group, ids, HealthArea::kNodes, "node_unregistered", "is in service but not registered",
               "are in service but not registered", fmt::format("{} started {}. {}", ids[0], ago(launched_s), why));
   }
@@ -403,7 +401,7 @@ class Judge {
       add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports more changes or problems",
            fmt::format("{} of {} are shown.", kSwarmMessagesShown, messages), "terrace apps"});
     const int64_t all = std::ssize(report.applications);
-    sentences_.push_back(all == 0 ? std::string("The swarm runs.")
+    sentences_.push_back(all == 0 ? std::string("The swarm is running.")
                                   : fmt::format("{} of {} ready.", running, count_text(all, "application")));
   }
 
@@ -439,9 +437,9 @@ class Judge {
     if (app.state == "deploying")
       return problem(Level::kNotice, "app_deploying", "is being deployed", "Its new tasks are starting.");
     if (app.state == "failed")
-      return problem(Level::kCritical, "app_failed", "has failed", "No version of it has run.");
+      return problem(Level::kCritical, "app_failed", "has failed", "No version of the application has run yet.");
     if (app.is_degraded() && app.running() >= app.desired())
-      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks", "Its status says why.");
+      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks", "The application's status shows the cause.");
     if (app.is_degraded())
       return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
                      fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");

@@ -23,7 +23,7 @@ void judge_targets(const std::map<std::string, TargetHealth>& targets, std::vect
                   has_healthy ? "https_target_unhealthy" : "https_down",
                   has_healthy ? "The load balancer sends no requests to " + joined(unhealthy)
                               : std::string("The load balancer has no healthy worker"),
-                  "The workers' proxies start within two minutes of the stack https, or of their node.",
+                  "A worker's proxy starts within two minutes after the stack https is applied or the worker boots.",
                   "terrace nodes worker",
                   unhealthy};
   if (!unhealthy.empty()) {
@@ -57,7 +57,7 @@ std::vector<Problem> https_problems(const HealthFacts& facts) {
   if (facts.https_targets) judge_targets(*facts.https_targets, problems);
   if (facts.wants_https && !facts.https_targets && facts.has(Unreadable::Part::kHttps))
     problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "https_missing", "The cluster has no HTTPS",
-                        "cluster.tfvars sets public_https, but the workers are behind no load balancer.",
+                        "cluster.tfvars sets public_https, but the workers are not attached to a load balancer.",
                         "terrace up https"});
   if (facts.swarm) judge_hosts(*facts.swarm, problems);
   return problems;

@@ -25,7 +25,7 @@ void judge_snapshots(const HealthFacts& facts, std::vector<Problem>& problems) {
       {Problem::Level::kWarning, HealthArea::kEtcdUpkeep, "snapshot_old",
        taken ? fmt::format("The newest snapshot of etcd is {} old", age_text(whole_seconds(*taken), facts.now_s))
              : std::string("The bucket has no snapshot of etcd"),
-       "The leader takes a snapshot every hour. A restore loses everything that was written after the newest.",
+       "The leader takes a snapshot every hour. A restore loses all data written after the newest snapshot.",
        "terrace etcd backup"});
 }
 
@@ -80,7 +80,7 @@ std::optional<Problem> problem_of(const StackStatus& stack) {
   switch (stack.condition) {
     case Condition::kChanged:
       return problem(Problem::Level::kNotice, "stack_changed", "has changes that are not applied",
-                     "Its files differ from its state.", "plan");
+                     "The stack's files differ from its state.", "plan");
     case Condition::kInterrupted:
       return problem(Problem::Level::kWarning, "stack_interrupted", "is not complete",
                      "An earlier run was interrupted.", "up");
@@ -108,8 +108,7 @@ void judge_unchecked_stacks(const HealthFacts& facts, std::vector<Problem>& prob
     if (condition == Condition::kNoState) {
       problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "state_missing",
                           "This directory has no state of " + joined(names),
-                          "The cluster's nodes run. If another operator has the states, get them. Otherwise import the "
-                          "objects.",
+                          "The cluster's nodes are running. If another operator has the state files, get them from that operator. Otherwise import the objects.",
                           "terrace import all"});
       continue;
     }
@@ -141,15 +140,15 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
     add(Problem::Level::kUnknown, "unreadable", each.summary, each.detail, "terrace doctor");
   for (const Addition& each : facts.additions.found)
     add(Problem::Level::kWarning, "added_by_hand", fmt::format("Added by hand to {}: {}", each.object, each.text),
-        fmt::format("No stack manages it, so \"terrace up {}\" leaves it. Import it into a stack, or remove it.",
+        fmt::format("No stack manages it, so \"terrace up {}\" does not remove it. Import it into a stack, or delete it.",
                     each.stack),
         each.command);
   for (const Additions::Unchecked& each : facts.additions.unchecked)
-    add(Problem::Level::kUnknown, "unreadable", each.what + " cannot be checked for additions", each.why,
+    add(Problem::Level::kUnknown, "unreadable", each.what + " cannot be checked for manual additions", each.why,
         each.is_denied ? "terrace permissions -read-only" : "terrace status");
   if (!facts.additions_skipped.empty())
     add(Problem::Level::kNotice, "additions_unchecked",
-        "Security groups, route tables and roles were not checked for additions",
+        "Security groups, route tables and roles were not checked for manual additions",
         facts.additions_skipped + ", so terrace cannot tell which rules, routes and policies are its own.",
         "terrace status");
 }
@@ -162,8 +161,7 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
   if (etcd_works && facts.has(Part::kCa) && !facts.is_ca_published)
     problems.push_back({Problem::Level::kWarning, HealthArea::kEtcdUpkeep, "ca_missing",
                         "The CA of etcd is not published",
-                        "Its parameter is missing in SSM. Without it no node can join, and the nodes' certificates "
-                        "expire within two days.",
+                        "The CA's parameter is missing in SSM. Without it no node can join, and the nodes' certificates expire within two days.",
                         "terrace certs create"});
   if (etcd_works && facts.has(Part::kSnapshots)) judge_snapshots(facts, problems);
   if (!facts.alarm_emails.empty() && facts.has(Part::kAlarms)) judge_alarms(facts, problems);

@@ -83,7 +83,7 @@ std::optional<std::string> cluster_name_problem(std::string_view name) {
   if (name.size() < kShortestName)
     return fmt::format("It is too short. The minimum length is {} characters", kShortestName);
   if (name.size() > kLongestName)
-    return fmt::format("It has {} characters. The maximum length is {}, because names of load balancers contain it",
+    return fmt::format("It has {} characters. The maximum length is {}, because it becomes part of load balancer names",
                        name.size(), kLongestName);
   if (name.back() == '-') return "It must not end with a hyphen";
   if (name.find("--") != std::string_view::npos) return "It must not contain two hyphens in a row";
@@ -119,7 +119,7 @@ Result<std::string, std::string> ssh_block(std::string_view text) {
   std::array<char, INET_ADDRSTRLEN> written{};
   inet_ntop(AF_INET, &block, written.data(), written.size());
   if (block.s_addr != parsed.s_addr)
-    return Failure{fmt::format("\"{}\" is not the first address of the block. Use {}{}/32 for this address alone", text,
+    return Failure{fmt::format("\"{}\" has host bits set. Use {}{}/32 for this address alone", text,
                                bits < 8 ? "" : fmt::format("{}/{} for the block, or ", written.data(), bits), address)};
   return fmt::format("{}/{}", written.data(), bits);
 }
@@ -161,7 +161,7 @@ Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewClus
   for (const auto& [architecture, path] : cluster.agents) {
     Result<std::string, FileError> agent = files.read(path);
     if (!agent) {
-      result.diagnostics.error("Cannot read the agent of the nodes",
+      result.diagnostics.error("Cannot read the node agent",
                                fmt::format("{}. Install terrace again.", agent.error().message));
       return result;
     }

@@ -84,13 +84,13 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
     for (const Node& node : group->nodes) ids.push_back(node.id);
     lines += fmt::format("  {:<8} {} ({})\n", change.role, fmt::join(ids, ", "), what_changes(change));
     if (!can_roll(*group))
-      commands += "  etcd stays as it is: a single member can't be replaced. Set etcd_size = 3 first.\n";
+      commands += "  etcd is not replaced, because it has only one member. Set etcd_size = 3 first.\n";
     else if (!rolls)
       commands += fmt::format("  terrace roll {}\n", change.role);
   }
   if (lines.empty()) return {};
-  if (rolls) return "\nThese nodes are replaced after the apply, one after the other:\n" + lines + commands;
-  return "\nNew nodes get these changes. Running nodes keep what they were launched with:\n" + lines +
+  if (rolls) return "\nThese nodes are replaced after the apply, one at a time:\n" + lines + commands;
+  return "\nNew nodes get these changes. Running nodes keep the settings they were launched with:\n" + lines +
          "To replace them after the apply:\n" + commands;
 }
 

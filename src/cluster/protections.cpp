@@ -91,8 +91,8 @@ std::vector<Protection> application_records(const Destructions& plans) {
         found.push_back({Protection::Kind::kRecords, stack, text_of(object, "name"), why});
     });
   };
-  add("aws_ecr_repository", "is the repository of an application's images");
-  add("aws_cloudwatch_log_group", "is the group of an application's logs");
+  add("aws_ecr_repository", "is an application's image repository");
+  add("aws_cloudwatch_log_group", "is an application's log group");
   return found;
 }
 

@@ -27,7 +27,7 @@ std::string refusal_summary(const std::vector<EditedValue>& edits, const std::st
 std::string undo_advice(const std::vector<EditedValue>& edits, const std::vector<const Use*>& conflicts) {
   std::vector<std::string> steps;
   steps.reserve(edits.size());
-  for (const EditedValue& edit : edits) steps.push_back(fmt::format("go back to {} = {}", edit.name, edit.before));
+  for (const EditedValue& edit : edits) steps.push_back(fmt::format("restore {} = {}", edit.name, edit.before));
   for (const Use* use : conflicts) {
     if (!steps.empty()) break;
     const StackObject& object = *use->object;
@@ -72,7 +72,7 @@ std::string way_forward(const stacks::StackGraph& stacks, const std::vector<Stac
            !data_holder(object.stack, object.resource.type).empty();
   });
   if (loses_data) return kNewClusterAdvice;
-  return fmt::format("To apply it, remove the users first:\n  terrace down {}\n  terrace up all", joined(users, " "));
+  return fmt::format("To apply the change, first destroy the stacks that use these objects:\n  terrace down {}\n  terrace up all", joined(users, " "));
 }
 
 }  // namespace
@@ -102,7 +102,7 @@ Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plan
   if (needs_more_stacks) {
     diagnostics.error(
         summary + " in this stack alone",
-        fmt::format("{}\nThis run leaves out the users. To change them together, run:\n  terrace up {} {}", cause,
+        fmt::format("{}\nThis run does not include the stacks that use these objects. To change them together, run:\n  terrace up {} {}", cause,
                     stack, joined(users, " ")));
   } else {
     diagnostics.error(
@@ -125,9 +125,7 @@ Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans&
       std::erase_if(edits, [&](const EditedValue& edit) { return edit.after != std::to_string(after); });
       diagnostics.error(
           refusal_summary(edits, "Cannot change the storage of a database"),
-          fmt::format("The database {0} has {1} GiB. AWS can only add storage, and at least 10% at a time. "
-                      "Nothing was changed.\n\nSet the size to {1}, or to {2} or more. For less, create "
-                      "another database and copy the data into it.",
+          fmt::format("The database {0} has {1} GiB. AWS can only add storage, and at least 10% at a time. Nothing was changed.\n\nSet the size to {1}, or to {2} or more. For a smaller size, create another database and copy the data into it.",
                       lang::text_of(change.before, "identifier"), before, next));
       return diagnostics;
     }

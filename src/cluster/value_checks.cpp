@@ -322,7 +322,7 @@ Diagnostics as_if_not_applied(const config::Configuration& configuration, Diagno
   for (Diagnostic& each : diagnostics.items()) {
     if (required.contains({each.rule.file, each.rule.start})) {
       each.severity = Severity::kError;
-      each.summary = "A plan refuses this value, unless the cluster already runs with it";
+      each.summary = "A plan rejects this value, unless the cluster already uses it";
     }
     judged.add(std::move(each));
   }

@@ -221,7 +221,7 @@ void read_terraform(Module& module, const Block& block, bool overriding, Terrafo
   }
   if (const Attribute* experiments = content.value.find("experiments")) {
     diagnostics.error("Language experiments are not supported",
-                      "Remove this argument: terrace has the stable language only.", experiments->name_range);
+                      "Remove this argument: terrace supports only the stable language.", experiments->name_range);
   }
   if (const Attribute* language = content.value.find("language")) check_edition(*language->expression, diagnostics);
   if (const Attribute* version = content.value.find("required_version")) {

@@ -59,8 +59,7 @@ class Checker {
       std::string name = name_of(provider);
       if (is_empty(provider)) {
         diagnostics_.warning("Redundant empty provider block",
-                             fmt::format("An empty provider block says only that {} uses \"{}\". An entry in its "
-                                         "required_providers block says the same and lets callers pass one.",
+                             fmt::format("An empty provider block only declares that {} uses \"{}\". Use an entry in its required_providers block instead, which also lets callers pass a configuration.",
                                          child, name),
                              provider.range);
         continue;

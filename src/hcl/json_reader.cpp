@@ -44,7 +44,7 @@ class JsonReader {
   JsonPtr read(int depth) {
     space();
     if (depth > kDeepestJson) {
-      fail("Nesting too deep", fmt::format("Values may be nested {} levels deep.", kDeepestJson));
+      fail("Nesting too deep", fmt::format("Values may be nested at most {} levels deep.", kDeepestJson));
       return nullptr;
     }
     auto value = std::make_unique<JsonValue>();

@@ -178,7 +178,7 @@ ExpressionPtr Parser::parse_dot(ExpressionPtr from, bool in_attribute_splat) {
         std::size_t point = text.find('.');
         error("Invalid legacy index syntax",
               point == std::string::npos
-                  ? "An index behind a dot must be a whole number. Use the proper index syntax instead, like [0]."
+                  ? "An index after a dot must be a whole number. Use the proper index syntax instead, like [0]."
                   : fmt::format("When using the legacy index syntax, chaining two indexes together is not permitted. "
                                 "Use the proper index syntax{} instead, like [{}][{}].",
                                 in_attribute_splat ? " with a full splat expression [*]" : "", text.substr(0, point),

@@ -30,7 +30,7 @@ void Parser::error(std::string summary, std::string detail, SourceRange subject,
 }
 
 void Parser::too_deep(const SourceRange& subject) {
-  error("Nesting too deep", fmt::format("Blocks and expressions may be nested {} levels deep.", kDeepestNesting),
+  error("Nesting too deep", fmt::format("Blocks and expressions may be nested at most {} levels deep.", kDeepestNesting),
         subject);
 }
 

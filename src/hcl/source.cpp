@@ -8,7 +8,7 @@ namespace terrace::hcl {
 
 bool is_readable(const SourceFile& source, Diagnostics& diagnostics) {
   if (source.text.size() > kMaxSourceBytes) {
-    diagnostics.error("File too large", fmt::format("{} has {} bytes; up to {} MiB are read.", source.path,
+    diagnostics.error("File too large", fmt::format("{} has {} bytes, and the limit is {} MiB.", source.path,
                                                     source.text.size(), kMaxSourceBytes >> 20));
     return false;
   }

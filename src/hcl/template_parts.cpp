@@ -72,7 +72,7 @@ class Builder {
     std::vector<ExpressionPtr> built;
     if (++depth_ > kDeepestDirectives) {
       diagnostics_.error("Nesting too deep",
-                         fmt::format("Template directives may be nested {} levels deep.", kDeepestDirectives),
+                         fmt::format("Template directives may be nested at most {} levels deep.", kDeepestDirectives),
                          parts_[std::min(at_, parts_.size() - 1)].range);
       return built;
     }

@@ -53,7 +53,7 @@ class BootingMachine : public WiredMachine {
     node::ChildProcess request(effects().loop, std::move(command));
     const Status<std::string> started = request.launch();
     if (!started.ok() || request.wait() == 0) return started;
-    return Failure{name() + " does not answer. It may still be booting."};
+    return Failure{name() + " does not respond. It may still be booting."};
   }
 
   std::string disk() const final { return path_of(kDiskNames.at("data")); }

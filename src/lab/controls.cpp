@@ -67,16 +67,16 @@ std::string Controls::names_of_all() const {
   std::vector<std::string> names;
   for (const auto& [id, managed] : nodes_) names.push_back(managed.machine->name());
   std::sort(names.begin(), names.end());
-  return names.empty() ? "no node yet" : joined(names);
+  return names.empty() ? "no nodes yet" : joined(names);
 }
 
 node::Page Controls::respond(const node::PageRequest& request) {
   if (request.method == "GET" && request.path == "/status") return json_page(status());
   if (request.method == "GET" && request.path == "/events") return json_page(events(request));
-  if (request.method != "POST") return node::Page{405, "text/plain", "only GET and POST\n"};
+  if (request.method != "POST") return node::Page{405, "text/plain", "only GET and POST are allowed\n"};
   const auto given = request.query.find("nodes");
   const std::string words = given == request.query.end() ? "" : given->second;
-  if (words.empty()) return bad_request("Which node? There are " + names_of_all() + ".");
+  if (words.empty()) return bad_request("No node was given. Choose from: " + names_of_all() + ".");
   std::vector<ManagedNode*> nodes;
   bool api = false;
   for (const std::string& word : split(words, ',')) {
@@ -113,7 +113,7 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     if (api) names.push_back("api");
     events_.add(fmt::format("{} {}", fmt::join(names, ", "), cutting ? "cut off" : "reconnected"));
   } else if (api) {
-    return bad_request("Only cut and heal work on the API.");
+    return bad_request("The API supports only \"cut\" and \"heal\".");
   } else if (request.path == "/kill") {
     const bool stay = request.query.contains("stay");
     for (ManagedNode* each : nodes) {

@@ -157,7 +157,7 @@ struct Hub::Impl {
   Task<void> begin() {
     const bool recorded = co_await is_recorded();
     if (!recorded) {
-      give_up("nobody wrote " + record_path(options_.directory));
+      give_up("timed out waiting for " + record_path(options_.directory));
       co_return;
     }
     Status<std::string> done = wires_.start();
@@ -169,7 +169,7 @@ struct Hub::Impl {
     }
     const bool answers = co_await api_answers();
     if (!answers) {
-      give_up("the emulated AWS does not answer");
+      give_up("the AWS emulator does not respond");
       co_return;
     }
     aws::SessionSettings settings;
@@ -200,7 +200,7 @@ struct Hub::Impl {
     controls_.emplace(effects_.loop, effects_.files, session_->client(), wires_, groups_, nodes_, broken_, events_);
     done = server_.listen(kControlAddress);
     if (!done.ok()) {
-      give_up("the controls: " + done.error());
+      give_up("starting the lab's control server: " + done.error());
       co_return;
     }
     events_.add("the lab is up");
@@ -219,9 +219,9 @@ struct Hub::Impl {
     const std::string operation = "DescribeAutoScalingGroups";
     const aws::ApiResult described = co_await session_->client().call_all(service, operation, std::move(none));
     if (!described.ok()) {
-      warnings_.warn("the groups", described.error().describe());
+      warnings_.warn("listing the Auto Scaling groups", described.error().describe());
     } else {
-      warnings_.reset("the groups");
+      warnings_.reset("listing the Auto Scaling groups");
       groups_.clear();
       for (const Json& each : list_at(*described, "AutoScalingGroups")) {
         Group group = group_of(each);
@@ -237,7 +237,7 @@ struct Hub::Impl {
     co_await looks.join();
     co_await report();
     if (options_.nodes.kind != NodeKind::kPlain && !services_.is_alive())
-      warnings_.warn("the registry and the name server", "they have ended");
+      warnings_.warn("the registry and the name server", "their processes have exited");
     tell_changes();
   }
 
@@ -256,10 +256,10 @@ struct Hub::Impl {
     const std::string operation = "DescribeInstances";
     const aws::ApiResult described = co_await session_->client().call_all(service, operation, std::move(params));
     if (!described.ok()) {
-      warnings_.warn("the instances", described.error().describe());
+      warnings_.warn("listing the instances", described.error().describe());
       co_return;
     }
-    warnings_.reset("the instances");
+    warnings_.reset("listing the instances");
     for (const Json& reservation : list_at(*described, "Reservations")) {
       for (const Json& each : list_at(reservation, "Instances")) co_await add(each);
     }
@@ -282,7 +282,7 @@ struct Hub::Impl {
     instance.role = group->role;
     Json launch_template = group->templates.at(instance.id);
     const Status<std::string> read = co_await read_launch(session_->client(), std::move(launch_template), &instance);
-    warnings_.check("the launch of " + instance.id, read);
+    warnings_.check("reading the launch template of " + instance.id, read);
     if (!read.ok()) co_return;  // the next poll tries again
     instance.tags = instance_tags(described);
     instance.image = text_at(described, "ImageId");
@@ -295,7 +295,7 @@ struct Hub::Impl {
         make_machine({effects_, wires_, std::move(instance), name, folder_of(id)}, options_.nodes);
     const Status<std::string> started = node->start(account_, session_->region());
     if (!started.ok()) {
-      broken_[id] = name + " cannot be made: " + started.error();
+      broken_[id] = name + " cannot be created: " + started.error();
       events_.add(broken_[id]);
       co_return;
     }
@@ -313,7 +313,7 @@ struct Hub::Impl {
       Json filter{{"Name", "resource-id"}, {"Values", Json::array({id})}};
       Json params{{"Filters", Json::array({std::move(filter)})}};
       const aws::ApiResult described = co_await session_->client().call_all("ec2", "DescribeTags", std::move(params));
-      warnings_.check("the tags", described.ok() ? Status<std::string>() : Failure{described.error().describe()});
+      warnings_.check("reading the instance tags", described.ok() ? Status<std::string>() : Failure{described.error().describe()});
       if (described.ok()) kept.machine->set_tags(instance_tags(*described));
     }
   }
@@ -349,7 +349,7 @@ struct Hub::Impl {
       }
     }
     for (const std::string& id : over) {
-      events_.add(nodes_.at(id).machine->name() + " is gone");
+      events_.add(nodes_.at(id).machine->name() + " is terminated");
       nodes_.erase(id);
     }
   }
@@ -399,17 +399,17 @@ struct Hub::Impl {
       if (!node.up() && !kept.stays_down && !kept.leaves_until) {
         const Status<std::string> booted = node.boot();
         kept.stays_down = !booted.ok();  // until "lab boot"
-        events_.add(booted.ok() ? node.name() + " boots again" : node.name() + " cannot boot: " + booted.error());
+        events_.add(booted.ok() ? node.name() + " is booting again" : node.name() + " cannot boot: " + booted.error());
       }
       const bool well = node.healthy();
       if (kept.was_healthy.has_value() ? *kept.was_healthy != well : well) {
-        events_.add(node.name() + (well ? " is well" : " is unhealthy"));
+        events_.add(node.name() + (well ? " is healthy" : " is unhealthy"));
       }
       kept.was_healthy = well;
       if (leads_etcd(node)) leader = node.name();
     }
     if (!leader.empty() && leader != leader_) {
-      events_.add(leader + " leads etcd");
+      events_.add(leader + " is the etcd leader");
       leader_ = leader;
     }
   }

@@ -71,17 +71,17 @@ void default_signals() {
   if (::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0)
     give_up(report, "mounting /proc");
   const int log = ::open(contained.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  if (log < 0) give_up(report, "opening its log");
+  if (log < 0) give_up(report, "opening the log file");
   const int nothing = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   ::dup2(nothing, 0);
   ::dup2(log, 1);
   ::dup2(log, 2);
-  if (::chdir(contained.directory.c_str()) != 0) give_up(report, "entering its directory");
+  if (::chdir(contained.directory.c_str()) != 0) give_up(report, "entering the working directory");
   std::vector<char*> arguments = pointers(contained.arguments);
   std::vector<char*> environment = pointers(contained.environment);
   prepare_for_exec();
   ::execvpe(arguments[0], arguments.data(), environment.data());
-  give_up(report, "running its program");
+  give_up(report, "running the program");
 }
 
 }  // namespace
@@ -99,7 +99,7 @@ Result<pid_t, std::string> start_contained(const Contained& contained) {
   Fault fault{};
   const bool failed = pid > 0 && ::read(report[0], &fault, sizeof(fault)) == sizeof(fault);
   ::close(report[0]);
-  if (pid < 0) return Failure{text_of("new namespaces", clone_code)};
+  if (pid < 0) return Failure{text_of("creating namespaces", clone_code)};
   if (!failed) return pid;
   ::waitpid(pid, nullptr, 0);
   return Failure{text_of(contained.arguments[0] + ": " + fault.what, fault.code)};

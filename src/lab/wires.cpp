@@ -42,7 +42,7 @@ Status<std::string> Wires::run(const std::string& what, std::vector<std::string>
   node::ChildProcess tool(loop_, std::move(arguments));
   const Status<std::string> started = tool.launch();
   if (!started.ok()) return started;
-  if (const int code = tool.wait(); code != 0) return Failure{fmt::format("{} failed: ip ended with {}", what, code)};
+  if (const int code = tool.wait(); code != 0) return Failure{fmt::format("{} failed: ip exited with {}", what, code)};
   return {};
 }
 
@@ -62,7 +62,7 @@ Status<std::string> Wires::start() {
            // Whatever address a node has, it is on this wire.
            "route add default dev " + kBridge,
        }) {
-    const Status<std::string> done = run("making the lab's bridge", words_of(line));
+    const Status<std::string> done = run("creating the lab's bridge", words_of(line));
     if (!done.ok()) return done;
   }
   return {};
@@ -114,8 +114,8 @@ Status<std::string> Wires::plug(const std::string& node, const std::string& brid
 
 Status<std::string> Wires::cut(const std::vector<std::string>& nodes) {
   const std::string side = fmt::format("side{}", ++sides_made_);
-  Status<std::string> done = run("making a side", {"link", "add", side, "type", "bridge"});
-  if (done.ok()) done = run("making a side", {"link", "set", side, "up"});
+  Status<std::string> done = run("creating a network partition", {"link", "add", side, "type", "bridge"});
+  if (done.ok()) done = run("creating a network partition", {"link", "set", side, "up"});
   for (const std::string& node : nodes) {
     if (done.ok()) done = plug(node, side);
   }
@@ -130,7 +130,7 @@ Status<std::string> Wires::heal(const std::vector<std::string>& nodes) {
     if (!done.ok()) return done;
     bool empty = true;
     for (const auto& [other, cable] : cables_) empty = empty && cable.bridge != side;
-    if (empty) (void)run("removing a side", {"link", "delete", side});
+    if (empty) (void)run("removing a network partition", {"link", "delete", side});
   }
   return {};
 }
@@ -139,11 +139,11 @@ Status<std::string> Wires::set_api(bool reachable) {
   if (reachable == has_api_) return {};
   const std::string address = std::string(kHubAddress) + "/32";
   const Status<std::string> done =
-      run("moving the API", {"address", reachable ? "add" : "delete", address, "dev", kBridge});
+      run("changing the API's network address", {"address", reachable ? "add" : "delete", address, "dev", kBridge});
   if (!done.ok()) return done;
   has_api_ = reachable;
   // The route goes with the last address.
-  return reachable ? run("moving the API", {"route", "replace", "default", "dev", kBridge}) : done;
+  return reachable ? run("changing the API's network address", {"route", "replace", "default", "dev", kBridge}) : done;
 }
 
 bool Wires::is_cut(const std::string& node) const {

@@ -55,15 +55,14 @@ class ConstantScope final : public Scope {
 Value Evaluator::run(const Expression& expression, const LocalNames* names) {
   if (is_stack_full()) {
     return fail("Expression too deep",
-                "This expression ends a chain of references whose expressions, taken together, are nested too deeply. "
-                "Refer to the value more directly.",
+                "This expression and the expressions that it refers to are nested too deeply. Refer to the value more directly.",
                 expression.range);
   }
   Value value = can_be_expensive(expression.kind) ? cached(expression, names) : dispatch(expression, names);
   if (value.type().depth() <= kDeepestValue) return value;
   return fail(
       "Value nested too deeply",
-      fmt::format("This value has too many collections within each other. The limit is {} levels.", kDeepestValue),
+      fmt::format("This value has too many levels of nested collections. The limit is {} levels.", kDeepestValue),
       expression.range);
 }
 

@@ -136,10 +136,10 @@ constexpr std::size_t kSizeOfNode = 64;
 
 Value convert_node(const YAML::Node& node, std::string_view document, int depth, std::size_t& size) {
   if (depth > kDeepestNesting)
-    throw YAML::Exception(node.Mark(), fmt::format("values may be nested {} levels deep", kDeepestNesting));
+    throw YAML::Exception(node.Mark(), fmt::format("values may be nested at most {} levels deep", kDeepestNesting));
   size += kSizeOfNode + (node.IsScalar() ? node.Scalar().size() : 0);
   if (size > kLargestValue)
-    throw YAML::Exception(node.Mark(), fmt::format("with its aliases written out, the document takes more than {} MiB",
+    throw YAML::Exception(node.Mark(), fmt::format("the document is larger than {} MiB after its aliases are expanded",
                                                    kLargestValue >> 20));
   switch (node.Type()) {
     case YAML::NodeType::Scalar:

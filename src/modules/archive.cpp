@@ -32,7 +32,7 @@ Status<std::string> copy_data(archive* from, archive* to, uint64_t& left, const 
     if (read < ARCHIVE_WARN) return error_from(from);
     // The holes of a sparse file count.
     const uint64_t added = std::max<uint64_t>(static_cast<uint64_t>(offset) + size, end) - end;
-    if (added > left) return Failure{fmt::format("it has more than {} MiB when it is unpacked", limits.bytes >> 20)};
+    if (added > left) return Failure{fmt::format("it is larger than {} MiB when unpacked", limits.bytes >> 20)};
     left -= added;
     end += added;
     if (read == ARCHIVE_EOF) return {};

@@ -208,7 +208,7 @@ Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string che
     const std::string named = header != nullptr ? *header : page ? named_by_page(*page) : "";
     const Result<ModuleSource, std::string> next = config::parse_module_source(named);
     if (named.empty() || !next || is_on_this_machine(*next))
-      co_return Failure{source.shown_package() + " is not an archive, and does not say where to find one"};
+      co_return Failure{source.shown_package() + " is not an archive, and names no location to download one from"};
     if (addresses == kMostAddresses)
       co_return Failure{fmt::format("too many redirects: {} is address number {} that points to another one",
                                     source.shown_package(), kMostAddresses + 1)};

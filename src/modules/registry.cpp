@@ -48,7 +48,7 @@ Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, H
     }
     if (final_url != nullptr) *final_url = url;
     if (answer->status != 200 && answer->status != 204)
-      co_return Failure{fmt::format("{} answered {}", url.substr(0, url.find('?')), answer->status)};
+      co_return Failure{fmt::format("{} responded with {}", url.substr(0, url.find('?')), answer->status)};
     if (answer->truncated)
       co_return Failure{
           fmt::format("{} is too large; the limit is {} MiB", url.substr(0, url.find('?')), max_bytes >> 20)};
@@ -73,7 +73,7 @@ Task<Result<std::string, std::string>> Registry::service(std::string host, std::
   if (!services) co_return Failure{services.error()};
   const std::string base = text_at(*services, name.c_str());
   if (base.empty())
-    co_return Failure{host + (name == "modules.v1" ? " has no registry of modules" : " has no registry of providers")};
+    co_return Failure{host + (name == "modules.v1" ? " has no module registry" : " has no provider registry")};
   co_return resolve_url(url, base);
 }
 
@@ -123,7 +123,7 @@ Task<Result<std::string, std::string>> Registry::location(std::string package, s
   if (const std::string* header = find_header(answer->headers, "x-terraform-get")) location = *header;
   if (const Json body = checked_json(answer->body); location.empty() && body.is_object())
     location = text_at(body, "location");
-  if (location.empty()) co_return Failure{url + " does not say where the module is"};
+  if (location.empty()) co_return Failure{url + " did not return the module's location"};
   const bool is_relative = location.starts_with('/') || location.starts_with("./") || location.starts_with("../");
   co_return is_relative ? resolve_url(url, location) : location;
 }

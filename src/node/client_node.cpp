@@ -48,9 +48,9 @@ Task<void> ClientNode::keep_certificate() {
   while (true) {
     const bool was_due = certificate_.due(nullptr);
     const Status<std::string> step = co_await catch_exceptions(requester_.step());
-    warnings.check("no new certificate", step);
+    warnings.check("renewing this node's certificate", step);
     const bool due = certificate_.due(nullptr);
-    if (was_due && !due) log_.write(LogLevel::kInfo, "a new certificate for this node");
+    if (was_due && !due) log_.write(LogLevel::kInfo, "installed a new certificate for this node");
     if (certificate_.valid()) certified_.set();
     if (due) {
       Duration pause = requester_.poll_interval();
@@ -99,7 +99,7 @@ bool ClientNode::health(nlohmann::json& document) const {
 }
 
 void ClientNode::metrics(Metrics& metrics) const {
-  metrics.gauge("etcd_reached", "Whether a member answered with a quorum.", members_.reached() ? 1 : 0);
+  metrics.gauge("etcd_reached", "Whether an etcd member with a quorum responded.", members_.reached() ? 1 : 0);
   metrics.gauge("registered", "Whether this node is in the registry.", registration_.registered() ? 1 : 0);
   metrics.counter("endpoint_connections_total", "Connections forwarded to members.",
                   static_cast<double>(forwarder_.connections()));

@@ -134,7 +134,7 @@ Task<void> Containers::watch_for_termination() {
 Task<void> Containers::reconcile(bool became_leader) {
   std::vector<Departure> leaving = departures_in(agent_.view());
   const Status<std::string> released = co_await catch_exceptions(departures_.reconcile(std::move(leaving)));
-  warnings_.check("nodes that are leaving", released);
+  warnings_.check("draining nodes that are leaving", released);
   if (applications_) co_await applications_->reconcile(became_leader);
 }
 

@@ -99,7 +99,7 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
       certify(*authority, certificate_.holder(), key->public_key(), kCertificateLife, effects_.clock, effects_.random);
   if (!made.ok()) co_return Failure{made.error()};
   const Status<std::string> written = certificate_.write(*made, authority->bundle());
-  if (written.ok()) log_.write(LogLevel::kInfo, "a new certificate for this node");
+  if (written.ok()) log_.write(LogLevel::kInfo, "installed a new certificate for this node");
   if (written.ok() && foreign) co_await process_.stop();  // it learns whom to trust when it is started again
   co_return written;
 }
@@ -108,7 +108,7 @@ Task<void> EtcdNode::keep_certificate() {
   WarnOnce warnings(log_);
   while (!ended_) {
     const Status<std::string> renewed = co_await catch_exceptions(renew_certificate());
-    warnings.check("no new certificate", renewed);
+    warnings.check("renewing this node's certificate", renewed);
     if (certificate_.valid()) {
       certified_.set();
       co_await certificate_.rest(effects_.loop);
@@ -163,7 +163,7 @@ Task<Result<bool, std::string>> EtcdNode::restart_in_turn(std::string purpose) {
     }
   }
   const Status<std::string> unlocked = co_await etcd_.unlock(endpoint, **lease);
-  if (!unlocked.ok()) log_.write(LogLevel::kWarn, "the lock stays until its lease ends: " + unlocked.error());
+  if (!unlocked.ok()) log_.write(LogLevel::kWarn, "failed to release the lock, which will expire with its lease: " + unlocked.error());
   co_return may;
 }
 
@@ -284,7 +284,7 @@ void EtcdNode::metrics(Metrics& metrics) const {
   metrics.gauge("etcd_database_bytes", "Size of etcd's database.", static_cast<double>(status.database_bytes));
   metrics.gauge("etcd_database_bytes_in_use", "The part of etcd's database that is in use.",
                 static_cast<double>(status.database_bytes_in_use));
-  metrics.counter("membership_changes_total", "Changes of the membership that this node made.",
+  metrics.counter("membership_changes_total", "Membership changes that this node made.",
                   static_cast<double>(agent_.changes()));
   metrics.gauge("certificate_seconds_left", "Time until this node's certificate expires.",
                 static_cast<double>(certificate_.left().count()));

@@ -45,11 +45,11 @@ Exporter::Exporter(Parts parts)
       server_(parts_.loop, parts_.readiness, [this](const PageRequest& request) { return page(request); }) {}
 
 Page Exporter::page(const PageRequest& request) const {
-  if (request.method != "GET") return Page{405, "text/plain", "only GET\n"};
+  if (request.method != "GET") return Page{405, "text/plain", "only GET is allowed\n"};
   if (request.path == "/metrics") return Page{200, kPrometheus, parts_.metrics()};
   if (request.path == kSwarmStatusPath) return Page{200, "application/json", parts_.status()};
   if (request.path != "/metrics/etcd" || parts_.role != "etcd") return Page{};
-  if (etcd_.empty()) return Page{503, "text/plain", "etcd does not answer\n"};
+  if (etcd_.empty()) return Page{503, "text/plain", "etcd does not respond\n"};
   return Page{200, kPrometheus, etcd_};
 }
 
@@ -93,7 +93,7 @@ Task<void> Exporter::run() {
     } else if (done.ok()) {
       done = co_await write_targets();
     }
-    warnings_.check("metrics for the cluster", done);
+    warnings_.check("collecting the cluster's metrics", done);
     Duration pause = kScrapeInterval;
     co_await parts_.loop.sleep(pause);
   }

@@ -47,7 +47,7 @@ Task<void> LeaderDuties::fulfil(std::string what, Task<void> duty) {
 Task<void> LeaderDuties::keep() {
   while (true) {
     if (leads()) {
-      co_await fulfil("the leader's duties", round());
+      co_await fulfil("running the leader's background tasks", round());
     } else {
       led_ = false;
       published_.reset();
@@ -121,7 +121,7 @@ Task<void> LeaderDuties::poll_groups(Duration max_age) {
 Task<void> LeaderDuties::answer_certificate_requests() {
   std::set<std::string> running = running_;
   const Status<std::string> answered = co_await parts_.signer.answer_all(std::move(running));
-  warnings_.check("requests for certificates", answered);
+  warnings_.check("answering requests for certificates", answered);
 }
 
 Task<Result<bool, std::string>> LeaderDuties::is_gone(std::string instance) {
@@ -138,7 +138,7 @@ Task<void> LeaderDuties::free_reboot_places() {
   };
   const Status<std::string> freed =
       co_await free_places_of_the_gone(parts_.etcd, std::move(endpoint), std::move(gone), parts_.log);
-  warnings_.check("reboot locks", freed);
+  warnings_.check("releasing reboot locks", freed);
 }
 
 // What flanneld reads (its "etcd mode"). A configuration that somebody has put there stays.
@@ -170,7 +170,7 @@ Task<void> LeaderDuties::back_up() {
 
 Task<void> LeaderDuties::trim_snapshots() {
   const Status<std::string> trimmed = co_await parts_.snapshots.trim();
-  warnings_.check("old snapshots", trimmed);
+  warnings_.check("deleting old snapshots", trimmed);
 }
 
 Task<void> LeaderDuties::answer_request() {
@@ -180,7 +180,7 @@ Task<void> LeaderDuties::answer_request() {
   const std::string request = parse_backup_request((*object)->body);
   if (backup_ && backup_->request == request) co_return;
   std::string endpoint = client_endpoint(parts_.agent.view().address);
-  std::string why = "an operator asked for it";
+  std::string why = "requested by an operator";
   const Status<std::string> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
   backup_ = BackupAnswer{request, "", taken.ok() ? "" : taken.error()};
   if (taken.ok()) {
@@ -191,7 +191,7 @@ Task<void> LeaderDuties::answer_request() {
   co_await publish();
   if (!published_) co_return;  // the request stays until its answer is there
   const Status<std::string> erased = co_await parts_.store.erase(key);
-  warnings_.check("backup request", erased);
+  warnings_.check("deleting the backup request", erased);
   // Frequent requests put off the scheduled snapshot.
   if (taken.ok()) co_await trim_snapshots();
 }
@@ -222,7 +222,7 @@ Task<void> LeaderDuties::publish_registry() {
   const std::string key = kMachinesObject;
   const Status<std::string> put = co_await parts_.store.put(key, text);
   if (put.ok()) published_members_ = text;
-  warnings_.check("the registry", put);
+  warnings_.check("publishing the registry", put);
 }
 
 Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Alarm>& full) {
@@ -268,7 +268,7 @@ Task<void> LeaderDuties::publish() {
     const std::string key = kStatusObject;
     const std::string text = to_text(report);
     const Status<std::string> put = co_await parts_.store.put(key, text);
-    warnings_.check("the cluster's state", put);
+    warnings_.check("publishing the cluster's state", put);
     if (put.ok()) {
       published_ = now;
       published_state_ = state;

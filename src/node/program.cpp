@@ -113,7 +113,7 @@ struct Program::Impl {
     const std::string path = "meta-data/placement/region";
     const Result<std::optional<std::string>, std::string> region = co_await metadata_.get(path);
     if (region.ok() && *region) co_return co_await open_session(**region);
-    give_up(region.ok() ? "instance metadata does not know the region" : region.error());
+    give_up(region.ok() ? "the instance metadata has no region" : region.error());
     co_return false;
   }
 
@@ -141,7 +141,7 @@ struct Program::Impl {
 
   Task<void> give_up_after(Duration timeout) {
     co_await effects_.loop.sleep(timeout);
-    give_up("timeout: the node boots with the configuration that it has");
+    give_up("timeout: the node boots with its current configuration");
   }
 
   // The error says why this part does not run here.
@@ -150,7 +150,7 @@ struct Program::Impl {
     if (options_.part == Part::kEtcd && !is_etcd)
       return Failure{"this is a node of role " + settings_.role + ": use \"terraced run\""};
     if ((options_.part == Part::kRebootLock || options_.part == Part::kRegister) && is_etcd)
-      return Failure{std::string("a member of etcd does that within \"terraced etcd\"")};
+      return Failure{std::string("on an etcd node, this is part of \"terraced etcd\"")};
     if (options_.part == Part::kSync && settings_.apps.empty())
       return Failure{std::string("there is no application repository: set \"apps\" in node.json")};
     if (settings_.reboot_window.empty()) return {};
@@ -239,7 +239,7 @@ struct Program::Impl {
   Page page(const PageRequest& request) {
     const bool is_fleet_lock = request.path == "/v1/pre-reboot" || request.path == "/v1/steady-state";
     if (is_fleet_lock && request.method == "POST") return fleet_lock(request);
-    if (request.method != "GET") return Page{405, "text/plain", "only GET\n"};
+    if (request.method != "GET") return Page{405, "text/plain", "only GET is allowed\n"};
     if (request.path == "/health") {
       nlohmann::json document{
           {"instance", settings_.instance}, {"cluster", settings_.cluster}, {"role", settings_.role}};

@@ -139,7 +139,7 @@ Result<std::string, std::string> sign(const CertificatePlan& plan, const PublicK
     return Failure<std::string>{"the issuer " + issuer.subject_text + " is not a certificate authority"};
   }
   if (!(issuer_key.public_key() == issuer.public_key)) {
-    return Failure<std::string>{"the key to sign with does not belong to the issuer " + issuer.subject_text};
+    return Failure<std::string>{"the signing key does not belong to the issuer " + issuer.subject_text};
   }
   BioPtr bio = reading(issuer.pem);
   X509Ptr parent(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));

@@ -131,7 +131,7 @@ Result<PrivateKey, std::string> make_key(KeyKind kind, int rsa_bits) {
   switch (kind) {
     case KeyKind::kRsa:
       if (rsa_bits < 1024 || rsa_bits > OPENSSL_RSA_MAX_MODULUS_BITS) {
-        return Failure<std::string>{"an RSA key has from 1024 to 16384 bits, not " + std::to_string(rsa_bits)};
+        return Failure<std::string>{"an RSA key must have 1024 to 16384 bits, not " + std::to_string(rsa_bits)};
       }
       key = EVP_RSA_gen(static_cast<unsigned>(rsa_bits));
       break;
@@ -170,7 +170,7 @@ Result<PrivateKey, std::string> read_key(std::string_view pem, std::string_view 
     if (passphrase.empty()) return Failure<std::string>{"the private key is encrypted, and no passphrase was given"};
     return Failure<std::string>{"wrong passphrase for the private key"};
   }
-  return Failure<std::string>{with_reason("no private key in PEM could be read")};
+  return Failure<std::string>{with_reason("no PEM-encoded private key could be read")};
 }
 
 }  // namespace terrace::pki

@@ -100,7 +100,7 @@ Result<GeneralNamesPtr, std::string> general_names(const AlternativeNames& names
     sk_GENERAL_NAME_push(made.get(), name);
   }
   for (const std::string& uri : names.uris) {
-    if (!is_ascii(uri)) return Failure<std::string>{"\"" + uri + "\" is no URI"};
+    if (!is_ascii(uri)) return Failure<std::string>{"\"" + uri + "\" is not a valid URI"};
     push_text(made.get(), GEN_URI, uri);
   }
   return made;

@@ -121,7 +121,7 @@ X509Ptr parsed(const Certificate& certificate) {
 Result<Certificate, std::string> read_certificate(std::string_view pem) {
   BioPtr bio = reading(pem);
   X509Ptr x509(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));
-  if (!x509) return Failure<std::string>{with_reason("no certificate in PEM could be read")};
+  if (!x509) return Failure<std::string>{with_reason("no PEM-encoded certificate could be read")};
   return values_of(x509.get());
 }
 
@@ -147,7 +147,7 @@ Result<std::vector<Certificate>, std::string> read_certificates(std::string_view
 Result<CertificateRequest, std::string> read_request(std::string_view pem) {
   BioPtr bio = reading(pem);
   RequestPtr request(PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
-  if (!request) return Failure<std::string>{with_reason("no certificate request in PEM could be read")};
+  if (!request) return Failure<std::string>{with_reason("no PEM-encoded certificate request could be read")};
   EVP_PKEY* key = X509_REQ_get_pubkey(request.get());
   if (key == nullptr) return Failure<std::string>{with_reason("the request's public key can't be read")};
   PublicKey owned(std::shared_ptr<EVP_PKEY>(key, EVP_PKEY_free));

@@ -334,8 +334,7 @@ Task<Diagnostics> Planner::make() {
   check_removals();
   if (!options_.excludes.empty())
     diagnostics_.warning("Resource targeting is in effect",
-                         "This plan leaves out what -exclude names and everything that depends on it. To see all "
-                         "changes, plan again without -exclude.");
+                         "This plan omits the resources that -exclude names and everything that depends on them. To see all changes, plan again without -exclude.");
   if (!options_.targets.empty() && options_.warns_of_targets) {
     diagnostics_.warning(
         "Resource targeting is in effect",
@@ -384,7 +383,7 @@ Diagnostics PlanRun::restore(Plan plan) {
     const auto found = units.find(config_address(resource.address));
     if (found == units.end()) {
       diagnostics.error("Failed to load plan file",
-                        fmt::format("The plan is damaged: its configuration has no {}. Make a new plan.",
+                        fmt::format("The plan is damaged: its configuration has no {}. Create a new plan.",
                                     config_address(resource.address)));
       return diagnostics;
     }

@@ -162,7 +162,7 @@ Task<ObjectPtr> Planner::convert_moved(Place place, ObjectPtr object, schema::Pr
   schema::ReadResponse response = co_await moving;
   if (!response.diagnostics.has_errors() && !response.new_state.has_content())
     response.diagnostics.error("Provider returned no object",
-                               "The provider converted the moved object to nothing. This is a bug in the provider.");
+                               "The provider returned no object when it converted the moved resource. This is a bug in the provider.");
   const bool wrong = response.diagnostics.has_errors();
   say(std::move(response.diagnostics), address, origin.range);
   if (wrong) co_return nullptr;

@@ -35,7 +35,7 @@ class PlanCheck {
     if (!config.has_content() || !planned.has_content()) {
       // Unknown values cannot be checked.
       if (config.is_known() && config.is_null() != planned.is_null())
-        wrong_.push_back(location(path) + (config.is_null() ? ": planned without being configured" : ": left out"));
+        wrong_.push_back(location(path) + (config.is_null() ? ": planned without being configured" : ": configured, but missing from the plan"));
       return;
     }
     auto of = [](const Value& object, const std::string& name) {
@@ -64,7 +64,7 @@ class PlanCheck {
     if (attribute.nested && config.has_content() && planned.has_content())
       nest(*attribute.nested, prior, config, planned, path);
     else
-      wrong_.push_back(location(path) + ": the planned value is not the configured one");
+      wrong_.push_back(location(path) + ": the planned value differs from the configuration");
   }
 
   void nest(const NestedBlock& nested, const Value& prior, const Value& config, const Value& planned,
@@ -78,7 +78,7 @@ class PlanCheck {
     if (!planned.is_known() || (planned.is_null() ? 0 : planned.length()) != expected) {
       // Elements of a set may turn out to be equal.
       if (nested.nesting != Nesting::kSet || config.is_wholly_known())
-        wrong_.push_back(location(path) + ": the number of blocks is not the configured one");
+        wrong_.push_back(location(path) + ": the number of blocks differs from the configuration");
       return;
     }
     if (nested.nesting == Nesting::kSet) return;
@@ -105,7 +105,7 @@ void compare(const Value& planned, const Value& made, const Path& path, std::vec
   // A set with unknown elements may come out smaller.
   if (has_both && is_set && !planned.is_wholly_known() && made.length() <= planned.length()) return;
   if (!has_both || is_set || planned.length() != made.length()) {
-    wrong.push_back(location(path) + ": the new value is not the planned one");
+    wrong.push_back(location(path) + ": the new value differs from the plan");
     return;
   }
   for (size_t i = 0; i < planned.length(); ++i) {
@@ -114,7 +114,7 @@ void compare(const Value& planned, const Value& made, const Path& path, std::vec
     if (kind == TypeKind::kMap) step = PathStep::index(Value::string(planned.keys()[i]));
     if ((kind == TypeKind::kMap && planned.keys()[i] != made.keys()[i]) ||
         (kind == TypeKind::kObject && step.name != made.type().attributes()[i].name)) {
-      wrong.push_back(location(path) + ": the new keys are not the planned ones");
+      wrong.push_back(location(path) + ": the new keys differ from the plan");
       return;
     }
     compare(planned.elements()[i], made.elements()[i], within(path, std::move(step)), wrong);

@@ -139,8 +139,7 @@ Diagnostics ExternalProviders::locate(const ExternalNeed& need, Served& served) 
       (!served.program || served.program->version != planned_with))
     diagnostics.error(
         "Inconsistent dependency lock file",
-        fmt::format("The plan was made with {} {}, but {}. Install that version with \"terrace init\" and the same {}, "
-                    "or make a new plan.",
+        fmt::format("The plan was made with {} {}, but {}. Install that version with \"terrace init\" and the same {}, or create a new plan.",
                     shown_source(source), planned_with,
                     served.program ? "another version is selected now" : "it is not installed", kLockFile));
   // An argument may turn out to be empty. If it is not, the built-in provider refuses it.
@@ -181,7 +180,7 @@ ExternalProviders::Selection ExternalProviders::select(const ExternalNeed& need,
       !unreadable.empty()
           ? pin_warning(need, fmt::format("that version cannot read {} in the state", fmt::join(unreadable, ", ")),
                         upgrade)
-      : recorded_ ? pin_warning(need, "the plan was made without it", "To use that version, make a new plan.")
+      : recorded_ ? pin_warning(need, "the plan was made without it", "To use that version, create a new plan.")
       : !config_.value.allows_external
           ? pin_warning(need, "TERRACE_EXTERNAL_PROVIDERS=none forbids external providers", upgrade)
           : pin_warning(need, "that version is not installed",

@@ -258,7 +258,7 @@ Result<LockedProvider, std::string> ProviderInstaller::locked_for(const Provider
 Task<Status<std::string>> ProviderInstaller::install_one(ProviderNeed need, InstallOptions options) {
   const std::string name = shown_source(need.source);
   if (config_.overrides.contains(need.source)) {
-    print_(fmt::format("- Using {} as the CLI configuration says (dev_overrides)", name));
+    print_(fmt::format("- Using {} from dev_overrides in the CLI configuration", name));
     co_return Status<std::string>();
   }
   const Result<LockedProvider, std::string> chosen = options.upgrade ? LockedProvider() : locked_for(need);

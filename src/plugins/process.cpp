@@ -181,18 +181,17 @@ Diagnostics Process::read_handshake() {
   if (end == std::string::npos && handshake_.size() < kLongestLine) {
     if (is_abandoned_) return error_of(summary, "terrace was interrupted while it waited for the provider.");
     const std::string why = has_ended_ ? fmt::format("{} exited with {} during start-up.", program_.path, ending())
-                                       : program_.path + " did not answer within a minute.";
+                                       : program_.path + " did not respond within a minute.";
     return error_of(summary, why + last_output());
   }
   const std::string line = to_utf8(handshake_.substr(0, end));
   const std::vector<std::string> parts = split(line, '|');
   if (parts.size() < 5 || parts[0] != "1" || parts[2] != "unix" || parts[4] != "grpc")
     return error_of(
-        summary, fmt::format("{} is not a provider that terrace can talk to. It began with: {}", program_.path, line));
+        summary, fmt::format("{} is not a provider that terrace can talk to. Its output began with: {}", program_.path, line));
   if (parts[1] != "5" && parts[1] != "6")
     return error_of(summary,
-                    fmt::format("It speaks version {} of the plugin protocol. terrace speaks versions 5 and 6. "
-                                "Use another version of the provider.",
+                    fmt::format("It uses version {} of the plugin protocol. terrace supports versions 5 and 6. Use another version of the provider.",
                                 parts[1]));
   protocol_ = parts[1] == "5" ? 5 : 6;
   socket_ = parts[3];
@@ -295,24 +294,23 @@ Diagnostics Process::call_errors(const Call& call, std::string_view method) {
   const std::string name = shown_source(program_.source);
   if (call.status > 0) {
     return error_of(fmt::format("Provider {} failed", name),
-                    fmt::format("It could not answer the call {}: {} (gRPC status {}).", method,
+                    fmt::format("The call {} failed: {} (gRPC status {}).", method,
                                 call.message.empty() ? "no reason given" : call.message, call.status));
   }
   // The process exits shortly after the connection closes. One that did not is not waited for again.
   if (!std::exchange(has_failed_call_, true)) block_until([this] { return has_ended_; }, kEndTime);
   if (!has_ended_)
-    return error_of(fmt::format("Provider {} did not answer", name),
+    return error_of(fmt::format("Provider {} did not respond", name),
                     fmt::format("The call {} failed: {}.", method, call.message));
   if (std::exchange(has_reported_exit_, true))
     return error_of(fmt::format("Provider {} ended unexpectedly", name),
-                    fmt::format("It could not take or finish the call {}. Another error of this run has the provider's "
-                                "last output.",
+                    fmt::format("The call {} did not complete. Another error of this run has the provider's last output.",
                                 method));
   const int signal = status_.signal;
   std::string why =
       "This is a bug in the provider. Report it to the provider's developers with the output below." + last_output();
-  if (signal == SIGKILL) why = "Something outside stopped it, often because the machine has too little memory.";
-  if (signal == SIGTERM || signal == SIGINT) why = "Something outside stopped it.";
+  if (signal == SIGKILL) why = "The provider was killed from outside, often because the machine has too little memory.";
+  if (signal == SIGTERM || signal == SIGINT) why = "The provider was stopped from outside.";
   return error_of(fmt::format("Provider {} ended unexpectedly", name),
                   fmt::format("{} ended with {} during the call {}. {}", program_.path, ending(), method, why));
 }

@@ -41,7 +41,7 @@ std::string known_by(const schema::Block& block, const Value& planned) {
     if (value.type().kind() == lang::TypeKind::kString && !value.as_string().empty())
       text += fmt::format("\n  {} = \"{}\"", attribute.name, value.as_string());
   }
-  return text.empty() ? text : "\n\nIt was to have:\n" + text;
+  return text.empty() ? text : "\n\nIts planned attributes:\n" + text;
 }
 
 // Decodes the response to an open or a renew call.
@@ -324,9 +324,7 @@ class PluginProvider final : public schema::Provider {
     response.new_state = Value::null(type.implied_type);
     response.diagnostics.warning(
         "An object may exist that is not in the state",
-        fmt::format("An earlier run was stopped while provider {} created this {}. terrace can't find out whether it "
-                    "exists. Look for it. If it exists, run \"terrace import\" with its address and id before you "
-                    "apply. Else the next apply creates another one.{}",
+        fmt::format("An earlier run was stopped while provider {} created this {}. terrace can't find out whether the object exists, so check by hand. If it exists, run \"terrace import\" with its address and id before you apply. Otherwise the next apply creates a duplicate.{}",
                     name(), request.type, known_by(type.block, request.planned)));
     co_return response;
   }
@@ -372,7 +370,7 @@ class PluginProvider final : public schema::Provider {
       schema::ImportedObject object;
       object.type = find_field(fields.bytes(), 1);
       if (!schema().resources.contains(object.type)) {
-        response.diagnostics.append(invalid_response(name(), "an object of a type that it does not have"));
+        response.diagnostics.append(invalid_response(name(), "an object of a type that is not in its schema"));
         continue;
       }
       object.state =

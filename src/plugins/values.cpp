@@ -100,7 +100,7 @@ class Reader {
 
   Value whole(const Type& type) {
     Value value = read(type, 0);
-    if (items_.failed() || !items_.is_at_end()) throw Unreadable{"", "not msgpack"};
+    if (items_.failed() || !items_.is_at_end()) throw Unreadable{"", "the value is not valid MessagePack"};
     return value;
   }
 
@@ -108,11 +108,11 @@ class Reader {
   using Kind = MsgpackItem::Kind;
 
   [[noreturn]] void fail(const std::string& expected) const {
-    throw Unreadable{"", items_.failed() ? "not msgpack" : expected + " is required"};
+    throw Unreadable{"", items_.failed() ? "the value is not valid MessagePack" : expected + " is required"};
   }
 
   Value read(const Type& type, int depth) {
-    if (depth > kMaxValueDepth) throw Unreadable{"", fmt::format("it nests deeper than {} levels", kMaxValueDepth)};
+    if (depth > kMaxValueDepth) throw Unreadable{"", fmt::format("the value is nested more than {} levels deep", kMaxValueDepth)};
     const MsgpackItem item = items_.next();
     if (item.kind == Kind::kNil) return Value::null(type);
     if (item.kind == Kind::kExtension) return unknown(item, type);

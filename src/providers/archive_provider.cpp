@@ -105,7 +105,7 @@ class Packer {
     if (!info) return fail(info.error().message);
     if (info->is_directory) return fail(path + " is a directory; pack it with source_dir");
     bytes_ += info->size;
-    if (bytes_ > kMaxArchiveBytes) return fail(fmt::format("the files have more than {} MiB", kMaxArchiveBytes >> 20));
+    if (bytes_ > kMaxArchiveBytes) return fail(fmt::format("the files are larger than {} MiB in total", kMaxArchiveBytes >> 20));
     if (members_.size() == kMaxFiles) return fail(fmt::format("there are more than {} files", kMaxFiles));
     std::error_code error;
     std::string content;
@@ -158,12 +158,12 @@ Task<Checked<Value>> make_archive(DataEffects effects, Value config) {
     co_return refusal(kFailed, fmt::format("error creating archive: archive type not supported: {}", type));
   Result<std::vector<ArchiveMember>, std::string> members =
       Packer(effects.files, effects.working_directory, config).pack();
-  if (!members) co_return refusal(kFailed, fmt::format("{} was not made: {}.", name, members.error()));
+  if (!members) co_return refusal(kFailed, fmt::format("{} was not created: {}.", name, members.error()));
   const std::string bytes = type == "zip" ? zip_of(*members) : tar_gz_of(*members);
   const std::string path = join_path(effects.working_directory, name);
   Status<FileError> written = effects.files.make_directories(directory_of(path), 0755);
   if (written.ok()) written = effects.files.write_atomic(path, bytes, less_umask(0666));
-  if (!written.ok()) co_return refusal(kFailed, fmt::format("{} was not made: {}.", name, written.error().message));
+  if (!written.ok()) co_return refusal(kFailed, fmt::format("{} was not created: {}.", name, written.error().message));
   const auto digest = [&bytes](const char* algorithm) { return lang::digest(algorithm, bytes); };
   const std::string sha1 = hex_encode(digest("sha1")), sha256 = digest("sha256"), sha512 = digest("sha512");
   co_return Checked<Value>{

@@ -129,7 +129,7 @@ Task<Checked<Value>> read_url(DataEffects effects, Value config) {
   const HttpResult response = co_await send_with_retries(effects, std::move(request), std::move(retry));
   if (!response.ok()) co_return refusal("Error making request", fmt::format("{}: {}.", what, response.error().message));
   if (is_worth_another_try(response))
-    co_return refusal("Error making request", fmt::format("{}: the server answered {}.", what, response->status));
+    co_return refusal("Error making request", fmt::format("{}: the server responded with {}.", what, response->status));
   Checked<Value> result;
   const std::string text = as_utf8(response->body);
   if (text != response->body)

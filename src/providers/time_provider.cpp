@@ -182,7 +182,7 @@ TableType time_static(Clock& clock) {
     std::optional<Moment> moment = parse_moment(id);
     if (!moment) {
       return refusal("Import time static error",
-                     fmt::format("The id is a time such as 2020-02-12T06:36:13Z (RFC 3339), got: {}", id));
+                     fmt::format("The id must be a time such as 2020-02-12T06:36:13Z (RFC 3339), got: {}", id));
     }
     return {object(empty.with_attribute("rfc3339", Value::string(id)), *moment), {}};
   };

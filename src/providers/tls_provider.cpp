@@ -203,7 +203,7 @@ Result<std::vector<pki::Certificate>, std::string> certificates_of(const Value& 
                                                                    const TlsProxy& proxy) {
   if (!config.attribute("content").is_null()) return pki::read_certificates(text_of(config, "content"));
   std::optional<Endpoint> endpoint = endpoint_of(text_of(config, "url"));
-  if (!endpoint) return Failure<std::string>{"the URL is https://HOST[:PORT] or tls://HOST:PORT"};
+  if (!endpoint) return Failure<std::string>{"the URL must be https://HOST[:PORT] or tls://HOST:PORT"};
   bool verify = config.attribute("verify_chain").is_null() || truth_of(config, "verify_chain");
   Result<std::string, std::string> pem = peer.certificates(endpoint->host, endpoint->port, verify, proxy);
   if (!pem) return Failure<std::string>{pem.error()};

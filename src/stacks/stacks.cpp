@@ -38,14 +38,14 @@ class Finder {
     Result<std::vector<DirectoryEntry>, FileError> entries = files_.list("stacks");
     if (!entries) {
       diagnostics_.error("Not a cluster directory",
-                         fmt::format("{}. Change to a directory that \"terrace new\" made.", entries.error().message));
+                         fmt::format("{}. Change to a directory that \"terrace new\" created.", entries.error().message));
       return;
     }
     for (const DirectoryEntry& entry : *entries) {
       if (entry.is_directory && has_configuration("stacks/" + entry.name)) load(entry.name);
     }
     if (stacks_.empty())
-      diagnostics_.error("No stacks", "The folder stacks/ has no folder with configuration files (*.tf) in it.");
+      diagnostics_.error("No stacks", "No folder under stacks/ contains configuration files (*.tf).");
     if (diagnostics_.has_errors()) return;
     for (auto& [name, stack] : stacks_) dependencies(stack);
   }
@@ -238,7 +238,7 @@ class Sorter {
     if (open != path_.end()) {
       std::string circle;
       for (auto at = open; at != path_.end(); ++at) circle += *at + " → ";
-      diagnostics_.error("Cycle of stacks",
+      diagnostics_.error("Dependency cycle between stacks",
                          fmt::format("Each of these stacks reads the state of the next one, and the last reads that of "
                                      "the first: {}{}. Remove one of the terraform_remote_state data sources.",
                                      circle, name));

@@ -54,7 +54,7 @@ class AddressReader {
         return bad(fmt::format("\"{}\" must be followed by a type and a name", mode_prefix(address.resource.mode)));
     }
     address.resource.type = word;
-    if (!take('.') || !name(address.resource.name)) return bad("a resource is written as TYPE.NAME");
+    if (!take('.') || !name(address.resource.name)) return bad("a resource must be written as TYPE.NAME");
     if (at('[')) {
       address.has_key = true;
       if (!key(address.key)) return bad("the key in brackets is neither a number nor a quoted string");

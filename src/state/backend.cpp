@@ -154,8 +154,7 @@ std::string state_or_journal(FileSystem& files, const std::string& state) {
 }
 
 constexpr const char* kInitAdvice =
-    "Existing states may be in the old place. Run \"terrace init -migrate-state\" to copy them, or \"terrace init "
-    "-reconfigure\" to leave them there.";
+    "Existing states may be in the previous backend. Run \"terrace init -migrate-state\" to copy them, or \"terrace init -reconfigure\" to leave them there.";
 
 }  // namespace
 
@@ -463,7 +462,7 @@ Checked<std::string> Backends::workspace(FileSystem& files) const {
         fmt::format("{} has \"{}\". Workspace names can have letters, digits, \"-\", \"_\" and \".\", but no slash. {}",
                     workspace_is_fixed() ? "The environment variable TF_WORKSPACE" : record, selected.value,
                     workspace_is_fixed() ? "Set it to another name, or unset it."
-                                         : "Delete that file to be in the workspace \"default\"."));
+                                         : "Delete that file to select the workspace \"default\"."));
   return selected;
 }
 

@@ -331,7 +331,7 @@ bool JsonCursor::skip_same(std::string_view json) {
 void JsonCursor::end() {
   if (failed_) return;
   space();
-  if (at_ != text_.size()) fail("something follows the end of the JSON value");
+  if (at_ != text_.size()) fail("unexpected text after the JSON value");
 }
 
 void JsonWriter::line() {

@@ -122,7 +122,7 @@ class Reader {
       else if (key == "attributes")
         object->attributes = compact_json(cursor_.raw());
       else if (key == "attributes_flat")
-        cursor_.fail("an object of Terraform 0.11 or earlier; upgrade the state with Terraform 0.12 first");
+        cursor_.fail("an object is in the format of Terraform 0.11 or earlier; upgrade the state with Terraform 0.12 first");
       else if (key == "sensitive_attributes")
         object->sensitive_attributes = cursor_.skip_same("[]") ? "" : compact_json(cursor_.raw());
       else if (key == "identity")
@@ -207,7 +207,7 @@ class Reader {
       for (const auto& [deposed, object] : more.deposed) put({index, deposed, object}, resource.instances, twice);
     }
     // As after a merge by hand: one of the two objects would be forgotten.
-    if (twice) cursor_.fail(fmt::format("{} is in it twice", known.instance_text(*twice)));
+    if (twice) cursor_.fail(fmt::format("{} appears twice", known.instance_text(*twice)));
   }
 
   static void put(StoredInstance stored, std::map<InstanceKey, Instance>& instances,
@@ -220,7 +220,7 @@ class Reader {
 
   void mode(ResourceAddress& address) {
     const std::string_view text = cursor_.string_view();
-    if (text != "managed" && text != "data") cursor_.fail("the mode of a resource is \"managed\" or \"data\"");
+    if (text != "managed" && text != "data") cursor_.fail(fmt::format("the mode of a resource must be \"managed\" or \"data\", not \"{}\"", text));
     address.mode = text == "data" ? Mode::kData : Mode::kManaged;
   }
 
@@ -238,10 +238,10 @@ class Reader {
     if (cursor_.skip_same(last_text_)) return last_dependencies_;
     const std::string_view text = cursor_.rest();
     std::vector<const std::string*> list;
-    if (cursor_.peek() != '[') cursor_.fail("dependencies are a list of strings");
+    if (cursor_.peek() != '[') cursor_.fail("dependencies must be a list of strings");
     cursor_.begin_array();
     while (cursor_.next_element()) {
-      if (cursor_.peek() != '"') cursor_.fail("dependencies are a list of strings");
+      if (cursor_.peek() != '"') cursor_.fail("dependencies must be a list of strings");
       list.push_back(state_.pool->intern(cursor_.string_view()));
     }
     last_text_ = text.substr(0, text.size() - cursor_.rest().size());
@@ -497,7 +497,7 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
         "Unsupported state file format",
         version < 0
             ? fmt::format(
-                  "{} does not say which format version it has, so it is not a state file. It was left as it is.", name)
+                  "{} has no format version, so it is not a state file. It was left as it is.", name)
             : fmt::format("The state {} has format version {}, which only old releases of Terraform read. Upgrade it "
                           "with Terraform 0.13 to 1.x first. The state was left as it is.",
                           name, version));

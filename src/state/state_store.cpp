@@ -238,7 +238,7 @@ Task<Diagnostics> LocalStateStore::unlock() {
   Status<FileError> removed = files_.remove(lock_info_path());
   if (!removed.ok()) {
     diagnostics =
-        file_error("Error releasing the state lock", removed.error(), "The lock itself ends with this process.");
+        file_error("Error releasing the state lock", removed.error(), "The lock is released when this process exits.");
   }
   if (made_empty_) {
     Result<FileInfo, FileError> info = files_.info(options_.path);
@@ -263,8 +263,7 @@ Task<std::optional<LockInfo>> LocalStateStore::holder() {
 Task<Diagnostics> LocalStateStore::force_unlock(std::string) {
   Diagnostics diagnostics;
   diagnostics.error("Local state cannot be unlocked by another process",
-                    "The lock of a local state belongs to a running process and ends with it. Stop that process, or "
-                    "wait for it with -lock-timeout=5m.");
+                    "The lock of a local state is held by a running process until it exits. Stop that process, or wait for it with -lock-timeout=5m.");
   co_return diagnostics;
 }
 

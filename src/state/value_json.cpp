@@ -147,7 +147,7 @@ Type decode_type_from(JsonCursor& cursor) {
     return Type();
   }
   std::string kind = cursor.string();
-  if (!cursor.next_element()) cursor.fail("expected what the type is made of");
+  if (!cursor.next_element()) cursor.fail("expected the type's element or attribute types");
   Type type;
   if (kind == "list" || kind == "set" || kind == "map") {
     Type element = decode_type_from(cursor);

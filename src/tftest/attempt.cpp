@@ -58,7 +58,7 @@ class Attempt::Scope final : public lang::Scope {
                       traversal.root == "var" ? "Reference to undeclared input variable" : "Invalid reference",
                       traversal.root == "var"
                           ? fmt::format("An input variable with the name \"{}\" has not been declared.", name)
-                          : "Here you can only reference input variables and the outputs of earlier run blocks.",
+                          : "Only input variables and the outputs of earlier run blocks can be referenced here.",
                       traversal.range());
     return Value::dynamic();
   }

@@ -48,7 +48,7 @@ Task<bool> read_created(Context& context, Hook read) {
     const bool keep_waiting = co_await backoff.pause();
     if (keep_waiting) continue;
     context.is_resumable = context.is_resumable || context.is_interrupted();
-    co_return context.fail("reading", "it was created, but the API does not show it");
+    co_return context.fail("reading", "it was created, but the API does not return it");
   }
 }
 

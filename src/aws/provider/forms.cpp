@@ -123,7 +123,7 @@ constexpr Form kForms[] = {
      [](const std::string& text) {
        return !text.starts_with("alias/aws/") && RE2::FullMatch(text, R"(alias/[\w/\-]+)");
      }},
-    {"lb_name", "have only letters, digits and hyphens, and no hyphen at its ends",
+    {"lb_name", "have only letters, digits and hyphens, and not begin or end with a hyphen",
      "[0-9A-Za-z](?:[0-9A-Za-z-]*[0-9A-Za-z])?"},
     {"lb_prefix", "have only letters, digits and hyphens, and not begin with a hyphen", "[0-9A-Za-z][0-9A-Za-z-]*"},
     {"log_group_name", "have only letters, digits and _-/.#", R"([.\-_/#A-Za-z0-9]+)"},

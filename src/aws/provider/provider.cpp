@@ -180,8 +180,7 @@ class AwsProvider final : public schema::Provider {
     Diagnostics diagnostics;
     if (!config.is_wholly_known()) {
       diagnostics.error("Provider configuration is not known yet",
-                        "An argument of the provider \"aws\" is not known until apply, so nothing can be planned with "
-                        "it. Apply what it depends on first, with -target or in a separate stack.");
+                        "An argument of the provider \"aws\" is not known until apply, so its resources cannot be planned. First apply the resources that the argument depends on, with -target or in a separate stack.");
       co_return diagnostics;
     }
     Json json = to_json(config);

@@ -62,7 +62,7 @@ class TableReader {
       std::vector<std::string_view> words = words_of(next());
       if (words.empty()) continue;
       if (words[0] == "}") {
-        if (!nested) problem = "a closing brace too many";
+        if (!nested) problem = "unmatched closing brace";
         return found;
       }
       if (words[0] == "group" && words.back() == "{") {
@@ -237,7 +237,7 @@ class TableReader {
       return;
     }
     auto rules = row.rules ? std::make_shared<Rules>(*row.rules) : std::make_shared<Rules>();
-    if (!read_rule(word, *rules)) problem = fmt::format("{}: {} means nothing", row.name, word);
+    if (!read_rule(word, *rules)) problem = fmt::format("{}: unknown option {}", row.name, word);
     row.rules = std::move(rules);
   }
 

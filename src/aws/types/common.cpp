@@ -133,7 +133,7 @@ Task<bool> wait_while_pending(Context& context, const Kind& kind, Json& made) {
   std::string id = context.text("id");
   for (Wait wait(context);;) {
     std::string state = made.is_object() ? ascii_lower(text_at(made, "State")) : "pending";
-    if (state == "failed") co_return context.fail("creating", "AWS could not create it: its state is failed");
+    if (state == "failed") co_return context.fail("creating", "AWS could not create it: its state is \"failed\"");
     if (state != "pending") co_return true;
     if (wait.is_over("waiting for", "it is still pending")) co_return false;
     co_await wait.pause();

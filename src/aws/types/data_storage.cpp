@@ -109,7 +109,7 @@ Task<bool> find_database(Context& c, Json& found) {
   }
   if (matching == 1) co_return true;
   co_return c.fail("finding the RDS DB Instance",
-                   matching == 0 ? "none has this identifier and these tags"
+                   matching == 0 ? "no DB instance has this identifier and these tags"
                                  : std::to_string(matching) + " match; choose one by its identifier");
 }
 
@@ -173,7 +173,7 @@ Task<bool> read_file_system(Context& c) {
   if (matching != 1)
     co_return c.fail("finding the EFS File System",
                      matching == 0
-                         ? "none has this id, creation_token and these tags"
+                         ? "no file system matches the id, creation_token and tags"
                          : std::to_string(matching) + " match; add arguments or filters so that only one matches");
   const ResourceType type = resource_type("aws_efs_file_system");
   Json known = one_member("id", found), system;

@@ -137,7 +137,7 @@ WorkerShortage missing_workers(const DockerView& docker, Duration now) {
     }
     ++placed[service];
     left -= needed;
-    shortage.why = fmt::format("{} has no place: {}", text_at(object_at(*service, "Spec"), "Name"), error);
+    shortage.why = fmt::format("{} cannot be scheduled: {}", text_at(object_at(*service, "Spec"), "Name"), error);
   }
   return shortage;
 }

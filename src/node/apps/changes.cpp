@@ -106,8 +106,7 @@ Status<AppProblem> check_change(const std::string& app, const Composition& runni
       for (const auto& [setting, value] : settings.items()) {
         if (old->second.at(setting) == value) continue;
         return Failure{AppProblem{fmt::format("The {} {} can't be changed", kind.name, name),
-                                  fmt::format("Its setting {} differs from the running version's, and Docker keeps a "
-                                              "{} as it was created. {}",
+                                  fmt::format("Its setting {} differs from the running version, and Docker cannot update an existing {}. {}",
                                               setting, kind.name, kind.fix)}};
       }
     }

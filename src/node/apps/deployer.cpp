@@ -147,7 +147,7 @@ Task<void> Deployer::deploy(std::string app, AppRecord record) {
 
 Task<void> Deployer::prune(std::string app, AppRecord record) {
   const Status<std::string> objects = co_await prune_stack(docker_, app, record.services);
-  warnings_.check("removing what " + app + " used before", objects);
+  warnings_.check("removing the Docker objects that " + app + " no longer uses", objects);
   std::set<std::string> kept = {record.target.version, record.good.version};
   if (desired_.apps().contains(app)) kept.insert(desired_.apps().at(app).version);
   const Status<std::string> versions = co_await prune_versions(client_, store_, app, std::move(kept));

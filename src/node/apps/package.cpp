@@ -71,7 +71,7 @@ std::string secret_value(const std::string& key, const compose::SecretSource& se
                      "Parameter Store keeps only UTF-8. Encode the file, for example with base64, and decode it in the "
                      "container."};
   if (in_clear.contains(short_hash(*value)))
-    throw AppProblem{subject + " would be stored in clear",
+    throw AppProblem{subject + " would be stored unencrypted",
                      "A config or another file of the application has the same content. Remove one of them."};
   return *value;
 }

@@ -39,7 +39,7 @@ Task<Status<std::string>> RunKeeper::write(RunBook book) {
   reset();  // a request that fails may have taken effect
   const Result<bool, std::string> written = co_await request;
   if (!written.ok()) co_return Failure{written.error()};
-  if (!*written) co_return Failure{std::string("another node has changed the runs")};
+  if (!*written) co_return Failure{std::string("another node has changed the record of runs")};
   for (const Run& run : book.runs) {
     const auto known = std::ranges::find(book_.runs, run.name(), &Run::name);
     if (known == book_.runs.end() || known->state != run.state)
@@ -106,7 +106,7 @@ const nlohmann::json* RunKeeper::service_named(const std::string& name) const {
 
 Task<Status<std::string>> RunKeeper::create(Run run, Duration decided) {
   const nlohmann::json* service = service_named(run.app + "_" + run.service);
-  if (service == nullptr) co_return Failure{run.service + " is gone"};
+  if (service == nullptr) co_return Failure{run.service + " no longer exists"};
   nlohmann::json spec = run_spec(run, *service);
   const Result<std::string, std::string> auth = co_await parts_.logins.auth_for(*service);
   if (!auth.ok()) co_return Failure{auth.error()};

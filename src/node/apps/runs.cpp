@@ -65,7 +65,7 @@ class RunPlanner {
     const auto found = view_.tasks.find(run.name());
     if (found == view_.tasks.end()) {
       if (run.state == RunState::kRunning || (run.swarm != view_.swarm && policy_.lose_with_swarm))
-        return end(run, RunState::kLost, "its service or its swarm is gone");
+        return end(run, RunState::kLost, "its service or its swarm no longer exists");
     } else {
       const RunTask& task = found->second;
       if (!task.instance.empty()) run.instance = task.instance;
@@ -122,8 +122,8 @@ class RunPlanner {
       const std::string id = fmt::format("{:%y%m%d%H%M}-{}", fmt::gmtime(due), short_id(service));
       Run& run = add({name, id, service, RunKind::kSchedule}, &app);
       if (cron->last_due(due - 1) > schedule.handled)
-        run.why = "earlier times were missed during an outage or a deploy";
-      if (is_busy) end(run, RunState::kSkipped, "the previous run has not ended");
+        run.why = "earlier scheduled runs were missed during an outage or a deploy";
+      if (is_busy) end(run, RunState::kSkipped, "the previous run has not finished");
       if (view_.now - due >= kMaxDelaySeconds) end(run, RunState::kFailed, "it was missed by more than an hour");
       schedule.handled = due;
     }

@@ -61,9 +61,9 @@ AppStep watch(const AppView& view) {
   const AppRecord& record = *view.record;
   const int64_t elapsed = view.now - record.since;
   if (!view.alarm.empty())
-    return step_after_failure(record, fmt::format("the alarm {} went off", view.alarm), view.now);
+    return step_after_failure(record, fmt::format("the alarm {} was triggered", view.alarm), view.now);
   std::string waiting =
-      is_in_docker(record, view.services) ? "" : "somebody has changed or removed one of its services";
+      is_in_docker(record, view.services) ? "" : "one of its services was changed or removed outside of terrace";
   bool is_watched = false;
   for (const ServiceView& each : view.services) {
     if (!is_rendered(record, each)) continue;

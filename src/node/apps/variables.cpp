@@ -57,7 +57,7 @@ Result<std::string, std::string> value_of(const std::string& inner, const Variab
 
 Result<std::string, std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget,
                                         int depth) {
-  if (depth > kMaxDefaultDepth) return Failure{std::string("fewer defaults within defaults")};
+  if (depth > kMaxDefaultDepth) return Failure{std::string("fewer nested defaults")};
   std::string result;
   size_t at = 0;
   while (at < text.size()) {

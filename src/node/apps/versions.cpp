@@ -50,7 +50,7 @@ Task<Result<std::string, std::string>> add_version(DurableStore& store, std::str
     if (!written.ok()) co_return Failure{written.error()};
     if (*written) co_return name;
   }
-  co_return Failure{"others keep writing version " + name};
+  co_return Failure{"concurrent writes keep conflicting on version " + name};
 }
 
 Task<Status<std::string>> complete_version(DurableStore& store, std::string app, std::string name,
@@ -59,7 +59,7 @@ Task<Status<std::string>> complete_version(DurableStore& store, std::string app,
   const std::string text = to_text(stored.version);
   const Result<bool, std::string> written = co_await store.put_if_match(key, text, stored.etag);
   if (!written.ok()) co_return Failure{written.error()};
-  if (!*written) co_return Failure{"somebody else has written version " + name};
+  if (!*written) co_return Failure{"another process has written version " + name};
   co_return Status<std::string>();
 }
 

@@ -88,7 +88,7 @@ std::string loss_text(const DataService& service, const VolumeHome& before, cons
   if (gone.empty() && (left.empty() || entered.empty())) return {};
   return fmt::format("{} of {} runs on {} without the data that it had in {}. That data {} {}.", service.name,
                      service.app, fmt::join(entered.empty() ? now : entered, ", "), fmt::join(service.volumes, ", "),
-                     gone.empty() ? "is still on" : "was on the terminated",
+                     gone.empty() ? "is still on" : "was on the terminated node",
                      fmt::join(gone.empty() ? left : gone, ", "));
 }
 

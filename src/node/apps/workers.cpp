@@ -48,7 +48,7 @@ Task<Status<std::string>> WorkerGroup::grow(Group group, WorkerShortage shortage
   const std::string operation = "SetDesiredCapacity";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
   if (!response.ok()) co_return Failure{error_message(response.error())};
-  changed(fmt::format("The workers grow from {} to {}: {}.", group.desired, size, shortage.why));
+  changed(fmt::format("Scaling the workers from {} to {}: {}.", group.desired, size, shortage.why));
   co_return Status<std::string>();
 }
 
@@ -64,7 +64,7 @@ Task<Status<std::string>> WorkerGroup::shrink(Group group, std::string instance)
   const std::string operation = "TerminateInstanceInAutoScalingGroup";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
   if (!response.ok()) co_return Failure{error_message(response.error())};
-  changed(fmt::format("The workers shrink from {} to {}: the others have room for what runs on {}.", group.desired,
+  changed(fmt::format("Scaling the workers from {} to {}: the other workers have room for the tasks of {}.", group.desired,
                       group.desired - 1, instance));
   co_return Status<std::string>();
 }

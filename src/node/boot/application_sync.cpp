@@ -102,7 +102,7 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_commit() {
 
 Task<Result<std::string, std::string>> ApplicationSync::newest_objects() {
   const std::optional<ObjectAddress> address = parse_s3_url(source_.url);
-  if (!address) co_return Failure{source_.url + " is no s3://BUCKET/PREFIX/"};
+  if (!address) co_return Failure{source_.url + " is not of the form s3://BUCKET/PREFIX/"};
   Json params{{"Bucket", address->bucket}, {"Prefix", address->key}};
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
@@ -116,7 +116,7 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_objects() {
     objects_.push_back(key);
     identity += key + "\n" + text_at(object, "ETag") + "\n";
   }
-  if (objects_.empty()) co_return Failure{"there is nothing under " + source_.url};
+  if (objects_.empty()) co_return Failure{"there are no objects under " + source_.url};
   co_return hex_encode(sha256(identity)).substr(0, 40);
 }
 
@@ -204,7 +204,7 @@ Task<Result<std::string, std::string>> ApplicationSync::step() {
   const Status<std::string> switched = switch_to(*wanted);
   if (!switched.ok()) co_return Failure{switched.error()};
   version_ = *wanted;
-  parts_.log.write(LogLevel::kInfo, "the applications are now at " + version_);
+  parts_.log.write(LogLevel::kInfo, "the applications are now at version " + version_);
   const Status<std::string> ran = co_await run_hooks();
   if (!ran.ok()) co_return Failure{ran.error()};
   co_return version_;
@@ -214,7 +214,7 @@ Task<void> ApplicationSync::sync() {
   const Result<std::string, std::string> done = co_await catch_exceptions(step());
   const std::string problem = done.ok() ? "" : done.error();
   if (!problem.empty() && problem != problem_)
-    parts_.log.write(LogLevel::kWarn, problem + "; the last good version stays");
+    parts_.log.write(LogLevel::kWarn, problem + "; keeping the last good version");
   problem_ = problem;
 }
 

@@ -108,7 +108,7 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
   Result<NodeConfiguration, std::string> parsed = parse_ignition(source.text);
   if (!parsed.ok()) co_return Failure{"the configuration cannot be used: " + parsed.error()};
   if (parsed->architecture != kOwnArchitecture)
-    co_return Failure{fmt::format("the configuration is for {} nodes, and \"terrace roll\" must replace this one",
+    co_return Failure{fmt::format("the configuration is for {} nodes. Replace this node with \"terrace roll\"",
                                   to_string(parsed->architecture))};
   source.configuration = std::move(*parsed);
   co_return source;
@@ -254,7 +254,7 @@ Task<void> Bootstrap::restart(std::vector<std::string> changed) {
     const bool is_absent = unit == kEtcdImageUnit && !wanted_.contains(kUnitsFolder + unit);
     if (unit.empty() || unit == kAgentUnit || went || is_absent) continue;
     if (waits_for_reboot(path, is_member_)) {
-      effects_.log.write(LogLevel::kInfo, unit + " has changed and waits for the next reboot: " + path);
+      effects_.log.write(LogLevel::kInfo, unit + " has changed, and takes effect at the next reboot: " + path);
     } else {
       units.insert(unit);
     }

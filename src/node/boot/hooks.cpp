@@ -41,7 +41,7 @@ Task<std::string> run_hooks(Loop& loop, FileSystem& files, Log& log, std::string
     const Result<int, std::string> code = co_await run_to_end(loop, std::move(arguments), kLimit);
     if (code.ok() && *code == 0) continue;
     if (!problems.empty()) problems += "; ";
-    problems += code.ok() ? fmt::format("the hook {} ended with {}", hook.name, *code)
+    problems += code.ok() ? fmt::format("the hook {} failed with {}", hook.name, *code)
                           : fmt::format("the hook {}: {}", hook.name, code.error());
   }
   co_return problems;
@@ -60,7 +60,7 @@ Task<std::string> run_hooks_once(Loop& loop, FileSystem& files, Log& log, std::s
       fmt::format("the hooks of {} were interrupted {} times and will not run again", version, tries);
   if (tries < kTries) {
     const Status<FileError> noted = files.write_atomic(record, fmt::format("{} {}", version, tries + 1), 0600);
-    if (!noted.ok()) co_return "no hook runs: " + noted.error().message;
+    if (!noted.ok()) co_return "the hooks were not run: " + noted.error().message;
     problems = co_await run_hooks(loop, files, log, std::move(folder));
   }
   const Status<FileError> written = files.write_atomic(record, version, 0600);

@@ -70,7 +70,7 @@ ConfiguredFile file_of(const Json& object, const std::string& place) {
   file.source = checked_text(contents, "source", inner);
   if (!file.source.empty() && !file.source.starts_with("data:") && !parse_s3_url(file.source))
     refuse_at(inner + ".source",
-              "only data: and s3: are fetched, not " + file.source.substr(0, file.source.find(':') + 1));
+              "only data: and s3: sources are supported, not " + file.source.substr(0, file.source.find(':') + 1));
   if (contents.contains("verification") && contents["verification"].is_object()) {
     const std::string hash = checked_text(contents["verification"], "hash", inner + ".verification");
     const std::string kind = "sha512-";

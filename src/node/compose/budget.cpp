@@ -16,8 +16,7 @@ void Budget::spend(size_t bytes) {
   spent_ += bytes;
   if (spent_ <= kMaxExpandedBytes) return;
   throw AppProblem{"The application is too large",
-                   fmt::format("Its files expand to more than the limit of {} MiB ({} bytes), with their aliases, "
-                               "variables, extends, include, env_file, ports and configs written out.",
+                   fmt::format("After aliases, variables, extends, include, env_file, ports and configs are expanded, its files exceed the limit of {} MiB ({} bytes).",
                                kMaxExpandedBytes >> 20U, kMaxExpandedBytes)};
 }
 

@@ -52,7 +52,7 @@ class Interpolation {
   std::string result;
 
   Status<std::string> append_text(std::string_view text, int depth) {
-    if (depth > kMaxNestedDefaults) return Failure{std::string("fewer defaults within defaults")};
+    if (depth > kMaxNestedDefaults) return Failure{std::string("fewer nested defaults")};
     while (true) {
       const size_t dollar = text.find('$');
       result += text.substr(0, dollar);

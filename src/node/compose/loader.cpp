@@ -26,7 +26,7 @@ void add_link(std::vector<std::string>& chain, const std::string& link, const ch
   if (is_cycle) throw AppProblem{fmt::format("\"{}\" has a cycle", key), joined(chain, " -> ") + "."};
   if (chain.size() > kMaxChainLength)
     throw AppProblem{fmt::format("\"{}\" is nested too deeply", key),
-                     fmt::format("The limit is {} levels, from {} on.", kMaxChainLength, chain.front())};
+                     fmt::format("The limit is {} levels, counted from {}.", kMaxChainLength, chain.front())};
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ void Loader::extend(const std::string& file, YamlDocument& document, const std::
   const Json extends = service["extends"];
   require_variables(app_, fmt::format("services.{}.extends", name), extends);
   const std::string base_name = text_at(extends, "service");
-  if (base_name.empty()) throw AppProblem{name + " extends no service", "Set \"service\" under \"extends\"."};
+  if (base_name.empty()) throw AppProblem{name + " has \"extends\" without a service", "Set \"service\" under \"extends\"."};
   const std::string base_path = extends.value("file", file);
   YamlDocument& source = extends.contains("file") ? base_file(base_path, name, scope, bases) : document;
   if (!object_at(source.value, "services").contains(base_name))

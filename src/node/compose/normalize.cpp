@@ -75,10 +75,10 @@ class Normalizer {
       nearest = distance;
       advice = fmt::format("Did you mean \"{}\"?", known);
     }
-    if (name.find("\xC2\xA0") != std::string::npos) advice = "It has a non-breaking space. Type an ordinary one.";
+    if (name.find("\xC2\xA0") != std::string::npos) advice = "The key contains a non-breaking space. Replace it with an ordinary space.";
     throw AppProblem{
         fmt::format("Unknown key \"{}\"", name),
-        fmt::format("{} has it {}. {}", context_.file, place.empty() ? "at its top level" : "under " + place, advice)};
+        fmt::format("The key is in {}, {}. {}", context_.file, place.empty() ? "at its top level" : "under " + place, advice)};
   }
 
   std::string text(const Json& value, const std::string& place) const {
@@ -178,7 +178,7 @@ class Normalizer {
     if (!value.is_array()) return Json::array({text(value, place)});
     Json result = Json::array();
     for (const Json& each : value) {
-      if (each.is_object()) invalid(place, "a list of texts, with quotes around those that have \": \"", each);
+      if (each.is_object()) invalid(place, "a list of strings, with quotes around those that contain \": \"", each);
       result.push_back(text(each, place));
     }
     return result;

@@ -249,7 +249,7 @@ class ProjectReader {
     std::string text = config.contains("file") ? folder_.read(text_at(config, "file"), subject)
                                                : text_at(config, config.contains("text") ? "text" : "content");
     if (text.empty())
-      throw AppProblem{subject + " is empty", "Docker rejects that. Give it a file, content or environment with text."};
+      throw AppProblem{subject + " is empty", "Docker rejects an empty config. Give it a file, content or environment that is not empty."};
     if (text.size() > kMaxConfigBytes)
       throw AppProblem{subject + " is too large",
                        fmt::format("It has {} bytes, and Docker's limit is {}. Put the file into the image.",
@@ -268,7 +268,7 @@ class ProjectReader {
     require_one_source(subject, secret);
     const std::string file = text_at(secret, "file"), variable = text_at(secret, "environment");
     if (folder_.was_used(file))
-      throw AppProblem{fmt::format("{} would be stored in clear", subject),
+      throw AppProblem{fmt::format("{} would be stored unencrypted", subject),
                        fmt::format("The application also reads {} for its variables, configs or services, which are "
                                    "not encrypted. Give the secret a file of its own.",
                                    file)};
@@ -277,13 +277,13 @@ class ProjectReader {
     if (secret.contains("value")) {
       const std::string value = text_at(secret, "value");
       if (!value.empty() && is_deployed_in_clear(variable, value))
-        throw AppProblem{fmt::format("{} would be stored in clear", subject),
+        throw AppProblem{fmt::format("{} would be stored unencrypted", subject),
                          fmt::format("The application also uses {} as a variable, which is not encrypted. Use it for "
                                      "the secret alone, and don't name .env under env_file.",
                                      variable)};
       project_.secrets[key].value = value;
     } else if (!variable.empty()) {
-      warn(fmt::format("{} has the value of \"terrace apps secret set\", because .env does not set {}.", subject,
+      warn(fmt::format("{} uses the value from \"terrace apps secret set\", because .env does not set {}.", subject,
                        variable));
     }
     for (const char* source : {"file", "environment", "value"}) secret.erase(source);

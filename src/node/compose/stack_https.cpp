@@ -75,7 +75,7 @@ void keep_available(Project& project, const std::string& name, Json& service) {
   }
   const Json& check = object_at(service, "healthcheck");
   if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
-    warn("has no healthcheck, so a new task gets requests before it is ready, unless its image has one");
+    warn("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
   if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
     warn("has one replica, so it is down for up to a minute if its node fails");
 }
@@ -90,7 +90,7 @@ void translate_https(Project& project) {
     for (const PublicHost& host : hosts) {
       if (const auto [owner, is_new] = owners.emplace(host.name, name); !is_new)
         throw AppProblem{fmt::format("Both {} and {} have the host {}", owner->second, name, host.name),
-                         "A host leads to one service. Change one of them."};
+                         "A host can route to only one service. Change one of them."};
     }
     check_public_service(name, service);
     keep_available(project, name, service);

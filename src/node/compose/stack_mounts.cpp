@@ -40,7 +40,7 @@ class MountTranslator {
     }
     if (!mounts.empty()) service["volumes"] = std::move(mounts);
     if (!dropped_.empty())
-      warn(fmt::format("{} mounts without {}, which Docker's swarm mode does not support.", name,
+      warn(fmt::format("{} mounts its volumes without {}, which Docker's swarm mode does not support.", name,
                        fmt::join(dropped_, ", ")));
   }
 
@@ -49,7 +49,7 @@ class MountTranslator {
       warn(fmt::format("A local volume is lost with its node, and its tasks wait while that node is down: {}.",
                        fmt::join(volumes_, ", ")));
     if (!folders_.empty())
-      warn(fmt::format("A bind mount must exist on the node, and what is written there is lost with that node: {}.",
+      warn(fmt::format("A bind mount must exist on the node, and its data is lost with that node: {}.",
                        fmt::join(folders_, ", ")));
   }
 
@@ -78,7 +78,7 @@ class MountTranslator {
     const std::string type = text_at(mount, "type"), source = text_at(mount, "source");
     const std::string target = text_at(mount, "target");
     if (type == "bind" && !source.starts_with('/'))
-      throw AppProblem{fmt::format("{} mounts {} of this machine", name_, source.empty() ? "a folder" : source),
+      throw AppProblem{fmt::format("{} mounts {} from this machine", name_, source.empty() ? "a folder" : source),
                        "Nodes don't have that folder. Use a config or a volume."};
     if (!target.starts_with('/'))
       throw AppProblem{fmt::format("{} has a mount with the target \"{}\"", name_, target),
@@ -98,7 +98,7 @@ class MountTranslator {
       volumes_.insert(source);
     if (type != "bind") return;
     if (source.ends_with("/docker.sock")) {
-      warn(name_ + " mounts Docker's socket, which makes it root on its node. That Docker does not manage the swarm.");
+      warn(name_ + " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
     } else if (!flag_at(mount, "read_only")) {
       folders_.insert(source);
     }
@@ -122,8 +122,7 @@ Status<AppProblem> check_shared_volume(const std::string& name, const Json& volu
   static const RE2 kFolderName(R"([[:alnum:]][\w.-]{0,127})");
   if (!RE2::FullMatch(name, kFolderName))
     return Failure{AppProblem{fmt::format("Invalid name \"{}\" of a shared volume", name),
-                              "It must begin with a letter or digit, and have up to 128 of these, dots, hyphens and "
-                              "underscores."}};
+                              "The name must begin with a letter or digit, and have up to 128 letters, digits, dots, hyphens and underscores."}};
   for (const auto& [key, value] : volume.items()) {
     if (key != "labels" && !(key == "driver" && value == "local"))
       return Failure{AppProblem{fmt::format("The volume {} is shared, and can't use {}", name, key),

@@ -27,7 +27,7 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   if (!object_at(service, "networks").contains("host")) return;
   const Json& host = *project.document["networks"].emplace("host", Json{{"external", true}, {"name", "host"}}).first;
   if (mode == "host" && (!flag_at(host, "external") || host.value("name", "host") != "host"))
-    throw AppProblem{name + " can't use network_mode: host", "Rename the network host, which hides that of the nodes."};
+    throw AppProblem{name + " can't use network_mode: host", "The application's network \"host\" hides the nodes' host network. Rename it."};
 }
 
 // Checks the networks of a service, and adds their names to `joined_networks`.
@@ -65,7 +65,7 @@ void translate_network(Project& project, const std::string& name, Json& network,
           "Encrypted networks do not work here",
           fmt::format("The security groups don't allow ESP. Remove \"encrypted\" from the network {}.", name)};
     network["driver_opts"].erase("encrypted");
-    warn("is created without the option encrypted, because Docker would encrypt it whatever the value");
+    warn("is created without the option \"encrypted\", because Docker enables encryption for any value of that option");
   }
   const std::string driver = text_at(network, "driver");
   if (driver == "bridge" || driver == "default") network.erase("driver");

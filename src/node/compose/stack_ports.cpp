@@ -54,7 +54,7 @@ Port checked_port(const std::string& service, const Json& entry) {
     if (each.protocol == protocol && range->first <= each.port && each.port <= range->last)
       throw AppProblem{
           fmt::format("{} can't publish port {}/{}", service, each.port, protocol),
-          fmt::format("The nodes use it for {}, and would lose it. Publish another port; the container's can stay.",
+          fmt::format("The nodes use that port for {}. Publish another port; the container's port can stay the same.",
                       each.user)};
   }
   return {*range, target, protocol, text_at(entry, "mode") == "host"};
@@ -94,7 +94,7 @@ class PortTranslator {
         by_address[address].push_back(port.published.first == 0 ? "a port for " + std::to_string(port.target)
                                                                 : "port " + text_at(entry, "published"));
       if (port.published.first != port.published.last)
-        warn(fmt::format("{} gets all of the ports {}, not one of them.", name, text_at(entry, "published")));
+        warn(fmt::format("{} publishes all of the ports {}, not just one of them.", name, text_at(entry, "published")));
       for (int published = port.published.first; published <= port.published.last; ++published) {
         Json translated = port_for_docker(port, published);
         budget_.spend_on(translated);
@@ -104,7 +104,7 @@ class PortTranslator {
       }
     }
     for (const auto& [address, names] : by_address)
-      warn(fmt::format("{} listens on {}{} of every address of the nodes, not only at {}.", name, names[0],
+      warn(fmt::format("{} listens on {}{} at every address of the nodes, not only at {}.", name, names[0],
                        names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "", address));
     if (is_dropped) warn(name + " listens on the host network, so its ports are not used.");
     if (!ports.empty()) service["ports"] = std::move(ports);
@@ -121,7 +121,7 @@ class PortTranslator {
     if (is_new || (is_host_mode && port.is_host_mode && other != service)) return;
     throw AppProblem{other == service ? fmt::format("{} publishes port {} twice", service, key)
                                       : fmt::format("Both {} and {} publish port {}", other, service, key),
-                     "A port is open at every address of the nodes, and leads to one target. Change one of them."};
+                     "A published port is open at every address of the nodes, and can have only one target. Change one of them."};
   }
 
   Project& project_;

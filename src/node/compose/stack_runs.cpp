@@ -36,7 +36,7 @@ void check_run_labels(const std::string& name, const Json& service) {
   for (const char* label : {kMigrationLabel, kNeedsLabel}) {
     if (labels.contains(label))
       throw AppProblem{fmt::format("{} can't have the label {}", name, label),
-                       "terrace sets it for a service that another awaits with service_completed_successfully."};
+                       "terrace sets this label on services that others wait for with service_completed_successfully."};
   }
   const Result<Duration, std::string> timeout = parse_duration(text_at(labels, kTimeoutLabel));
   if (labels.contains(kTimeoutLabel) && (!timeout.ok() || *timeout < std::chrono::seconds(1)))
@@ -84,7 +84,7 @@ std::set<std::string> mark_runs(Project& project, const std::set<std::string>& a
   std::set<std::string> migrations;
   for (const std::string& name : awaited) {
     if (is_scheduled(services.at(name)))
-      throw AppProblem{name + " has a schedule, and another service waits for it", "Use two services."};
+      throw AppProblem{name + " has a schedule, and another service waits for it", "Split it into two services: one with the schedule, and one to wait for."};
     if (is_replicated(services.at(name)) && !always_restarts(services.at(name))) migrations.insert(name);
   }
   for (const std::string& name : migrations) {

@@ -81,12 +81,12 @@ class ServiceTranslator {
     const bool is_built = !take_member(service_, "build").is_null();
     const std::string image = text_at(service_, "image");
     if (image.empty() && is_built)
-      refuse("is to be built", "Nodes only run images. Build and push it, and name it under image.");
+      refuse("has \"build\" but no \"image\"", "Nodes do not build images. Build and push the image, and set \"image\" to its name.");
     if (image.empty()) refuse("has no image", "Set \"image\", for example image: nginx:1.27.");
     if (!RE2::FullMatch(image, kReference))
       refuse(fmt::format("has the invalid image \"{}\"", image),
              "Write [REGISTRY/]NAME[:TAG], with the name in lower case.");
-    if (is_built) warn(fmt::format("runs {} as it was pushed: nodes build nothing", image));
+    if (is_built) warn(fmt::format("runs {} as it was pushed: nodes do not build images", image));
   }
 
   void translate_commands() {
@@ -95,7 +95,7 @@ class ServiceTranslator {
       const std::optional<CommandLine> line = parse_command_line(text_at(service_, key));
       if (!line) refuse(fmt::format("has an invalid {}", key), "Close its quotes, and put parentheses in quotes.");
       if (line->is_cut)
-        warn(fmt::format("runs its {} only up to the first of ; & | < >, as in Compose. For a shell, write sh -c '...'",
+        warn(fmt::format("runs its {} only up to the first shell operator (; & | < >), as in Compose. For a shell, write sh -c '...'",
                          key));
       budget_.spend(Budget::kValueBytes * line->words.size());
       service_[key] = line->words;
@@ -127,7 +127,7 @@ class ServiceTranslator {
       value = without_templates(value.get<std::string>());
     }
     if (!passwords.empty())
-      warn(fmt::format("has {} in its environment, which everybody who may use Docker can read. A secret is safer",
+      warn(fmt::format("has {} in its environment, which anyone with access to Docker can read. A secret is safer",
                        joined(passwords)));
   }
 
@@ -169,7 +169,7 @@ class ServiceTranslator {
     service_.erase("container_name");
     if (!awaited.empty())
       warn(
-          fmt::format("starts without waiting for {}: depends_on has no effect, and services try again until they work",
+          fmt::format("starts without waiting for {}: depends_on has no effect, so the service must retry until its dependencies are ready",
                       joined(awaited)));
     for (const auto& [service, alias] : aliases) {
       if (!alias.empty() && alias != service)
@@ -200,9 +200,9 @@ class ServiceTranslator {
     service_["deploy"]["restart_policy"] = std::move(policy);
     if (is_job() || is_scheduled(service_)) return;
     if (condition == "none" && !is_awaited)
-      warn("is never restarted, not even after its node reboots or is replaced. With restart: on-failure it is");
+      warn("is never restarted, not even after its node reboots or is replaced. To restart it, set restart: on-failure");
     if (condition == "any" && is_awaited)
-      warn("runs again whenever it ends, although others wait for it to complete. Set restart: on-failure");
+      warn("restarts whenever it exits, although other services wait for it to complete. Set restart: on-failure");
   }
 
   // Moves a value to the path below `deploy` where swarm mode reads it.
@@ -232,7 +232,7 @@ class ServiceTranslator {
       if (bytes > 0 && bytes < kMinMemoryBytes)
         refuse(fmt::format("has {} bytes of memory in its {}", bytes, kind), "Docker needs at least 4M. Add a unit.");
       const double cpus = std::strtod(text_at(amounts, "cpus").c_str(), nullptr);
-      if (cpus > 0 && cpus < 0.001) refuse("has too small a share of cpus in its " + kind, "The minimum is 0.001.");
+      if (cpus > 0 && cpus < 0.001) refuse("has too small a value for cpus in its " + kind, "The minimum is 0.001.");
     }
     if (std::abs(service_.value("oom_score_adj", 0.0)) > 1000)
       refuse("has an invalid oom_score_adj", "It must be from -1000 to 1000.");
@@ -254,7 +254,7 @@ class ServiceTranslator {
       refuse(fmt::format("has the invalid constraint \"{}\"", constraint),
              "Write ATTRIBUTE == VALUE or ATTRIBUTE != VALUE, such as node.labels.role == worker.");
     const bool is_equal = sign == "==";
-    const std::string never = fmt::format("can run on no node, because of \"{}\"", constraint);
+    const std::string never = fmt::format("cannot run on any node, because of \"{}\"", constraint);
     if ((key == "node.role" && (value == "worker") != is_equal) ||
         (key == "node.labels.role" && is_equal && (value == "etcd" || value == "manager")))
       refuse(never,

@@ -65,7 +65,7 @@ class Builder final : public YAML::EventHandler {
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto known = anchors_.find(anchor);
-    if (known == anchors_.end()) reject(mark, "an alias of itself");
+    if (known == anchors_.end()) reject(mark, "an alias refers to itself");
     budget_.spend_on(known->second.value);
     add(mark, known->second.value, known->second.count);
   }
@@ -105,7 +105,7 @@ class Builder final : public YAML::EventHandler {
     // Explicit keys override merged ones.
     for (Json& each : frame.merged) {
       Json& mapping = each.contains(kOverrideTag) ? each[kOverrideTag] : each;
-      if (!mapping.is_object() || mapping.contains(kResetTag)) reject(frame.mark, "<< takes a mapping");
+      if (!mapping.is_object() || mapping.contains(kResetTag)) reject(frame.mark, "the value of << must be a mapping");
       for (auto& [key, value] : mapping.items()) {
         if (!frame.value.contains(key)) frame.value[key] = std::move(value);
       }
@@ -119,7 +119,7 @@ class Builder final : public YAML::EventHandler {
       tagged[tag == "!reset" ? kResetTag : kOverrideTag] = std::move(value);
       value = std::move(tagged);
     } else if (reads_tags_ && ((tag.size() > 1 && tag[0] == '!') || tag == "tag:yaml.org,2002:binary")) {
-      reject(mark, "the tag is neither !reset nor !override. Put a text that begins with ! in quotes");
+      reject(mark, "the tag is neither !reset nor !override. Put quotes around a string that begins with !");
     }
     if (anchor != 0) {
       budget_.spend_on(value);
@@ -135,11 +135,11 @@ class Builder final : public YAML::EventHandler {
     Frame& frame = frames_.back();
     frame.count += count;
     if (frame.count > kMaxValues)
-      reject(mark, fmt::format("the file has more than {} values with its aliases written out", kMaxValues));
+      reject(mark, fmt::format("the file has more than {} values after its aliases are expanded", kMaxValues));
     if (frame.value.is_array()) {
       frame.value.push_back(std::move(value));
     } else if (!frame.key) {
-      if (!value.is_string() && !value.is_number()) reject(mark, "a key must be text");
+      if (!value.is_string() && !value.is_number()) reject(mark, "a key must be a string");
       frame.key = value.is_string() ? value.get<std::string>() : value.dump();
       if (frame.key->size() > kMaxKeyBytes) reject(mark, fmt::format("a key has more than {} bytes", kMaxKeyBytes));
     } else {
@@ -192,7 +192,7 @@ std::string hidden_cause(const std::string& text) {
     if (indent.find('\t') != std::string::npos)
       return fmt::format("line {} is indented with a tab. Use spaces", number);
     if (line.find("\xC2\xA0") != std::string::npos)
-      return fmt::format("line {} has a non-breaking space. Type an ordinary one", number);
+      return fmt::format("line {} has a non-breaking space. Replace it with an ordinary space", number);
     if (line.starts_with("```"))
       return fmt::format("line {} is not YAML. Remove the lines that begin with ```", number);
   }

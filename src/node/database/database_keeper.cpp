@@ -151,7 +151,7 @@ DatabaseKeeper::Outcome DatabaseKeeper::send_url(std::string app, std::string ur
   record.sent = now();
   const Status<std::string> written = co_await write(app, record);
   if (!written.ok()) co_return written;
-  Status<UrlWriteError> sent = Failure{UrlWriteError{"the node stood still during the step", false}};
+  Status<UrlWriteError> sent = Failure{UrlWriteError{"the node was paused for too long during the step", false}};
   if (now() - record.sent < kSendWithinSeconds) sent = co_await effects_.write_url(app, url, exists);
   if (sent.ok()) co_return Status<std::string>();
   if (!sent.error().may_arrive) record.sent = 0;

@@ -121,7 +121,7 @@ std::string database_problem(const DatabaseView& view, const DatabaseRecord& rec
     return each.second != record.current.login && view.used.contains(each.first);
   });
   if (is_overdue && is_held && !record.next)
-    return fmt::format("{}{}: a service or a run still has the old one, which stays valid. Deploy {} again.",
+    return fmt::format("{}{}: a service or a run still uses the old password, which stays valid. Deploy {} again.",
                        kFailedRotation, view.app, view.app);
   return {};
 }

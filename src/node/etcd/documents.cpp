@@ -78,7 +78,7 @@ Result<Marker, std::string> parse_marker(const std::string& text) {
       marker.snapshot = need_text(document, "snapshot");
       marker.restore = need_text(document, "request");
     } else {
-      throw std::invalid_argument("its state is neither formed nor restore");
+      throw std::invalid_argument("its state is neither \"formed\" nor \"restore\"");
     }
     return marker;
   });

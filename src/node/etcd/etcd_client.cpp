@@ -213,7 +213,7 @@ Task<Status<std::string>> EtcdClient::unlock(std::string endpoint, uint64_t leas
 
 Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get_from_any(std::vector<std::string> endpoints,
                                                                             std::string key) {
-  std::string error = "etcd is not known yet";
+  std::string error = "no etcd endpoint is known yet";
   for (const std::string& endpoint : endpoints) {
     Result<std::optional<KeyValue>, std::string> stored = co_await get(endpoint, key);
     if (stored.ok()) co_return stored;

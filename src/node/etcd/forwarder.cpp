@@ -48,7 +48,7 @@ Task<std::shared_ptr<Stream>> Forwarder::reach(std::string protocol) {
     std::shared_ptr<Stream> stream = std::move(*connected);
     const Status<std::string> secured = co_await stream->secure(tls_, address, protocol, kHandshakeTimeout);
     if (secured.ok()) co_return stream;
-    log_.write(LogLevel::kWarn, "a member cannot be used: " + secured.error());
+    log_.write(LogLevel::kWarn, "cannot connect to an etcd member: " + secured.error());
   }
   co_return nullptr;
 }

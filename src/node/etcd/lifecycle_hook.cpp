@@ -39,7 +39,7 @@ Task<Status<std::string>> LifecycleHook::extend() {
   nlohmann::json params = nlohmann::json::object();
   const Result<int, std::string> held = co_await call_for_each(std::move(operation), std::move(params));
   if (!held.ok()) co_return Failure{held.error()};
-  if (*held == 0) co_return Failure{"no lifecycle hook holds " + instance_};
+  if (*held == 0) co_return Failure{"no lifecycle hook is pending for " + instance_};
   co_return Status<std::string>();
 }
 

@@ -272,7 +272,7 @@ Task<Status<std::string>> LocalEtcd::restore(Record record, std::string key) {
   if (!made.ok()) co_return Failure{made.error().message};
   const std::string snapshot = join_path(paths_.state, "restore.db");
   const Status<std::string> fetched = co_await store_.get_file(key, files_, snapshot);
-  if (!fetched.ok()) co_return Failure{"the snapshot " + key + " cannot be had: " + fetched.error()};
+  if (!fetched.ok()) co_return Failure{"the snapshot " + key + " cannot be downloaded: " + fetched.error()};
   // Data first, then the record that says whose they are: data without one are moved aside.
   co_await stop();
   std::error_code code;
@@ -298,7 +298,7 @@ Task<Status<std::string>> LocalEtcd::restore(Record record, std::string key) {
   if (!started.ok()) co_return started;
   const int status = co_await restoring.ended();
   const Status<FileError> removed = files_.remove(snapshot);
-  if (status != 0) co_return Failure{fmt::format("{} snapshot restore ended with status {}", tool, status)};
+  if (status != 0) co_return Failure{fmt::format("{} snapshot restore exited with status {}", tool, status)};
   if (!removed.ok()) co_return Failure{removed.error().message};
   co_return write_record(record);
 }

@@ -122,7 +122,7 @@ namespace {
 
 using Kind = Action::Kind;
 
-constexpr const char* kCure = "delete that object, and the members write their own again";
+constexpr const char* kCure = "delete that object, and the members will recreate it";
 
 size_t quorum(size_t voters) {
   return voters / 2 + 1;
@@ -167,25 +167,25 @@ class Decision {
   }
 
   static Action report() { return act(Kind::kReport, "the other nodes are waiting for this node's report"); }
-  static Action confirm() { return act(Kind::kConfirm, "the marker names the cluster that this node seeded"); }
+  static Action confirm() { return act(Kind::kConfirm, "etcd/cluster.json names the cluster that this node bootstrapped"); }
 
   // Stop first, then move the data away.
   Action discard(std::string why) const { return act(view_.running ? Kind::kStop : Kind::kPutAside, std::move(why)); }
 
   // My etcd runs as a member serves; it did not if it still is as it was for seeding.
   Action serve(std::string why) const {
-    if (view_.running && view_.serves_privately) return act(Kind::kStop, "it served privately until now");
+    if (view_.running && view_.serves_privately) return act(Kind::kStop, "etcd must restart to accept other nodes");
     if (!view_.running) return act(Kind::kStart, std::move(why));
     return wait("etcd is starting");
   }
 
   // The store is away: a member goes on with what its disk says, nobody begins anything.
   Action without_store() const {
-    if (!view_.has_data || !is_member_data()) return wait("the store does not answer");
+    if (!view_.has_data || !is_member_data()) return wait("the bucket is unreachable");
     if (!view_.running && view_.store_silent_for < policy_.store_patience)
-      return wait("the store does not answer; starting without it soon");
-    if (!view_.running) return act(Kind::kStart, "the store is unreachable, and this disk has a member's data");
-    return member(record_as_marker(), "etcd is starting, and the store does not answer");
+      return wait("the bucket is unreachable; etcd will start without it soon");
+    if (!view_.running) return act(Kind::kStart, "the bucket is unreachable, and this disk has a member's data");
+    return member(record_as_marker(), "etcd is starting, and the bucket is unreachable");
   }
 
   Marker record_as_marker() const {
@@ -207,9 +207,9 @@ class Decision {
   // must be there, and nobody, not even an instance of old, may have had data of a cluster. Without, data are there to
   // restore, and who cannot restore them is passed over in time: the marker takes one of two who have.
   std::optional<std::string> seed_must_wait(bool from_nothing) const {
-    if (!view_.group) return "the group does not answer";
+    if (!view_.group) return "the Auto Scaling group cannot be read";
     if (view_.group->find(view_.me) == nullptr) return "the group does not list this instance yet";
-    if (view_.other_cluster_answers) return "a cluster answers already";
+    if (view_.other_cluster_answers) return "an etcd cluster is already running";
     if (!view_.unread_report.empty() && !policy_.wait_for_unread_reports) return std::nullopt;
     if (!view_.unread_report.empty())
       return view_.unread_report +
@@ -217,7 +217,7 @@ class Decision {
              "the object if the instance is gone";
     if (from_nothing) {
       if (const Report* report = formed_before())
-        return report->instance + " had data of a cluster: its marker is missing (docs/node.md, A lost marker)";
+        return report->instance + " had data of a cluster, but the marker etcd/cluster.json is missing (docs/node.md, A lost marker)";
     }
     int staying = 0;
     Duration patience{0};
@@ -233,7 +233,7 @@ class Decision {
       const bool is_restoring = !view_.marker || report->restore == view_.marker->restore;
       if (is_restoring) patience += policy_.restore_patience;
       if (from_nothing || view_.restore_for < std::max(patience, policy_.restore_notice))
-        return instance.id + " seeds the cluster";
+        return instance.id + " is bootstrapping the cluster";
     }
     if (from_nothing && staying != view_.group->desired)
       return std::to_string(staying) + " of " + std::to_string(view_.group->desired) + " instances are running";
@@ -243,19 +243,19 @@ class Decision {
   // What I have made privately: bring it up, and commit it.
   Action go_on_seeding() const {
     if (!policy_.commit_before_serving && !view_.running) return act(Kind::kStart, "seeding");
-    if (!view_.running) return act(Kind::kStartPrivately, "the cluster that this node seeds");
-    if (!view_.answers) return wait("the seeded etcd is starting");
-    return act(Kind::kCommit, "the seeded etcd answers");
+    if (!view_.running) return act(Kind::kStartPrivately, "this node is bootstrapping the cluster");
+    if (!view_.answers) return wait("the new cluster's first member is starting");
+    return act(Kind::kCommit, "the new cluster's first member is ready");
   }
 
   static Action rewrite_marker() {
-    return act(Kind::kRewriteMarker, "the marker is lost, and the cluster of this node's data answers");
+    return act(Kind::kRewriteMarker, "etcd/cluster.json is missing, and this node's cluster is running");
   }
 
   Action without_marker() const {
     if (view_.has_data && is_member_data()) {
       if (view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id) return rewrite_marker();
-      return serve("the marker is lost, and this disk holds a member's data");
+      return serve("etcd/cluster.json is missing, and this disk holds a member's data");
     }
     if (is_seeding() && !view_.record->restore.empty())
       return discard("the restore that this data belongs to was cancelled");
@@ -264,14 +264,14 @@ class Decision {
         return discard("another cluster was formed before this one was committed");
       return go_on_seeding();
     }
-    if (view_.running) return act(Kind::kStop, "its data is lost");
+    if (view_.running) return act(Kind::kStop, "this node's etcd data is lost");
     if (view_.has_data) return discard("the owner of this data is unknown");
     if (policy_.wait_for_whole_group) {
       if (std::optional<std::string> why = seed_must_wait(true)) return wait(*why);
     } else if (std::optional<std::string> why = seed_must_wait(false)) {
       return wait(*why);
     }
-    return act(Kind::kSeed, "the whole group is up, has no data, and this instance is the first");
+    return act(Kind::kSeed, "all instances of the group are running, none has data, and this instance has the lowest ID");
   }
 
   Action restore() const {
@@ -281,16 +281,16 @@ class Decision {
       // Each restore counts one up: this one is over, and somebody has put an old version of the marker back.
       const bool is_over = policy_.newer_restore_only && view_.record && view_.record->generation >= marker.generation;
       if (is_member_data() && is_over) return serve_beside(marker);
-      return discard("the cluster is restored from " + marker.snapshot);
+      return discard("the cluster is being restored from " + marker.snapshot);
     }
-    if (view_.running) return act(Kind::kStop, "the cluster is restored from " + marker.snapshot);
+    if (view_.running) return act(Kind::kStop, "the cluster is being restored from " + marker.snapshot);
     for (const Report& each : view_.reports) {
       if (policy_.newer_restore_only && each.has_data && each.generation >= marker.generation)
-        return wait("etcd/cluster.json asks for a restore that is over, for " + each.instance +
+        return wait("etcd/cluster.json requests a restore that has already finished, because " + each.instance +
                     " has newer data: " + kCure);
     }
     if (std::optional<std::string> why = seed_must_wait(false)) return wait(*why);
-    return act(Kind::kRestoreData, "the operator asks for it: " + marker.snapshot);
+    return act(Kind::kRestoreData, "the operator requested a restore from " + marker.snapshot);
   }
 
   // The marker is not of the cluster whose member this node is. Nothing that lies in the store is a reason to give up
@@ -301,7 +301,7 @@ class Decision {
     // A restore was made while this node was away: its cluster has taken the place of the one that these data are of.
     const bool replaced = view_.marked_cluster_answers && marker.generation > view_.record->generation;
     if (replaced) return discard("the cluster was restored while this node was down");
-    if (!view_.cluster) return wait(why + ", and no quorum of that one answers" + cure);
+    if (!view_.cluster) return wait(why + ", and this node's cluster has no quorum" + cure);
     Action action = member(record_as_marker(), {});
     return action.kind == Kind::kWait ? wait(why + cure) : action;
   }
@@ -311,12 +311,12 @@ class Decision {
       if (view_.record->token != marker.token) {
         if (!policy_.never_form_again && is_seeding()) return go_on_seeding();
         if (is_member_data() && policy_.keep_member_data) return serve_beside(marker);
-        return discard("the marker names a different cluster than this data");
+        return discard("etcd/cluster.json names a different cluster than this node's data");
       }
       if (is_seeding()) return confirm();
     }
     if (view_.has_data) return member(marker, "waiting for a quorum");
-    if (view_.running) return act(Kind::kStop, "its data is lost");
+    if (view_.running) return act(Kind::kStop, "this node's etcd data is lost");
     return join(marker);
   }
 
@@ -350,7 +350,7 @@ class Decision {
   }
 
   Action remove(const Member& member, std::string why) const {
-    if (!may_go(member)) return wait("removing " + name_of(member) + " would cost the quorum: " + why);
+    if (!may_go(member)) return wait("removing " + name_of(member) + " would lose the quorum: " + why);
     return act(Kind::kRemove, std::move(why), member.id);
   }
 
@@ -360,9 +360,9 @@ class Decision {
       if (each.id == view_.record.value_or(Record{}).member_id && each.name == view_.me) continue;
       if (policy_.remove_terminated && view_.terminated.contains(each.name))
         return remove(each, each.name + " is terminated");
-      if (view_.gone.contains(name_of(each))) return remove(each, name_of(each) + " is gone from the group");
+      if (view_.gone.contains(name_of(each))) return remove(each, name_of(each) + " is no longer in the group");
       if (each.learner && view_.stuck.contains(each.id))
-        return act(Kind::kRemove, name_of(each) + " has not become a voter for too long", each.id);
+        return act(Kind::kRemove, name_of(each) + " has been a learner for too long", each.id);
     }
     return std::nullopt;
   }
@@ -373,7 +373,7 @@ class Decision {
       if (!policy_.keep_data_alone && view_.answers && !view_.serves_privately && is_member_data())
         return act(Kind::kPutAside, "no member trusts this node");
       if (!policy_.never_form_again && view_.running && view_.record)
-        return view_.gone.empty() ? wait(std::move(waiting)) : discard("nobody answers: forming a new cluster");
+        return view_.gone.empty() ? wait(std::move(waiting)) : discard("no member responds: forming a new cluster");
       if (!view_.running || view_.serves_privately) return serve("this disk holds a member's data");
       return wait(std::move(waiting));
     }
@@ -391,14 +391,13 @@ class Decision {
   // The cluster is formed and I have no data.
   Action join(const Marker& marker) const {
     if (!answers_for(marker)) {
-      if (!policy_.never_form_again) return act(Kind::kSeed, "nobody answers");
+      if (!policy_.never_form_again) return act(Kind::kSeed, "no member responds");
       if (view_.other_cluster_answers)
-        return wait(std::string("the cluster that answers is not the one in etcd/cluster.json: ") + kCure);
+        return wait(std::string("the running cluster is not the one in etcd/cluster.json: ") + kCure);
       if (view_.no_quorum_for < (view_.saw_forming ? policy_.forming_patience : policy_.quorum_patience))
-        return wait("waiting for the cluster to answer");
+        return wait("waiting for the cluster to respond");
       return wait(
-          "no quorum answers and this node has no data: if the data is lost, restore a snapshot with `terrace etcd "
-          "restore`");
+          "etcd has no quorum and this node has no data: if the data is lost, restore a snapshot with `terrace etcd restore`");
     }
     // A detached instance would be removed again as soon as it has joined.
     if (view_.group && view_.group->find(view_.me) == nullptr) return wait("the group does not list this instance");
@@ -416,15 +415,15 @@ class Decision {
     }
     if (std::optional<Action> action = tidy()) return *action;
     for (const Member& each : view_.cluster->members)
-      if (each.learner) return wait("another learner comes first: " + name_of(each));
+      if (each.learner) return wait("another learner must be promoted first: " + name_of(each));
     if (view_.record && view_.record->member_id != 0)
-      return act(Kind::kPutAside, "the record is of a membership that ended");
-    return act(Kind::kAddMe, "the cluster answers, and this node is not a member");
+      return act(Kind::kPutAside, "this node's record belongs to a member that was removed");
+    return act(Kind::kAddMe, "the cluster is running, and this node is not a member");
   }
 
   Action leave() const {
     if (view_.in_swarm && !view_.released && held_for() < policy_.swarm_patience)
-      return wait("this node leaves the swarm first");
+      return wait("this node must leave the swarm first");
     if (view_.released) return terminating(view_.running ? Kind::kStop : Kind::kWait);
     const bool has_own_data = view_.has_data && view_.record && view_.record->instance == view_.me;
     if (has_own_data && is_seeding() && held_for() < policy_.leave_timeout) {
@@ -432,22 +431,22 @@ class Decision {
       if (is_marked(view_)) return reported() ? confirm() : report();
       const bool tried = view_.record->cluster_id != 0;
       if (tried && !view_.store_answers)
-        return wait("the store does not say whether the marker names this node's data");
+        return wait("the bucket is unreachable, so it is unknown whether etcd/cluster.json names this node's data");
     }
     const bool has_membership = has_own_data && is_member_data();
-    if (!has_membership) return view_.running ? terminating(Kind::kStop) : release("it has no data");
-    if (view_.saved && !view_.running) return release("its data is in a snapshot");
+    if (!has_membership) return view_.running ? terminating(Kind::kStop) : release("this node has no data");
+    if (view_.saved && !view_.running) return release("this node's data is in a snapshot");
     const bool answered = view_.cluster && view_.cluster->cluster_id == view_.record->cluster_id;
     // Whoever comes needs the marker to join.
     if (answered && view_.store_answers && !view_.marker && held_for() < policy_.leave_timeout) return rewrite_marker();
     const Member* mine = answered ? find(view_.record->member_id) : nullptr;
     if (mine != nullptr && !mine->learner && count_voters() == 1) return leave_last();
-    if (held_for() >= policy_.leave_timeout) return end("it could not leave in time");
+    if (held_for() >= policy_.leave_timeout) return end("this node could not leave the cluster in time");
     if (!answered) {
-      if (!view_.running) return act(Kind::kStart, "it must answer to leave");
-      return wait("it cannot leave while no quorum answers");
+      if (!view_.running) return act(Kind::kStart, "etcd must be running for this node to leave the cluster");
+      return wait("this node cannot leave while etcd has no quorum");
     }
-    if (mine == nullptr) return end("it has left");
+    if (mine == nullptr) return end("this node has left the cluster");
     return remove(*mine, "this instance goes");
   }
 
@@ -465,7 +464,7 @@ class Decision {
   Action leave_last() const {
     const bool another_comes = !view_.group || view_.group->desired > 0;
     if (another_comes && held_for() < policy_.leave_timeout) {
-      if (should_extend()) return act(Kind::kExtend, "only this node has the data, and its successor is starting");
+      if (should_extend()) return act(Kind::kExtend, "only this node has the data, and its replacement is starting");
       return wait("only this node has the data, and is waiting for another member to copy it");
     }
     if (!view_.saved && held_for() < policy_.leave_timeout + policy_.last_snapshot)

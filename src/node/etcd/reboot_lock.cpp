@@ -149,7 +149,7 @@ bool RebootLock::may_reboot() {
 
 Task<Status<std::string>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t revision) {
   const std::vector<std::string> endpoints = parts_.endpoints();
-  if (endpoints.empty()) co_return Failure{std::string("etcd is not known yet")};
+  if (endpoints.empty()) co_return Failure{std::string("no etcd endpoint is known yet")};
   const std::string key = reboot_key(group_);
   const std::string text = to_text(holders);
   const std::string endpoint = endpoints.front();
@@ -251,7 +251,7 @@ Task<RebootStep> RebootLock::step() {
     parts_.log.write(LogLevel::kInfo, "rebooting");
     std::vector<std::string> reboot = {"systemctl", "reboot"};
     const int code = co_await run_tool(std::move(reboot));
-    if (code != 0) problem_ = fmt::format("systemctl reboot ended with {}", code);
+    if (code != 0) problem_ = fmt::format("systemctl reboot failed with {}", code);
   } else if (step == RebootStep::kGiveBack) {
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
     const Status<std::string> given = co_await write(std::move(holders), revision);

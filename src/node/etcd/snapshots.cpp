@@ -119,7 +119,7 @@ Task<Status<std::string>> Snapshots::take(std::string endpoint, std::string why)
   const Turn turn{turn_, files_, path_};
   (void)files_.remove(path_);  // what a killed process left
   Result<std::unique_ptr<AppendFile>, FileError> file = files_.open_append(path_, 0600);
-  if (!file.ok()) co_return Failure{"no snapshot: " + file.error().message};
+  if (!file.ok()) co_return Failure{"failed to take a snapshot: " + file.error().message};
   SnapshotCheck check;
   Status<FileError> written;
   std::function<void(std::string_view)> sink = [&](std::string_view bytes) {
@@ -127,12 +127,12 @@ Task<Status<std::string>> Snapshots::take(std::string endpoint, std::string why)
     if (written.ok()) written = (*file)->append(bytes);
   };
   const Status<std::string> read = co_await etcd_.snapshot(std::move(endpoint), std::move(sink));
-  if (!read.ok()) co_return Failure{"no snapshot: " + read.error()};
-  if (!written.ok()) co_return Failure{"no snapshot: " + written.error().message};
+  if (!read.ok()) co_return Failure{"failed to take a snapshot: " + read.error()};
+  if (!written.ok()) co_return Failure{"failed to take a snapshot: " + written.error().message};
   if (!check.is_whole()) co_return Failure{std::string("invalid snapshot: its SHA-256 does not match")};
   const std::string key = snapshot_key(clock_.wall());
   const Status<std::string> put = co_await store_.put_file(key, path_, check.sha256());
-  if (!put.ok()) co_return Failure{"no snapshot: " + put.error()};
+  if (!put.ok()) co_return Failure{"failed to take a snapshot: " + put.error()};
   last_ = key;
   log_.write(LogLevel::kInfo, fmt::format("snapshot {} of {} bytes, {}", key, check.size(), why));
   co_return Status<std::string>();

@@ -208,7 +208,7 @@ class RepairDecision {
     const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(node.failed_for).count();
     NodeReplacement replacement{node.id, node.role,
                                 node.disk_fault.empty()
-                                    ? fmt::format("It was silent for at least {} minutes", minutes)
+                                    ? fmt::format("It did not respond for at least {} minutes", minutes)
                                     : fmt::format("It could not use its disks: {}", node.disk_fault),
                                 view_.now_s};
     for (const RepairNode& each : view_.nodes) {

@@ -21,7 +21,7 @@ Task<Outcome> catch_exceptions(Task<Outcome> work) {
   } catch (const std::exception& error) {
     message = error.what();
   }
-  co_return Outcome(Failure{"unexpected fault: " + message});
+  co_return Outcome(Failure{"unexpected error: " + message});
 }
 
 inline Task<Status<std::string>> catch_exceptions(Task<void> work) {
@@ -32,7 +32,7 @@ inline Task<Status<std::string>> catch_exceptions(Task<void> work) {
   } catch (const std::exception& error) {
     message = error.what();
   }
-  co_return Status<std::string>(Failure{"unexpected fault: " + message});
+  co_return Status<std::string>(Failure{"unexpected error: " + message});
 }
 
 // Logs an exception from `work`. Wraps tasks that are spawned or added to a TaskGroup.

@@ -105,7 +105,7 @@ Result<std::string, std::string> CertificateSigner::judge(const Authority& autho
   const Result<pki::CertificateRequest, std::string> request = pki::read_request(text);
   if (!request.ok()) return Failure{request.error()};
   if (instance.empty() || request->subject.common_name != instance)
-    return Failure{"it asks for the name " + request->subject.common_name};
+    return Failure{"it requests the wrong name " + request->subject.common_name};
   const Holder holder{instance, {}};
   return certify(authority, holder, request->public_key, kCertificateLife, clock_, random_);
 }
@@ -114,7 +114,7 @@ Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, 
   const std::string instance = requester_of(object.key);
   Result<std::string, std::string> made = Failure{std::string("no running instance of this cluster has that id")};
   if (object.size > kLargestRequest) {
-    made = Failure{fmt::format("it has {} bytes, and a request has at most {}", object.size, kLargestRequest)};
+    made = Failure{fmt::format("it has {} bytes, and the limit is {}", object.size, kLargestRequest)};
   } else if (object.storage_class != "STANDARD") {
     made = Failure{"its storage class is " + object.storage_class};
   } else {
@@ -133,7 +133,7 @@ Task<Status<std::string>> CertificateSigner::answer(const Authority& authority, 
     if (!put.ok()) co_return put;
     log_.write(LogLevel::kInfo, "signed a certificate for " + instance);
   } else {
-    log_.write(LogLevel::kWarn, "the request " + object.key + " is refused: " + made.error());
+    log_.write(LogLevel::kWarn, "the request " + object.key + " is rejected: " + made.error());
   }
   co_return co_await store_.erase(object.key);
 }

@@ -138,7 +138,7 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
     Task<Page> pending = service->answer(head);
     page = co_await pending;
   } catch (const std::exception& error) {
-    page.body = fmt::format("unexpected fault: {}\n", error.what());
+    page.body = fmt::format("unexpected error: {}\n", error.what());
   }
   std::string headers;
   for (const auto& [name, value] : page.headers) headers += fmt::format("{}: {}\r\n", name, value);

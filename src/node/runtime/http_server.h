@@ -15,7 +15,7 @@ namespace terrace::node {
 struct Page {
   int status = 404;
   std::string type = "text/plain";
-  std::string body = "not here\n";
+  std::string body = "not found\n";
   std::map<std::string, std::string> headers = {};
 };
 

@@ -31,7 +31,7 @@ Task<Status<std::string>> InstanceMetadata::renew_token() {
   const HttpResult answer = co_await network_.send(std::move(request));
   if (!answer.ok()) co_return Failure{"instance metadata: " + answer.error().message};
   if (answer->status != 200)
-    co_return Failure{fmt::format("instance metadata: a token was refused with status {}", answer->status)};
+    co_return Failure{fmt::format("instance metadata: the token request failed with status {}", answer->status)};
   token_ = answer->body;
   token_ends_ = clock_.monotonic() + std::chrono::seconds(kTokenSeconds / 2);
   co_return Status<std::string>();
@@ -52,7 +52,7 @@ Task<Result<std::optional<std::string>, std::string>> InstanceMetadata::get(std:
     if (answer->status == 404) co_return Answer(std::optional<std::string>());
     token_.clear();
     if (answer->status != 401 || retried)
-      co_return Answer(Failure{fmt::format("instance metadata: {} answered with status {}", path, answer->status)});
+      co_return Answer(Failure{fmt::format("instance metadata: {} responded with status {}", path, answer->status)});
   }
 }
 

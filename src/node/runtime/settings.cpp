@@ -90,7 +90,7 @@ Task<Result<Settings, SettingsError>> read_settings(InstanceMetadata& metadata, 
   settings.zone = text_at(identity, "availabilityZone");
   if (settings.instance.empty() || settings.address.empty())
     co_return Answer(
-        Failure{SettingsError{"instance metadata: the identity document names no instanceId or privateIp", true}});
+        Failure{SettingsError{"instance metadata: the identity document has no instanceId or privateIp", true}});
   settings.cluster = text_at(*given, "cluster");
   settings.role = text_at(*given, "role");
   struct Wanted {

@@ -8,7 +8,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr const char* kNoEtcdEndpoint = "etcd is not known yet";
+constexpr const char* kNoEtcdEndpoint = "no etcd endpoint is known yet";
 constexpr Duration kStatusConnectTimeout = std::chrono::seconds(1);
 constexpr Duration kStatusTimeout = std::chrono::seconds(3);
 

@@ -169,7 +169,7 @@ Task<Status<std::string>> Registration::report(SwarmStatus status) {
 Task<void> Registration::keep() {
   std::string logged;
   while (true) {
-    std::string error = "etcd is not known yet";
+    std::string error = "no etcd endpoint is known yet";
     const std::vector<std::string> endpoints = endpoints_();
     for (const std::string& endpoint : endpoints) {
       const Status<std::string> renewed = co_await catch_exceptions(renew(endpoint));

@@ -268,19 +268,19 @@ class Decision {
   Decision(const SwarmPolicy& policy, const SwarmView& view) : policy_(policy), view_(view), engine_(view.engine) {}
 
   SwarmStep decide() const {
-    if (!view_.docker_responds) return wait("Docker does not answer");
-    if (!view_.etcd_responds) return wait("etcd does not answer with a quorum");
+    if (!view_.docker_responds) return wait("Docker does not respond");
+    if (!view_.etcd_responds) return wait("etcd is unreachable or has no quorum");
     if (!view_.store_error.empty()) return wait(view_.store_error);
     const bool is_newer = view_.record && (!view_.state || view_.state->generation < view_.record->generation);
     if (is_newer && view_.is_etcd && engine_.manager) return rewrite_state();
     if (is_newer && view_.state_in_etcd)
-      return wait("etcd knows an older swarm than this node: its managers write it again");
+      return wait("etcd records an older swarm than this node's: waiting for the managers to update the record");
     if (!view_.state) return begin();
     const SwarmState& state = *view_.state;
     if (view_.is_etcd && state.forming == view_.me) return state.id.empty() ? form() : continue_alone();
     if (view_.is_etcd && view_.gone.contains(state.forming))
-      return form_new_swarm(state.forming + " was forming the swarm and is gone");
-    if (state.id.empty()) return wait(state.forming + " forms the swarm");
+      return form_new_swarm(state.forming + " was forming the swarm and no longer exists");
+    if (state.id.empty()) return wait(state.forming + " is forming the swarm");
     if (engine_.in_swarm()) return member();
     if (!state.forming.empty()) return wait(state.forming + " continues as the only manager");
     return join();
@@ -361,7 +361,7 @@ class Decision {
   SwarmStep form() const {
     const SwarmState& state = *view_.state;
     if (!engine_.in_swarm())
-      return with_record(Kind::kInit, SwarmRecord{"", state.generation}, "this node forms the swarm");
+      return with_record(Kind::kInit, SwarmRecord{"", state.generation}, "this node is forming the swarm");
     const bool has_begun = view_.record && view_.record->generation == state.generation;
     if (!has_begun) return leave("a new swarm is needed");
     if (!engine_.leads())
@@ -374,7 +374,7 @@ class Decision {
     return write(std::move(formed), "the swarm is formed");
   }
 
-  static SwarmStep starting() { return wait("the engine is starting"); }
+  static SwarmStep starting() { return wait("Docker is starting"); }
 
   // Recovers the swarm from this manager's data, after the other managers were lost.
   SwarmStep continue_alone() const {
@@ -399,7 +399,7 @@ class Decision {
   // Decides for an engine that is in a swarm.
   SwarmStep member() const {
     const SwarmState& state = *view_.state;
-    if (!view_.record || view_.record->id != state.id) return leave("this engine is not in the cluster's swarm");
+    if (!view_.record || view_.record->id != state.id) return leave("this node is not in the cluster's swarm");
     if (view_.record->generation != state.generation) {
       // The engine may hold a lost manager's data even if it does not report that role.
       if (view_.is_etcd) return leave("the swarm continued without this manager");
@@ -408,7 +408,7 @@ class Decision {
     }
     if (policy_.notify_orphans && state.orphans.contains(view_.me)) return leave("no manager knows this node");
     if (policy_.leave_when_lost && view_.lost >= (engine_.manager ? policy_.unlisted_timeout : policy_.grace_period))
-      return leave("this engine finds no manager of the swarm");
+      return leave("this node cannot find a manager of the swarm");
     if (engine_.manager && !view_.is_etcd) return wait("this node is not an etcd node, and will be demoted");
     if (engine_.manager && !engine_.has_leader) return without_leader();
     if (engine_.leads()) return decide_as_leader(policy_, view_);
@@ -416,7 +416,7 @@ class Decision {
     if (std::optional<SwarmStep> step = demote_stranger(policy_, view_)) return *step;
     const bool is_demoted = view_.is_etcd && engine_.state == Engine::State::kActive && !engine_.manager;
     if (is_demoted && view_.leaving == Leaving::kScaleIn) return leave("this node is leaving");
-    if (view_.lost > Duration{0}) return wait("this engine looks for a manager of the swarm");
+    if (view_.lost > Duration{0}) return wait("this node is looking for a manager of the swarm");
     SwarmStep step = wait("everything is as it should be");
     step.reason = Reason::kSteady;
     return step;
@@ -428,15 +428,15 @@ class Decision {
       if (view_.no_other_manager < policy_.grace_period) return wait("the swarm continued without this manager");
       SwarmState known = state;
       known.managers = managers_of(view_);
-      return write(std::move(known), "no listed manager is left, and this node is one");
+      return write(std::move(known), "none of the listed managers is left, and this node is a manager");
     }
     const size_t left = count_returning_managers(view_);
     if (view_.quorum_lost < loss_grace_period() && view_.stuck < policy_.stuck_timeout)
-      return wait(fmt::format("the swarm has no leader: {} of {} managers can come back", left, state.managers.size()));
+      return wait(fmt::format("the swarm has no leader: {} of {} managers can recover", left, state.managers.size()));
     SwarmState alone = state;
     alone.forming = view_.me;
     if (policy_.raise_generation_first) alone.generation = next_generation();
-    return write(std::move(alone), fmt::format("only {} of {} managers can come back", left, state.managers.size()));
+    return write(std::move(alone), fmt::format("only {} of {} managers can recover", left, state.managers.size()));
   }
 
   SwarmStep join() const {
@@ -469,7 +469,7 @@ SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view) {
     step.removed.clear();
   } else {
     step.kind = Kind::kWait;
-    step.why = "AWS does not answer, so this step waits: " + step.why;
+    step.why = "AWS does not respond, so this step waits: " + step.why;
   }
   return step;
 }

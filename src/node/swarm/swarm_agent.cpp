@@ -139,7 +139,7 @@ Task<void> SwarmAgent::reconcile_applications() {
   Task<void> pass = parts_.applications(!has_reconciled_);
   has_reconciled_ = true;
   const Status<std::string> done = co_await catch_exceptions(std::move(pass));
-  if (!done.ok()) parts_.log.write(LogLevel::kError, "the applications: " + done.error());
+  if (!done.ok()) parts_.log.write(LogLevel::kError, "managing the applications: " + done.error());
 }
 
 Task<void> SwarmAgent::perform(SwarmStep step) {

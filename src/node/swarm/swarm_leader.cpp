@@ -30,7 +30,7 @@ class SwarmLeader {
       const SwarmPeer* peer = owner(each);
       if (peer == nullptr || !peer->is_etcd()) continue;
       if (std::optional<SwarmEntry> desired = relabeled(each, *peer))
-        return change(std::move(*desired), peer->instance + " gets no tasks");
+        return change(std::move(*desired), peer->instance + " accepts no new tasks");
     }
     if (std::optional<SwarmStep> step = promote()) return *step;
     SwarmStep step = update_state();
@@ -94,7 +94,7 @@ class SwarmLeader {
 
   std::optional<SwarmStep> remove_lost(const SwarmEntry& entry) const {
     if (!is_lost(entry)) return std::nullopt;
-    const std::string why = name_of(entry) + (is_gone(entry) ? " is gone" : " is down, and no node claims it");
+    const std::string why = name_of(entry) + (is_gone(entry) ? " no longer exists" : " is down, and belongs to no registered node");
     if (is_manager(entry)) return demote(entry, why);
     SwarmStep step;
     step.kind = Kind::kRemove;
@@ -136,7 +136,7 @@ class SwarmLeader {
         if (first.empty()) first = name_of(each) + " is removed";
       } else if (std::optional<SwarmEntry> desired = peer == nullptr ? std::nullopt : relabeled(each, *peer)) {
         if (first.empty())
-          first = peer->instance + (desired->drained || desired->is_handing_over() ? " gets no tasks" : " gets tasks");
+          first = peer->instance + (desired->drained || desired->is_handing_over() ? " accepts no new tasks" : " accepts tasks");
         step->changed.push_back(std::move(*desired));
       }
     }

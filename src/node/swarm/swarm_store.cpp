@@ -41,7 +41,7 @@ Task<bool> SwarmStore::load() {
   const std::string name = kSwarmObject;
   const Result<std::optional<StoredObject>, std::string> stored = co_await bucket_.get(name);
   if (!stored.ok()) {
-    error_ = "the bucket does not answer: " + stored.error();
+    error_ = "the bucket is unreachable: " + stored.error();
     co_return false;
   }
   Object object;
@@ -49,7 +49,7 @@ Task<bool> SwarmStore::load() {
   if (*stored && (*stored)->body != kStateInEtcd) {
     Result<SwarmState, std::string> parsed = parse_swarm_state((*stored)->body);
     if (!parsed.ok()) {
-      error_ = fmt::format("{} in the bucket is damaged: delete it, and a manager writes it again", name);
+      error_ = fmt::format("{} in the bucket is damaged: delete it, and a manager will recreate it", name);
       object_.reset();
       is_stale_ = true;
       co_return false;
@@ -91,7 +91,7 @@ void SwarmStore::fill(SwarmView* view) {
   view->state = in_etcd || (!object_->state && !policy_.distrust_old_key) ? key_state_ : object_->state;
   // Another etcd node may be storing a state that equals the key, so no change of the key would announce it.
   if (is_etcd_ && !in_etcd && !object_->state && etcd_responds_ && view->docker_responds) is_stale_ = true;
-  if (!object_->state && !etcd_responds_) view->store_error = "etcd does not answer";
+  if (!object_->state && !etcd_responds_) view->store_error = "etcd does not respond";
 }
 
 Task<Status<std::string>> SwarmStore::write_object(std::string text) {

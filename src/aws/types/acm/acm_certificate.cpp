@@ -96,7 +96,7 @@ Task<bool> wait_for_records(Context& c) {
                                 : option.contains("ResourceRecord") || option.contains("HttpRedirect"));
     }
     if (text_at(certificate.is_object() ? certificate : Json::object(), "Status") == "FAILED")
-      co_return c.fail("requesting", "ACM refused it: " + text_at(certificate, "FailureReason"));
+      co_return c.fail("requesting", "ACM rejected the certificate: " + text_at(certificate, "FailureReason"));
     if (known && (!asked || !options.empty())) co_return true;
     if (wait.is_over("waiting for", "ACM has not returned its domain validation options")) co_return false;
     co_await wait.pause();
@@ -242,7 +242,7 @@ Task<bool> renew(Context& c) {
     std::string status = summary.is_object() ? text_at(summary, "RenewalStatus") : "";
     if (status == "SUCCESS") co_return true;
     if (status == "FAILED") co_return c.fail("renewing", text_at(summary, "RenewalStatusReason"));
-    if (wait.is_over("renewing", "it is not renewed (AWS is still working on it; run the same command again later)"))
+    if (wait.is_over("renewing", "the renewal is not complete (AWS is still working on it; run the same command again later)"))
       co_return false;
     co_await wait.pause();
   }

@@ -40,7 +40,7 @@ std::string problem_with(const Json& records, const Json& certificate) {
     std::string method = text_at(option, "ValidationMethod");
     if (method != "DNS")
       return "DNS records can't be used, because the validation method is " + method +
-             ": take validation_record_fqdns out";
+             ": remove validation_record_fqdns";
     std::string record = plain_name(text_at(option.value("ResourceRecord", Json::object()), "Name"));
     if (!record.empty() && !given.contains(record))
       missing += (missing.empty() ? "" : ", ") + record + " for " + text_at(option, "DomainName");
@@ -88,7 +88,7 @@ Task<bool> create(Context& c) {
     }
     if (status != "PENDING_VALIDATION") {
       std::string why = text_at(certificate, status == "REVOKED" ? "RevocationReason" : "FailureReason");
-      co_return c.fail("waiting for", "ACM will not issue it: it is " + status + (why.empty() ? "" : ", " + why));
+      co_return c.fail("waiting for", "ACM will not issue the certificate: its status is " + status + (why.empty() ? "" : ", " + why));
     }
     if (wait.is_over("waiting for", "ACM has not validated " + unproven(certificate))) co_return false;
     co_await wait.pause();

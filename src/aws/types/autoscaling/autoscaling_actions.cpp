@@ -270,7 +270,7 @@ std::vector<Check> policy_checks() {
     checks.push_back({"", "policy_type " + std::string(each.attribute), [each](const Json& config) -> std::string {
                         const Json& value = config[each.attribute];
                         if (is_unset(value) || kind_of(config) == each.kinds) return "";
-                        return fmt::format("{} is only for policies of the type {}, and this one is a {}.",
+                        return fmt::format("{} is only for policies of the type {}, and this policy's type is {}.",
                                            each.attribute, each.kinds, kind_of(config));
                       }});
   }

@@ -124,7 +124,7 @@ bool give_up_waiting(Context& c, const std::string& why, const std::string& last
   c.fail("waiting for the capacity of", why);
   std::string& detail = c.diagnostics.items().back().detail;
   if (!last_failure.empty()) detail = "The last failed launch: " + last_failure + "\n\n";
-  detail += "The group is kept and goes on launching; the next run waits for it again. ";
+  detail += "The group is kept and continues to launch instances; the next run waits for it again. ";
   const std::string words = launch_advice(last_failure);
   detail += !words.empty()         ? words
             : last_failure.empty() ? "Run the same command again."

@@ -221,7 +221,7 @@ Task<bool> put_expiry(Context& c) {
   params["TimeToLiveSpecification"] = one_member("Enabled", enabled);
   params["TimeToLiveSpecification"]["AttributeName"] = attribute;
   ApiResult done = co_await call_in(c, c.region, "UpdateTimeToLive", std::move(params));
-  if (!done) co_return c.fail(done.error(), "setting the expiry of");
+  if (!done) co_return c.fail(done.error(), "setting the TTL of");
   co_return true;
 }
 

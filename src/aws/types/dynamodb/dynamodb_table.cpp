@@ -281,7 +281,7 @@ Task<bool> read_backups(Context& c) {
 Task<bool> read_expiry(Context& c) {
   Json params = named(c);
   ApiResult answer = co_await c.backend.batches().share("dynamodb", "DescribeTimeToLive", params, c.region);
-  if (!answer) co_return c.fail(answer.error(), "reading the expiry of");
+  if (!answer) co_return c.fail(answer.error(), "reading the TTL of");
   const Json found = answer->value("TimeToLiveDescription", Json::object());
   std::string status = text_at(found, "TimeToLiveStatus");
   Json block = one_member("enabled", status == "ENABLED" || status == "ENABLING");
@@ -616,7 +616,7 @@ std::string capacity_problem(const Json& config, const char* capacity) {
   const Json& units = config[capacity];
   const bool on_demand = text_at(config, "billing_mode") == "PAY_PER_REQUEST";
   if (units.is_number() && on_demand && units != Json(0))
-    return fmt::format("{} is for tables with billing_mode = \"PROVISIONED\", and this one pays per request.",
+    return fmt::format("{} is only for tables with billing_mode = \"PROVISIONED\", and this table is billed per request.",
                        capacity);
   if (units.is_number() && !on_demand && units < Json(1))
     return fmt::format("{} is {}. It must be 1 or more, or billing_mode \"PAY_PER_REQUEST\".", capacity, units.dump());

@@ -85,7 +85,7 @@ Task<bool> associate(Context& c, Json vpc, Json options) {
   params["DhcpOptionsId"] = std::move(options);
   ApiResult done = co_await c.call("ec2", "AssociateDhcpOptions", std::move(params));
   if (done || (c.planned.is_null() && is_code(done.error(), {"InvalidVpcID.NotFound"}))) co_return true;
-  co_return c.fail(done.error(), c.planned.is_null() ? "taking VPCs off" : "associating");
+  co_return c.fail(done.error(), c.planned.is_null() ? "disassociating VPCs from" : "associating");
 }
 
 // VPCs that still have them get AWS's own.

@@ -142,8 +142,8 @@ Task<bool> snapshot(Context& c) {
     std::string state = snapshots.empty() ? "pending" : text_at(snapshots[0], "State");
     if (state == "completed") co_return true;
     if (state == "error")
-      co_return c.fail("taking the final snapshot of", "AWS could not take it; nothing was deleted");
-    if (wait.is_over("taking the final snapshot of", "nothing was deleted, because it is not complete"))
+      co_return c.fail("taking the final snapshot of", "AWS could not take the snapshot; nothing was deleted");
+    if (wait.is_over("taking the final snapshot of", "nothing was deleted, because the snapshot is not complete"))
       co_return false;
     co_await wait.pause();
   }
@@ -185,19 +185,19 @@ std::string iops_problem(const Json& volume) {
   const bool set = volume["iops"].is_number() && volume["iops"] != Json(0);
   if (is_provisioned(volume) && !set) return fmt::format("A volume of the type {} needs iops.", type_of(volume));
   if (set && !is_provisioned(volume) && type_of(volume) != "gp3")
-    return fmt::format("iops is for volumes of the types io1, io2 and gp3, and this one is a {}.", type_of(volume));
+    return fmt::format("iops is only for volumes of the types io1, io2 and gp3, and this volume's type is {}.", type_of(volume));
   return "";
 }
 
 std::string throughput_problem(const Json& volume) {
   const bool set = volume["throughput"].is_number() && volume["throughput"] != Json(0);
   if (!set || type_of(volume) == "gp3") return "";
-  return fmt::format("throughput is for volumes of the type gp3, and this one is a {}.", type_of(volume));
+  return fmt::format("throughput is only for volumes of the type gp3, and this volume's type is {}.", type_of(volume));
 }
 
 std::string attach_problem(const Json& volume) {
   if (!flag_at(volume, "multi_attach_enabled") || is_provisioned(volume)) return "";
-  return fmt::format("multi_attach_enabled is for volumes of the types io1 and io2, and this one is a {}.",
+  return fmt::format("multi_attach_enabled is only for volumes of the types io1 and io2, and this volume's type is {}.",
                      type_of(volume));
 }
 

@@ -420,7 +420,7 @@ Task<bool> read_as(Context& c, bool every) {
     c.state["credit_specification"] = Json::array();
   } else if (ok) {
     Result<Json, ApiError> credits = co_await c.describe(kCredits, c.text("id"));
-    if (!credits) co_return c.fail(credits.error(), "reading the credits of");
+    if (!credits) co_return c.fail(credits.error(), "reading the CPU credit option of");
     // A block that leaves the choice to AWS keeps doing so.
     const Json& blocks = c.state["credit_specification"];
     const bool is_left_to_aws = !blocks.empty() && blocks[0]["cpu_credits"].is_null();

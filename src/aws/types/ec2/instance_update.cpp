@@ -27,7 +27,7 @@ Task<bool> change_profile(Context& c) {
   Json params = Json::object();
   params["Filters"] = filters({{"instance-id", c.text("id")}});
   ApiResult found = co_await c.call("ec2", "DescribeIamInstanceProfileAssociations", std::move(params));
-  if (!found) co_return c.fail(found.error(), "reading the profile of");
+  if (!found) co_return c.fail(found.error(), "reading the instance profile of");
   std::string association;
   for (const Json& each : found->value("IamInstanceProfileAssociations", Json::array())) {
     std::string state = text_at(each, "State");
@@ -45,7 +45,7 @@ Task<bool> change_profile(Context& c) {
   if (!profile.empty()) change["IamInstanceProfile"]["Name"] = profile;
   ApiResult done =
       co_await call_while(c, "ec2", operation, std::move(change), "Invalid IAM Instance Profile", kPropagation);
-  if (!done) co_return c.fail(done.error(), "changing the profile of");
+  if (!done) co_return c.fail(done.error(), "changing the instance profile of");
   co_return true;
 }
 
@@ -104,7 +104,7 @@ Task<bool> change_running(Context& c) {
     // Of the interface: an instance with several has no groups of its own.
     Json params = one_member("NetworkInterfaceId", c.prior["primary_network_interface_id"]);
     params["Groups"] = c.planned["vpc_security_group_ids"];
-    ok = co_await call_for(c, "ModifyNetworkInterfaceAttribute", std::move(params), "changing the groups of");
+    ok = co_await call_for(c, "ModifyNetworkInterfaceAttribute", std::move(params), "changing the security groups of");
   }
   if (ok && c.changed("monitoring") && c.planned["monitoring"].is_boolean()) {
     Json params = Json::object();
@@ -155,7 +155,7 @@ Task<bool> change_credits(Context& c) {
   Json params = Json::object();
   params["InstanceCreditSpecifications"] = Json::array();
   params["InstanceCreditSpecifications"].push_back(std::move(one));
-  bool ok = co_await call_for(c, "ModifyInstanceCreditSpecification", std::move(params), "changing the credits of");
+  bool ok = co_await call_for(c, "ModifyInstanceCreditSpecification", std::move(params), "changing the CPU credit option of");
   co_return ok;
 }
 
@@ -191,12 +191,12 @@ Task<bool> start_again(Context& c, std::string id) {
     if (started) {
       ok = co_await wait_for_state(c, id, "running");
       if (!ok) co_return false;
-      co_return c.fail(why, fmt::format("AWS did not start it as a {}, so it runs as a {} again: starting",
+      co_return c.fail(why, fmt::format("AWS could not start the instance as a {}, so its type was reverted to {}: starting",
                                         text_at(c.planned, "instance_type"), text_at(c.prior, "instance_type")));
     }
   }
   if (!started)
-    co_return c.fail(started.error(), "the instance is stopped, and AWS does not start it. Start it by hand: starting");
+    co_return c.fail(started.error(), "the instance is stopped, and AWS failed to start it. Start it by hand: starting");
   bool ok = co_await wait_for_state(c, id, "running");
   co_return ok;
 }

@@ -52,7 +52,7 @@ Task<bool> wait_until_associated(Context& c, Json answer, std::string table) {
     const Json* association = find_association(*found, c.state);
     if (association != nullptr) status = text_at(association->value("AssociationState", Json::object()), "State");
   }
-  if (status == "failed") co_return c.fail("waiting for", "AWS could not associate it: its state is failed");
+  if (status == "failed") co_return c.fail("waiting for", "AWS could not associate it: its state is \"failed\"");
   co_return true;
 }
 

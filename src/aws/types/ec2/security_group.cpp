@@ -329,7 +329,7 @@ Task<bool> revoke_related_rules(Context& c) {
   const std::string id = c.text("id");
   Json params = one_member("Filters", filters({{"vpc-id", c.text("vpc_id")}}));
   ApiResult found = co_await c.call_all("ec2", "DescribeSecurityGroups", std::move(params));
-  if (!found) co_return c.fail(found.error(), "listing the rules that name");
+  if (!found) co_return c.fail(found.error(), "listing the rules that refer to");
   const Json groups = found->value("SecurityGroups", Json::array());
   for (const Json& group : groups) {
     const std::string owner = text_at(group, "GroupId");

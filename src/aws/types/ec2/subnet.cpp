@@ -141,11 +141,14 @@ Task<bool> wait_for_ipv6(Context& c, const std::string& association, bool made) 
     Result<Json, ApiError> subnet = co_await c.describe(kSubnets, id);
     if (!subnet) co_return c.fail(subnet.error(), "waiting for the IPv6 block of");
     std::string status = "disassociated";
+    std::string reason;
     for (const Json& each : subnet->value("Ipv6CidrBlockAssociationSet", Json::array())) {
-      if (text_at(each, "AssociationId") == association)
-        status = text_at(each.value("Ipv6CidrBlockState", Json::object()), "State");
+      if (text_at(each, "AssociationId") != association) continue;
+      const Json state = each.value("Ipv6CidrBlockState", Json::object());
+      status = text_at(state, "State");
+      reason = text_at(state, "StatusMessage");
     }
-    if (made && status == "failed") co_return c.fail("associating an IPv6 block with", "the association failed");
+    if (made && status == "failed") co_return c.fail("associating an IPv6 block with", "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
     if (made ? status != "associating" && !going(status) : status == "disassociated") co_return true;
     if (wait.is_over("waiting for the IPv6 block of", "it is still " + status)) co_return false;
     co_await wait.pause();

@@ -174,12 +174,15 @@ Task<bool> wait_for_ipv6(Context& c, std::string association, std::string wanted
     Result<Json, ApiError> vpc = co_await c.describe(kVpcs, id);
     if (!vpc) co_return c.fail(vpc.error(), "waiting for the IPv6 block of");
     std::string status = "disassociated";
+    std::string reason;
     for (const Json& each : vpc->value("Ipv6CidrBlockAssociationSet", Json::array())) {
-      if (text_at(each, "AssociationId") == association)
-        status = text_at(each.value("Ipv6CidrBlockState", Json::object()), "State");
+      if (text_at(each, "AssociationId") != association) continue;
+      const Json state = each.value("Ipv6CidrBlockState", Json::object());
+      status = text_at(state, "State");
+      reason = text_at(state, "StatusMessage");
     }
     if (status == wanted) co_return true;
-    if (status == "failed") co_return c.fail("associating an IPv6 block with", "the association failed");
+    if (status == "failed") co_return c.fail("associating an IPv6 block with", "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
     if (wait.is_over("waiting for the IPv6 block of", "it is not " + wanted)) co_return false;
     co_await wait.pause();
   }

@@ -91,7 +91,7 @@ Task<bool> wait_until_available(Context& c, std::string id) {
     if (!system) co_return c.fail(system.error(), "waiting for");
     std::string status = system->is_object() ? text_at(*system, "LifeCycleState") : "creating";
     if (status == "available") co_return true;
-    if (status == "error") co_return c.fail("creating", "AWS could not create it: its state is error");
+    if (status == "error") co_return c.fail("creating", "AWS could not create it: its state is \"error\"");
     if (wait.is_over("waiting for", "it is still " + status)) co_return false;
     co_await wait.pause();
   }

@@ -59,8 +59,8 @@ Task<bool> wait_for_point(Context& c, std::string wanted) {
     if (!point) co_return c.fail(point.error(), "waiting for");
     std::string state = point->is_object() ? text_at(*point, "LifeCycleState") : "";
     if (state == wanted) co_return true;
-    if (state == "error") co_return c.fail("waiting for", "AWS could not create it: its state is error");
-    if (wait.is_over("waiting for", state.empty() ? "it does not appear" : "it is still " + state)) co_return false;
+    if (state == "error") co_return c.fail("waiting for", "AWS could not create it: its state is \"error\"");
+    if (wait.is_over("waiting for", state.empty() ? "it is not listed yet" : "it is still " + state)) co_return false;
     co_await wait.pause();
   }
 }

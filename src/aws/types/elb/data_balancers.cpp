@@ -141,7 +141,7 @@ Task<bool> find_balanced(Context& c, const Kind& kind, const char* absent, std::
   if (arns.size() != 1)
     co_return c.fail("finding the " + what,
                      arns.empty()
-                         ? "none has this name and these tags"
+                         ? "nothing matches the name and tags"
                          : std::to_string(arns.size()) + " match; add arguments or filters so that only one matches");
   arn = arns[0];
   co_return true;
@@ -219,7 +219,7 @@ Task<bool> read_certificate(Context& c) {
   Json found;
   bool ok = co_await list_certificates(c, found);
   if (!ok) co_return false;
-  if (found.empty()) co_return c.fail("finding the ACM Certificate", "none has this domain, these tags and this state");
+  if (found.empty()) co_return c.fail("finding the ACM Certificate", "no certificate matches the domain, tags and status");
   if (found.size() > 1 && !flag_at(c.config, "most_recent"))
     co_return c.fail("finding the ACM Certificate",
                      std::to_string(found.size()) + " match. To use the newest, set most_recent = true");

@@ -36,7 +36,7 @@ Task<bool> read(Context& c) {
     co_return c.fail(
         "reading the load balancers' account",
         "the region " + c.region +
-            " has none. In the bucket policy, use the service logdelivery.elasticloadbalancing.amazonaws.com instead");
+            " has no such account. In the bucket policy, use the service logdelivery.elasticloadbalancing.amazonaws.com instead");
   c.state["id"] = account;
   c.state["arn"] = arn(c, "iam", "", account, "root");
   co_return true;

@@ -145,7 +145,7 @@ Task<bool> wait_until_active(Context& c) {
     std::string code = text_at(state, "Code");
     if (code == "active" || code == "active_impaired") co_return true;
     if (code == "failed") co_return c.fail("waiting for", "it failed: " + text_at(state, "Reason"));
-    if (wait.is_over("waiting for", "it is " + (code.empty() ? "not there" : code) +
+    if (wait.is_over("waiting for", "it is " + (code.empty() ? "not listed yet" : code) +
                                         " (AWS is still working on it; run the same command again later)"))
       co_return false;
     co_await wait.pause();

@@ -138,8 +138,7 @@ Task<bool> remove_policy(Context& c) {
   if (done || is_code(done.error(), {"NoSuchEntity"})) co_return true;
   if (is_code(done.error(), {"DeleteConflict"}))
     co_return c.fail("deleting",
-                     "something outside of this configuration is attached to it. See `aws iam "
-                     "list-entities-for-policy`, detach what it names, and destroy again");
+                     "the policy is attached to a user, group or role outside of this configuration. List them with `aws iam list-entities-for-policy`, detach them, and destroy again");
   co_return c.fail(done.error(), "deleting");
 }
 

@@ -96,7 +96,7 @@ Task<bool> update_user(Context& c) {
     if (!gone) params["PermissionsBoundary"] = c.planned["permissions_boundary"];
     ApiResult done = co_await c.call("iam", gone ? "DeleteUserPermissionsBoundary" : "PutUserPermissionsBoundary",
                                      std::move(params));
-    if (!done) co_return c.fail(done.error(), "updating the boundary of");
+    if (!done) co_return c.fail(done.error(), "updating the permissions boundary of");
   }
   Json object = named("UserName", name);
   bool ok = co_await update_tags(c, kTags, std::move(object));

@@ -464,8 +464,7 @@ Task<bool> update(Context& c) {
     if (!ok) co_return false;
   } else if (c.changed("replicate_source_db")) {
     co_return c.fail("updating",
-                     "it can't become the replica of another database. Replace it with -replace=ADDRESS, or put "
-                     "replicate_source_db back");
+                     "it can't become the replica of another database. Replace it with -replace=ADDRESS, or restore the previous replicate_source_db");
   }
   Json params = modification(c);
   if (!params.empty()) {

@@ -88,7 +88,7 @@ Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bo
   if (kept->empty()) co_return true;
   const Json& first = kept->front();
   co_return context.fail("deleting objects of",
-                         fmt::format("S3 kept {} of {}, first {}: {}: {}", kept->size(), bucket, text_at(first, "Key"),
+                         fmt::format("S3 did not delete {} of the objects in {}. The first is {}: {}: {}", kept->size(), bucket, text_at(first, "Key"),
                                      text_at(first, "Code"), text_at(first, "Message")));
 }
 

@@ -169,9 +169,8 @@ Task<bool> is_free(Context& c, const std::string& name) {
   ApiResult tags = co_await c.call("s3", "GetBucketTagging", params);
   const bool exists = tags || is_code(tags.error(), {"NoSuchTagSet", "NoSuchTagSetError"});
   if (exists)
-    c.diagnostics.error(fmt::format("creating S3 Bucket ({}): it exists already", name),
-                        "A bucket of this account has the name. It was not changed. Choose another name, or import the "
-                        "bucket with an import block or \"terrace import\".");
+    c.diagnostics.error(fmt::format("creating S3 Bucket ({}): it already exists", name),
+                        "This account already has a bucket with this name. It was not changed. Choose another name, or import the bucket with an import block or \"terrace import\".");
   co_return !exists;
 }
 
@@ -261,7 +260,7 @@ Task<bool> empty_bucket(Context& c) {
     bool deleted = co_await delete_objects(c, bucket, std::move(objects), true);
     if (!deleted) co_return false;
   }
-  co_return c.fail("emptying", "objects keep appearing in it");
+  co_return c.fail("emptying", "new objects keep being written to it");
 }
 
 Task<bool> remove(Context& c) {

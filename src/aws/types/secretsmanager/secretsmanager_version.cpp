@@ -66,7 +66,7 @@ Task<bool> create(Context& c) {
   if (c.planned["version_stages"].is_array() && !c.planned["version_stages"].empty())
     params["VersionStages"] = c.planned["version_stages"];
   ApiResult made = co_await c.call("secretsmanager", "PutSecretValue", std::move(params));
-  if (!made) co_return c.fail(made.error(), "putting the value of");
+  if (!made) co_return c.fail(made.error(), "storing the value of");
   c.state["id"] = text_at(c.planned, "secret_id") + "|" + text_at(*made, "VersionId");
   co_return true;
 }
