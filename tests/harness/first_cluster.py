@@ -1,16 +1,14 @@
 """Runs the README's "A first cluster" word for word, in a new account with real nodes."""
 
-import re
-
+import documents
 import lab
 import new_account
-import world
 from polling import until
 
 
 def readme_commands() -> list[str]:
-    block = re.search(r"(?s)## A first cluster\n.*?```\n(.*?)```", (world.ROOT / "README.md").read_text())[1]
-    return [line.partition("#")[0].strip() for line in block.splitlines()]
+    blocks = documents.commands("README.md", "A first cluster")
+    return [line.partition("#")[0].strip() for block in blocks for line in block.script.splitlines()]
 
 
 class FirstClusterCase(lab.LabCase):
@@ -19,7 +17,7 @@ class FirstClusterCase(lab.LabCase):
         account = new_account.NewAccount(*options)
         self.addCleanup(account.close)
         account.variables |= {"EDITOR": "true"} | ({"TF_CLI_ARGS_up": "-wait"} if waits else {})
-        answers = {"terrace up worker": "yes\n", "terrace down all": "my-cluster\nyes\n"}
+        answers = {"terrace up worker": "yes\n", "terrace down all": "harbor\nyes\n"}
         said = {}
         for line in readme_commands():
             if line.startswith("cd "):

@@ -228,7 +228,7 @@ class ClusterTest(unittest.TestCase):
     def test_a_window_for_reboots_is_one_that_nodes_can_keep(self):
         for window, code in (("05:30 99h", 1), ("05:30 0h", 1), ("Sun 05:30 99h", 0)):
             said = " ".join(self.cluster.terrace("plan", "-only", f"-var=reboot_window={window}", "worker", expect=code).split())
-            self.assertEqual("reboot_window may last a day at most" in said, code == 1, window)
+            self.assertEqual("reboot_window must last from 1 minute" in said, code == 1, window)
 
     def test_buckets_are_private_versioned_and_deaf_to_plain_http(self):
         for purpose in ("cloudinit", "config", "jenkins", "dockerhub", "logs"):

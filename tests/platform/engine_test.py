@@ -135,23 +135,23 @@ class RefusedValuesTest(Folder):
 
     def test_even_or_absurd_etcd_sizes(self):
         for size in (0, 2, 4, 6, 8, 10, 11, -1):
-            self.assert_refused("etcd", "etcd_size must be 1, 3, 5, 7 or 9. An even number of members survives no more failures",
+            self.assert_refused("etcd", "etcd_size must be 1, 3, 5, 7 or 9. An even size needs a larger quorum",
                                 etcd_size=size)
 
     def test_what_the_other_stacks_refuse(self):
         for stack, name, value, message in (
                 ("route53", "domain", "Example.com", "domain must be a domain name in lower case"),
-                ("route53", "domain", "example.com.", "without a dot at its end"),
+                ("route53", "domain", "example.com.", "without a trailing dot"),
                 ("rds", "rds_storage_gib", 10, "that is the minimum for gp3 storage in RDS"),
                 ("rds", "rds_instance_class", "t3.micro", "such as db.t3.micro"),
                 ("rds", "rds_backup_days", 0, "rds_backup_days must be a whole number from 1 to 35"),
                 ("rds", "rds_postgres_version", "17.2", "rds_postgres_version must be a major version"),
                 ("rds", "rds_mysql_version", "8", "rds_mysql_version must be a major version"),
                 ("vpc", "topology", "secret", "topology must be public or private"),
-                ("alarms", "alarm_emails", '["a@example.com, b@example.com"]', "must be one mail address"),
+                ("alarms", "alarm_emails", '["a@example.com, b@example.com"]', "must be one email address"),
                 ("https", "public_https", "true", "public_https needs a domain"),
                 ("cloudtrail", "logs_days", 0, "logs_days must be at least 1"),
-                ("admiral", "admiral_load_balancers", '["web"]', "admiral_load_balancers can name ci and dockerhub")):
+                ("admiral", "admiral_load_balancers", '["web"]', "admiral_load_balancers may contain only ci and dockerhub")):
             self.assert_refused(stack, message, **{name: value})
 
     def test_what_would_fail_on_nodes_or_in_the_middle_of_an_apply(self):
@@ -159,11 +159,11 @@ class RefusedValuesTest(Folder):
                 ("worker", "ssh_public_key", "must be the text of a public key, not its path",
                  ("~/.ssh/id_ed25519.pub", "ssh-ed25519 AAAA... you@example.com", "ecdsa-sha2-nistp256 AAAAE2VjZHNhLXNoYTItbmlzdHAyNTY=", "")),
                 ("etcd", "etcd_instance_type", "must be an instance type, such as t3.micro", ("", "t3", "T3.micro", "t3 micro", "db.t3.micro")),
-                ("worker", "worker_spot", "worker_spot must name instance types", ('{ instance_types = ["t3.medium", "t4g"] }',)),
-                ("worker", "worker_disk_gib", "at least 13 GiB for root", ("{ root = 12 }", "{ data = 0 }")),
+                ("worker", "worker_spot", "worker_spot.instance_types must contain instance types", ('{ instance_types = ["t3.medium", "t4g"] }',)),
+                ("worker", "worker_disk_gib", "root must be at least 13 GiB", ("{ root = 12 }", "{ data = 0 }")),
                 ("worker", "worker_disk_gib", "whole numbers", ("{ root = 16.5 }",)),
                 ("worker", "worker_size", "whole numbers", ("{ desired = 1.5 }",)),
-                ("worker", "image_id", "must be the id of an image", ("ami-123", "Flatcar-stable", "")),
+                ("worker", "image_id", "must be an AMI ID", ("ami-123", "Flatcar-stable", "")),
                 ("worker", "image_days", "must be a whole number from 0", (-1, 241, 1.5)),
                 ("etcd", "time_zone", "such as Europe/Berlin", ("Berlin", "europe/berlin", "UTC+1:00", "Europe / Berlin")),
                 ("worker", "apps_repository", "must be https://HOST/PATH", ("github.com/example/apps", "http://example.com/apps", "/srv/apps", "s3:bucket", "")),
@@ -172,9 +172,9 @@ class RefusedValuesTest(Folder):
                 ("iam", "container_network", "must be an IPv4 block of /20 or larger", ("10.240.0.0", "10.240.0.0/21", "10.241.0.0/13", "fd00::/48", "")),
                 ("worker", "container_network", "must not overlap 172.16.0.0/12 or 192.168.0.0/16", ("172.20.0.0/16", "0.0.0.0/0", "192.168.16.0/20")),
                 ("vpc", "internal_domain", "must be a domain name in lower case", ("Harbor.internal", "harbor.internal.", "harbor", "")),
-                ("vpc", "tags", "names that begin with aws:", ('{ "aws:x" = "y" }', '{ "AWS:x" = "y" }', '{ cluster = "y" }')),
+                ("vpc", "tags", "must not have keys that begin with", ('{ "aws:x" = "y" }', '{ "AWS:x" = "y" }', '{ cluster = "y" }')),
                 ("vpc", "tags", "letters, digits, spaces", ('{ "a;b" = "y" }', '{ a = "<y>" }', '{ a = "%s" }' % ("y" * 257))),
-                ("vpc", "vpc_cidr", "vpc_cidr must begin with its first address: 10.10.0.0/16", ("10.10.5.0/16",)),
+                ("vpc", "vpc_cidr", "vpc_cidr has host bits set. Use 10.10.0.0/16", ("10.10.5.0/16",)),
                 ("s3", "logs_days", "and a whole number", (1.5,)),
                 ("rds", "rds_storage_gib", "a whole number of at least 20", (20.5,)),
                 ("rds", "rds_instance_class", "such as db.t3.micro", ("db.", "db.t3", "DB.t3.micro"))):
@@ -183,8 +183,8 @@ class RefusedValuesTest(Folder):
                     self.assert_refused(stack, message, **{name: value})
 
     def test_ssh_from_everywhere(self):
-        self.assert_refused("worker", "begin with their first address: 203.0.113.0/24, 10.0.0.1/32", allow_ssh_cidr='["203.0.113.7/24", "10.0.0.1/32"]')
-        self.assert_refused("worker", "begin with their first address: 10.0.0.0/32.", allow_ssh_cidr='["10.0.0.0/1"]')
+        self.assert_refused("worker", "host bits set. Use 203.0.113.0/24, 10.0.0.1/32", allow_ssh_cidr='["203.0.113.7/24", "10.0.0.1/32"]')
+        self.assert_refused("worker", "host bits set. Use 10.0.0.0/32.", allow_ssh_cidr='["10.0.0.0/1"]')
         for cidr in ('["0.0.0.0/0"]', '["203.0.113.7"]', '["somewhere"]', '["2001:db8::1/128"]'):
             self.assert_refused("worker", "allow_ssh_cidr must contain IPv4 blocks, such as 203.0.113.7/32", allow_ssh_cidr=cidr)
 
@@ -201,7 +201,7 @@ class RefusedValuesTest(Folder):
 
     def test_regions_accounts_channels_and_bounds(self):
         self.assert_refused("iam", "region must be the name of an AWS region", region="Oregon")
-        self.assert_refused("iam", "allowed_account_ids must be account ids", allowed_account_ids='["12345"]')
+        self.assert_refused("iam", "allowed_account_ids must be AWS account IDs", allowed_account_ids='["12345"]')
         self.assert_refused("etcd", "update_channel must be stable, beta, alpha or lts with Flatcar", update_channel="edge")
         self.assert_refused("etcd", "and stable, testing or next with Fedora CoreOS", os="fedora-coreos", update_channel="lts")
         self.assert_refused("etcd", "os must be flatcar or fedora-coreos", os="windows")

@@ -140,7 +140,7 @@ class EtcdGroup(unittest.TestCase):
 
         replace = ("apply", "-only", f"-replace={ETCD_GROUP}", "etcd")
         self.assertIn("needs -allow-data-loss", terrace(*replace, "-auto-approve", expect=1))
-        self.assertIn("etcd's data goes with its nodes", terrace(*replace, "-auto-approve", "-allow-data-loss"))
+        self.assertIn("etcd's data is deleted with its nodes", terrace(*replace, "-auto-approve", "-allow-data-loss"))
         self.assertIn("1 added, 0 changed, 1 destroyed", answered("harbor\n", *replace).stdout)
 
 

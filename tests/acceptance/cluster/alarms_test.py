@@ -72,13 +72,13 @@ class AlarmsTest(unittest.TestCase):
         self.moto.set_unconfirmed("Ops@example.com")
         self.create_alarms()
         self.assertIn("alarm_unconfirmed", problems())
-        self.assertIn("Mails go to nobody.\nNot confirmed: Ops@example.com.", self.terrace("alarms", "list"))
-        self.assertIn("Nobody would get the mail", self.terrace("alarms", "test", expect=1))
+        self.assertIn("Emails go to nobody.\nNot confirmed: Ops@example.com.", self.terrace("alarms", "list"))
+        self.assertIn("Nobody would receive the email", self.terrace("alarms", "test", expect=1))
 
         self.moto.set_unconfirmed()
         self.assertEqual({each for each in problems() if each.startswith("alarm")}, set())
         self.assertEqual(self.after(1, HEALTHY), [])
-        self.assertIn("Set off harbor-quorum", self.terrace("alarms", "test"))
+        self.assertIn("Triggered harbor-quorum", self.terrace("alarms", "test"))
         self.assertIn("already firing", self.terrace("alarms", "test", expect=1))
         listed = json.loads(self.terrace("alarms", "list", "-json"))["alarms"]
         self.assertEqual([each["name"] for each in listed if each["state"] == "ALARM"], ["harbor-quorum"])

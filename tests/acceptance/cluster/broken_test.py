@@ -60,7 +60,7 @@ class BrokenTest(unittest.TestCase):
         newest, vpc = state.read_bytes(), self.cluster.terrace("vpc-id").strip()
         state.write_bytes(old)
         before = self.moto.objects()
-        self.breaks("vpc", ["exists already", "terraform.tfstate.backup",
+        self.breaks("vpc", ["objects that already exist", "terraform.tfstate.backup",
                             "terrace import vpc", f"aws_vpc.this ({vpc})"])
         self.assertEqual(self.moto.objects(), before)
         state.write_bytes(newest)

@@ -94,7 +94,7 @@ class EtcdUpgrade(cluster.AppliedCase):
         )
         self.addCleanup(running.kill)
         until("the third member is named", lambda: third.encode() in (self.get("upgrade.json") or b""))
-        self.assertIn("Another terrace is upgrading", self.refused("etcd", "upgrade", "-auto-approve"))
+        self.assertIn("Another run is upgrading", self.refused("etcd", "upgrade", "-auto-approve"))
         clone = self.cluster.copy(self.proxy.endpoint)
         self.addCleanup(clone.close)
         self.assertIn("The cluster is locked", clone.terrace("etcd", "upgrade", "-auto-approve", expect=1))

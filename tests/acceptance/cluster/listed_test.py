@@ -75,7 +75,7 @@ class ListedTest(unittest.TestCase):
                     self.assertIn(message, self.refusal("validate", "applications"))
         for message, option, value in (
             ("needs postgres in rds_engines", 'rds_engines=["mysql"]', "{ shop = { database = true } }"),
-            ("can name postgres and mysql", 'rds_engines=["oracle"]', "{}"),
+            ("may contain only postgres and mysql", 'rds_engines=["oracle"]', "{}"),
             ("at most 24 characters", f"cluster_name={'c' * 32}", f"{{ {'a' * 25} = {{}} }}"),
             ("at most 13 characters", f"cluster_name={'c' * 32}", f"{{ {'a' * 14} = {{ bucket = true }} }}"),
         ):

@@ -264,7 +264,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("apps status shop"),
     Case("apps logs shop", prints="says hello"),
     deploys("apps run -detach shop web"),
-    reads("apps exec -node=i-0 shop web", codes=(1,), prints="No task of web runs"),
+    reads("apps exec -node=i-0 shop web", codes=(1,), prints="No task of web is running"),
     reads("status -html=status.html"),
     reads("status -check worker", codes=(2,), prints="not registered"),
     reads("etcd status -check", codes=(0, 2), prints="etcd has 1 of 1 member healthy"),

@@ -12,6 +12,7 @@ import unittest
 import boto3
 
 import cluster
+import documents
 import world
 from clone_test import Operator
 
@@ -21,8 +22,8 @@ PLACEHOLDERS = {"ADDRESS": "198.51.100.7", "ACCOUNT": world.ACCOUNT, "SNAPSHOT":
 
 
 def recipe() -> list[list[str]]:
-    section = (world.ROOT / "docs/operations.md").read_text().partition("## A region is down")[2]
-    block = re.sub("|".join(PLACEHOLDERS), lambda word: PLACEHOLDERS[word[0]], section.split("```")[1])
+    (written,) = documents.commands("docs/operations.md", "A region is down")
+    block = re.sub("|".join(PLACEHOLDERS), lambda word: PLACEHOLDERS[word[0]], written.script)
     return [shlex.split(line, comments=True) for line in block.strip().split("\n")]
 
 

@@ -70,7 +70,7 @@ class Team(unittest.TestCase):
         old = world.Terrace(shutil.copytree(ada.directory, self.folder / "old"), ada.environment)
 
         # Bob's clone has no states until Ada shares them.
-        self.assertIn("exists already", bob("up", "-auto-approve", "vpc", expect=1))
+        self.assertIn("objects that already exist", bob("up", "-auto-approve", "vpc", expect=1))
         ada("backend", "s3", "-auto-approve")
         self.assertIn("terrace backend s3", bob("up", "-auto-approve", "vpc", expect=1))
         push(ada)

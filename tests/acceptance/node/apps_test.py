@@ -110,7 +110,7 @@ class Applications(unittest.TestCase):
         self.assertEqual((web["image"], web["environment"]), ("nginx:1@good", {"REGION": world.REGION, "COST": "5$"}))
         self.assertEqual([each["text"] for each in stack["configs"].values()], ["<h1>1</h1>"])
         self.assertIn("https://index.docker.io/v1/", stack["logins"]["auths"])
-        self.assertIn("no digest of job:1", out)
+        self.assertIn("not pinned to a digest of job:1", out)
         secrets = {
             each["Spec"]["Name"].split("_")[1]: each["Spec"]["Data"] for each in self.engine.objects["secrets"].values()
         }
@@ -212,7 +212,7 @@ class Applications(unittest.TestCase):
         values = self.cluster.directory / "cluster.tfvars"
         self.addCleanup(values.write_text, values.read_text())
         values.write_text(re.sub("(?m)^container_network.*", "", values.read_text()))
-        self.assertIn("Containers are off", self.fails(1))
+        self.assertIn("Containers are not enabled", self.fails(1))
 
 
 if __name__ == "__main__":

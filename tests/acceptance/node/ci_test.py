@@ -134,7 +134,7 @@ volumes: {data: %s}
 
         output = self.apps(job, "run", "shop", "web", "--", "exit", "7", expect=7)
         self.assertEqual(output.count("from the log group\n"), 1, output)
-        self.assertIn("may not ask the nodes", self.apps(job, "run", "shop", "own"))
+        self.assertIn("not allowed to request logs from the nodes", self.apps(job, "run", "shop", "own"))
         self.assertIn("own has its own logging", self.apps(job, "logs", "shop"))
         self.assertIn("shop_own says hello", self.operator("apps", "logs", "shop", "own"))
         self.assertIn("shop_web says hello", self.operator("apps", "logs", "-from-nodes", "shop"))
@@ -197,7 +197,7 @@ services:
         (self.folder / "key.txt").write_text("hidden")
         self.assertIn("blog runs version", self.deploy(user, "blog", with_secret("key", "file: key.txt")))
         self.assertIn("blog_web says hello", self.apps(user, "logs", "blog"))
-        self.assertIn("/harbor/apps/shop-eu has no such lines", self.apps(user, "logs", "shop-eu"))
+        self.assertIn("/harbor/apps/shop-eu has no matching lines", self.apps(user, "logs", "shop-eu"))
         shared = 'services: {web: {image: web, volumes: ["a:/a"]}}\nvolumes: {a: {labels: {terrace.shared: "true"}}}'
         self.assertIn("not a listed application", self.deploy(user, "blog", shared, expect=1))
 

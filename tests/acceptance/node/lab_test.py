@@ -168,7 +168,7 @@ class Cases(lab.LabCase):
         self.assertIn("No lab is running", fails("kill", "leader"))
         self.assertIn("Node missing", fails("kill"))
         self.assertIn("Usage: terrace lab scale", fails("scale", "many"))
-        self.assertIn("was not made by a lab", fails("up", directory="/proc"))
+        self.assertIn("was not created by a lab", fails("up", directory="/proc"))
         done = subprocess.run([lab.TERRACE, "lab", "up"], env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, 1)
         self.assertIn("moto_server is not installed", done.stderr)
