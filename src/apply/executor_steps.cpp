@@ -165,10 +165,10 @@ Task<bool> Executor::intend(const ResourceChange& change, const Resolved& resolv
   Status<FileError> written = co_await writing;
   if (!written.ok()) {
     Diagnostics diagnostics;
-    diagnostics.error(
-        "Journal could not be written",
-        fmt::format("{} was not created: {}. terrace records each object before creating it, so that an interrupted run cannot lose it.",
-                    plan_.address_of(change), written.error().message));
+    diagnostics.error("Journal could not be written",
+                      fmt::format("{} was not created: {}. terrace records each object before creating it, so that an "
+                                  "interrupted run cannot lose it.",
+                                  plan_.address_of(change), written.error().message));
     add_diagnostics(std::move(diagnostics), change);
     journal_failed_ = true;
   }

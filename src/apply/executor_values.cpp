@@ -66,9 +66,8 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
   } else if (!diagnostics.has_errors()) {
     diagnostics.error(
         "Provider produced inconsistent final plan",
-        fmt::format(
-            "{} is in the plan but no longer in the configuration, now that more values are known. Plan again.",
-            plan_.address_of(change)));
+        fmt::format("{} is in the plan but no longer in the configuration, now that more values are known. Plan again.",
+                    plan_.address_of(change)));
   }
   if (!diagnostics.has_errors()) {
     const Value& prior = resolved.prior;
@@ -84,10 +83,10 @@ Task<void> Executor::resolve_config(const ResourceChange& change, Resolved& reso
       std::optional<Value> was = lang::value_at(prior, path);
       std::optional<Value> will = lang::value_at(resolved.planned, path);
       if (prior.is_null() || (was && will && was->identical(*will))) continue;
-      diagnostics.error(
-          "Provider produced inconsistent final plan",
-          fmt::format("{} was planned as an in-place update, but the final value of its attribute {} forces a replacement. Plan again.",
-                      plan_.address_of(change), lang::path_text(path)));
+      diagnostics.error("Provider produced inconsistent final plan",
+                        fmt::format("{} was planned as an in-place update, but the final value of its attribute {} "
+                                    "forces a replacement. Plan again.",
+                                    plan_.address_of(change), lang::path_text(path)));
     }
   }
   resolved.failed = diagnostics.has_errors();

@@ -181,7 +181,8 @@ Checked<std::map<std::string, lang::Value>> Operation::compare_with_planned_vari
   for (const auto& [name, value] : given.value) {
     if (!differs(name, value)) continue;
     given.diagnostics.error("Can't change variable when applying a saved plan",
-                            fmt::format("-var or -var-file gives the variable \"{}\" a different value than the saved plan has. Nothing was changed. Omit the option, or create a new plan with it.",
+                            fmt::format("-var or -var-file gives the variable \"{}\" a different value than the saved "
+                                        "plan has. Nothing was changed. Omit the option, or create a new plan with it.",
                                         name));
   }
   sources = settings_.variables;

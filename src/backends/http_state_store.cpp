@@ -31,7 +31,8 @@ HttpStateStore::HttpStateStore(Loop& loop, Random& random, state::Identity ident
 Diagnostics HttpStateStore::check_workspace() const {
   if (workspace_ == state::kDefaultWorkspace) return {};
   return http_error("The backend \"http\" does not support workspaces",
-                    fmt::format("The backend stores one state per address, so it cannot store the workspace \"{}\". Use the workspace \"default\", and a separate address for each state",
+                    fmt::format("The backend stores one state per address, so it cannot store the workspace \"{}\". "
+                                "Use the workspace \"default\", and a separate address for each state",
                                 workspace_));
 }
 

@@ -67,9 +67,10 @@ Task<Result<std::optional<std::string>, FileError>> S3Journal::read() {
     // Nothing of it may be passed over: it tells what a killed run has made.
     if (!object->has_value())
       co_return Failure<FileError>{FileError{
-          0, fmt::format(
-                 "s3://{}/{} is listed, but S3 can't return it. Another run may be finishing. Run the same command again",
-                 place.bucket, key)}};
+          0,
+          fmt::format(
+              "s3://{}/{} is listed, but S3 can't return it. Another run may be finishing. Run the same command again",
+              place.bucket, key)}};
     text = text.value_or("") + (*object)->body;
   }
   co_return text;

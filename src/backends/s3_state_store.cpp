@@ -156,8 +156,10 @@ Task<Diagnostics> S3StateStore::check_digest(const std::string* text) {
   if (text == nullptr)
     diagnostics.error(
         "Error loading state",
-        fmt::format("{0} is missing, but {1} still has its MD5 sum, {2}: the state was deleted. If the bucket has versioning, restore the last version. To start with an empty state, delete the item {3}-md5 of that table.",
-                    name(), place_.lock_table, wanted, place_.path()));
+        fmt::format(
+            "{0} is missing, but {1} still has its MD5 sum, {2}: the state was deleted. If the bucket has versioning, "
+            "restore the last version. To start with an empty state, delete the item {3}-md5 of that table.",
+            name(), place_.lock_table, wanted, place_.path()));
   else
     diagnostics.error(
         "Error loading state",

@@ -45,7 +45,8 @@ Result<std::string, FileError> read_to_end(const std::string& path) {
   content.resize(static_cast<std::size_t>(status.st_size) + 1);
   while (true) {
     if (is_endless && size > kMostOfStream)
-      return Failure(FileError{EFBIG, "read " + path + ": it is not a regular file, and exceeds the size limit for streams"});
+      return Failure(
+          FileError{EFBIG, "read " + path + ": it is not a regular file, and exceeds the size limit for streams"});
     if (size == content.size()) content.resize(content.size() * 2);
     ssize_t got = ::read(fd.get(), content.data() + size, content.size() - size);
     if (got < 0 && errno == EINTR) continue;

@@ -357,9 +357,10 @@ Status<std::string> Certificates::issue(size_t index, std::string_view passphras
   const Plan& plan = plans_[index];
   CertificateReport& report = reports_[index];
   if (report.state == CertificateState::kForeign)
-    return Failure<std::string>{fmt::format(
-        "{} {}, so terrace does not overwrite it. To get a certificate from this cluster's CA, move this file and {} elsewhere.",
-        report.file, report.why, report.key_file)};
+    return Failure<std::string>{
+        fmt::format("{} {}, so terrace does not overwrite it. To get a certificate from this cluster's CA, move this "
+                    "file and {} elsewhere.",
+                    report.file, report.why, report.key_file)};
   bool is_root = plan.issuer.empty();
   Result<pki::PrivateKey, std::string> issuer_key =
       is_root ? key_for(index, passphrase) : open_ca(plan.issuer, passphrase);
@@ -484,11 +485,12 @@ std::optional<CertificateWarning> warning_about(const CertificateReport& report)
     return {{"A certificate is not valid for this cluster", fmt::format("{} {}.", report.file, report.why),
              "terrace certs create"}};
   if (report.state == CertificateState::kForeign && (report.is_ca || !report.certificate))
-    return {
-        {"A certificate is from another CA", fmt::format("{} {}. terrace does not change it.", report.file, report.why), ""}};
+    return {{"A certificate is from another CA",
+             fmt::format("{} {}. terrace does not change it.", report.file, report.why), ""}};
   if (report.state == CertificateState::kForeign && report.days_left <= kForeignWarningDays)
     return {{report.days_left < 0 ? "A certificate has expired" : "A certificate expires soon",
-             fmt::format("{} {}, and is valid until {}. terrace does not change it. Renew the certificate with its issuer, and replace the file.",
+             fmt::format("{} {}, and is valid until {}. terrace does not change it. Renew the certificate with its "
+                         "issuer, and replace the file.",
                          report.file, report.why, pki::moment_text(report.certificate->validity.not_after)),
              ""}};
   return std::nullopt;

@@ -128,10 +128,11 @@ class Examination {
                       "Check this machine's clock.");
     const auto ahead = whole_seconds(backend_.loop().clock().wall() - *theirs);
     if (std::abs(ahead) <= 60) co_return found(Finding::Level::kOk, "clock", "matches AWS's clock");
-    found(std::abs(ahead) > 300 ? Finding::Level::kError : Finding::Level::kWarning, "clock",
-          fmt::format("this machine's clock is {} s {} AWS's clock", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
-          "Set the clock, for example with \"timedatectl set-ntp true\". New certificates are valid from this "
-          "machine's time.");
+    found(
+        std::abs(ahead) > 300 ? Finding::Level::kError : Finding::Level::kWarning, "clock",
+        fmt::format("this machine's clock is {} s {} AWS's clock", std::abs(ahead), ahead > 0 ? "ahead of" : "behind"),
+        "Set the clock, for example with \"timedatectl set-ntp true\". New certificates are valid from this "
+        "machine's time.");
   }
 
   // Chooses as the stack vpc does: the zones in use, then the first ones that offer an instance type of each group.
@@ -197,7 +198,8 @@ class Examination {
     params["Filters"] = filter_by("image-id", {id});
     const aws::ApiResult response = co_await call("ec2", "DescribeImages", std::move(params));
     if (!response || list_at(*response, "Images").empty())
-      co_return found(Finding::Level::kError, "image", fmt::format("{} has no image {} that this account can use", backend_.region(), id),
+      co_return found(Finding::Level::kError, "image",
+                      fmt::format("{} has no image {} that this account can use", backend_.region(), id),
                       "Fix image_id in cluster.tfvars, or remove it to use the newest image of the channel.");
     const std::string actual = text_at(list_at(*response, "Images").front(), "Architecture");
     if (actual != node::to_string(architecture))
@@ -580,7 +582,8 @@ class Examination {
     if (checked == 0) co_return;
     if (taken.empty()) co_return found(Finding::Level::kOk, "names", fmt::format("{} names are free", checked));
     found(Finding::Level::kError, "names", fmt::format("names already in use: {}", fmt::join(taken, ", ")),
-          "If these resources belong to this cluster, restore its missing state files. Otherwise choose another cluster_name.");
+          "If these resources belong to this cluster, restore its missing state files. Otherwise choose another "
+          "cluster_name.");
   }
 
   aws::Backend& backend_;

@@ -155,7 +155,8 @@ std::vector<Finding> vcpu_findings(const VcpuDemand& demand, std::optional<doubl
   if (demand.roll > 0 && rolling > *allowed)
     findings.push_back(
         {Finding::Level::kWarning, "quota",
-         fmt::format("a roll launches each new node before it terminates the old one, which would use {} {}, and the quota is {:.0f}",
+         fmt::format("a roll launches each new node before it terminates the old one, which would use {} {}, and the "
+                     "quota is {:.0f}",
                      rolling, demand.what, *allowed),
          std::string(kIncreaseQuota) + " Until then, \"terrace roll -max-surge=0 worker\" terminates a worker first."});
   return findings;

@@ -145,7 +145,8 @@ Diagnostics check_image_edit(const StoredEtcdVersion& stored, const std::string&
     return diagnostics;
   const bool is_next = is_next_minor(*current, *wanted);
   diagnostics.error(
-      fmt::format("Cannot change etcd from {} to {}{}", current->text(), wanted->text(), is_next ? " by editing its image" : ""),
+      fmt::format("Cannot change etcd from {} to {}{}", current->text(), wanted->text(),
+                  is_next ? " by editing its image" : ""),
       fmt::format("{} Nothing was changed.\n\n{}{}",
                   is_next ? "Members would switch versions at their next reboot, without a snapshot or any check."
                   : *wanted < *current ? "An earlier minor version of etcd does not start on the data of a later one."

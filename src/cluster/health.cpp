@@ -179,11 +179,13 @@ class Judge {
     const bool has_members = std::any_of(running_.begin(), running_.end(),
                                          [&](const std::string& id) { return observed_.machine(id) != nullptr; });
     if (facts_.marker && !is_running(facts_.marker->seed) && !has_members && facts_.has(Part::kMachines))
-      return add_outage(kDataLost, "etcd has no leader",
-                        fmt::format("The node that formed etcd, {}, no longer exists. The other nodes are waiting for a restore.",
-                                    facts_.marker->seed),
-                        "terrace etcd restore");
-    if (group.nodes.empty()) return add_outage("etcd_no_report", "etcd has not formed", "The etcd group has no instances.");
+      return add_outage(
+          kDataLost, "etcd has no leader",
+          fmt::format("The node that formed etcd, {}, no longer exists. The other nodes are waiting for a restore.",
+                      facts_.marker->seed),
+          "terrace etcd restore");
+    if (group.nodes.empty())
+      return add_outage("etcd_no_report", "etcd has not formed", "The etcd group has no instances.");
     const int64_t launched_s = group.nodes.back().launched_s;
     if (facts_.now_s - launched_s < kBootTimeout_s)
       return add_outage(
@@ -213,7 +215,8 @@ class Judge {
         facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id;
     if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s) && !is_replaced) {
       add_outage(kDataLost, "etcd has lost its quorum",
-                 fmt::format("Only {} of its {} still have a running instance. Unless the others recover, etcd needs a restore, which loses all data written after the snapshot.",
+                 fmt::format("Only {} of its {} still have a running instance. Unless the others recover, etcd needs a "
+                             "restore, which loses all data written after the snapshot.",
                              existing, count_text(voters, "member")),
                  "terrace etcd restore");
     } else if (!observed_.is_recent(reported_s)) {
@@ -232,7 +235,8 @@ class Judge {
       if (!unhealthy.empty()) add_unhealthy_members(counted, unhealthy, healthy - voters / 2 - 1);
       if (is_replaced)
         add({Level::kWarning, HealthArea::kEtcd, "etcd_other_cluster", "The bucket names another etcd cluster",
-             "etcd/cluster.json and the last report have different cluster IDs. After a restore, the next report clears this warning. Otherwise etcd/cluster.json is the wrong copy, and new members cannot join.",
+             "etcd/cluster.json and the last report have different cluster IDs. After a restore, the next report "
+             "clears this warning. Otherwise etcd/cluster.json is the wrong copy, and new members cannot join.",
              console_command(running_[0])});
       for (const std::string& alarm : std::set(report.alarms.begin(), report.alarms.end()))
         add({Level::kCritical, HealthArea::kEtcdUpkeep, "etcd_alarm", "etcd has raised the alarm " + alarm,
@@ -439,7 +443,8 @@ class Judge {
     if (app.state == "failed")
       return problem(Level::kCritical, "app_failed", "has failed", "No version of the application has run yet.");
     if (app.is_degraded() && app.running() >= app.desired())
-      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks", "The application's status shows the cause.");
+      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks",
+                     "The application's status shows the cause.");
     if (app.is_degraded())
       return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
                      fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");

@@ -36,7 +36,8 @@ constexpr int64_t kDiskAlarmPercent = 85;  // as in the stack alarms
 std::vector<node::NodeProblem> reported_problems(const node::NodeCondition& condition) {
   std::vector<node::NodeProblem> problems = condition.problems;
   if (condition.disk_percent > kDiskAlarmPercent && !condition.has(node::problem_code::kDiskFull))
-    problems.push_back({kDiskFilling, fmt::format("Over {}% of the disk's space or inodes are used", kDiskAlarmPercent)});
+    problems.push_back(
+        {kDiskFilling, fmt::format("Over {}% of the disk's space or inodes are used", kDiskAlarmPercent)});
   return problems;
 }
 
@@ -95,7 +96,8 @@ HoldText hold_text(RepairHold hold) {
               "terrace etcd status"};
     case RepairHold::kResponds:
       return {Level::kNotice,
-              "The node's agent, etcd or Docker still responds. The node may only be unreachable from some nodes, or have a problem that a replacement would also have.",
+              "The node's agent, etcd or Docker still responds. The node may only be unreachable from some nodes, or "
+              "have a problem that a replacement would also have.",
               "terrace ssh {} /opt/terrace/terraced status"};
     case RepairHold::kOutage:
       return {Level::kWarning,
@@ -103,16 +105,18 @@ HoldText hold_text(RepairHold hold) {
               "network, the image or the configuration."};
     case RepairHold::kRebooting:
       return {Level::kNotice,
-              "The node holds a reboot lock and may be installing an update. If it does not recover, the lock blocks the update on the other nodes until you replace this node."};
+              "The node holds a reboot lock and may be installing an update. If it does not recover, the lock blocks "
+              "the update on the other nodes until you replace this node."};
     case RepairHold::kVolumes:
       return {Level::kWarning,
-              "Tasks have stored data on the node's disks, and a replacement would delete it. Back up any data that you need, then replace the node.",
+              "Tasks have stored data on the node's disks, and a replacement would delete it. Back up any data that "
+              "you need, then replace the node.",
               kReplace};
     case RepairHold::kDataUnknown:
-      return {
-          Level::kWarning,
-          "Applications may have stored data on the node's disks: there is no swarm, or etcd's leader did not see the node's last tasks. Back up any data that you need, then replace the node.",
-          kReplace};
+      return {Level::kWarning,
+              "Applications may have stored data on the node's disks: there is no swarm, or etcd's leader did not see "
+              "the node's last tasks. Back up any data that you need, then replace the node.",
+              kReplace};
     case RepairHold::kProtected:
       return {Level::kNotice, "The instance is protected from scale-in.", kReplace};
     case RepairHold::kSuspended:
@@ -122,22 +126,26 @@ HoldText hold_text(RepairHold hold) {
               "A new node of this role has failed, too. Fix the image or the configuration. Then replace the node, or "
               "run \"terrace autorepair resume\"."};
     case RepairHold::kBooting:
-      return {Level::kNotice, fmt::format("The node may still be booting. The boot timeout is {}.", minutes_text(policy.boot_timeout))};
+      return {Level::kNotice,
+              fmt::format("The node may still be booting. The boot timeout is {}.", minutes_text(policy.boot_timeout))};
     case RepairHold::kWaiting:
-      return {
-          Level::kNotice,
-          fmt::format("The node is replaced after {} without a response, or {} without its disks. To keep it for debugging, pause auto-repair.",
-                      minutes_text(policy.silence_timeout), minutes_text(policy.disk_timeout)),
-          "terrace autorepair pause {}"};
+      return {Level::kNotice,
+              fmt::format("The node is replaced after {} without a response, or {} without its disks. To keep it for "
+                          "debugging, pause auto-repair.",
+                          minutes_text(policy.silence_timeout), minutes_text(policy.disk_timeout)),
+              "terrace autorepair pause {}"};
     case RepairHold::kRolling:
       return {Level::kNotice, "A roll is running, or ended less than ten minutes ago."};
     case RepairHold::kEtcdQuorum:
-      return {Level::kNotice, "Too few of the other members are healthy and not terminating. etcd may need this member's data.",
+      return {Level::kNotice,
+              "Too few of the other members are healthy and not terminating. etcd may need this member's data.",
               "terrace etcd status"};
     case RepairHold::kSwarmQuorum:
       return {Level::kNotice, "The swarm has no leader, or too few of its other managers are reachable."};
     case RepairHold::kGroupChanging:
-      return {Level::kNotice, "The node's group is launching or terminating instances, or is below its desired capacity.", "terrace nodes"};
+      return {Level::kNotice,
+              "The node's group is launching or terminating instances, or is below its desired capacity.",
+              "terrace nodes"};
     case RepairHold::kDenied:
       return {Level::kWarning,
               "AWS denies autoscaling:SetInstanceHealth to etcd's nodes. After the upgrade, run \"terrace up iam\".",
@@ -148,7 +156,8 @@ HoldText hold_text(RepairHold hold) {
     case RepairHold::kOther:
       break;
   }
-  return {Level::kNotice, "This version of terrace does not know the reason. A later version can show it.", "terrace version"};
+  return {Level::kNotice, "This version of terrace does not know the reason. A later version can show it.",
+          "terrace version"};
 }
 
 std::string leader_of(const HealthFacts& facts) {
@@ -196,7 +205,8 @@ void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
     }
     if (!unreported.empty())
       add(unreported, {Level::kNotice,
-                       "Auto-repair reports a failed node after two minutes. If this notice remains, the etcd nodes have an outdated agent or IAM policy.",
+                       "Auto-repair reports a failed node after two minutes. If this notice remains, the etcd nodes "
+                       "have an outdated agent or IAM policy.",
                        "terrace upgrade"});
   }
 }
@@ -215,7 +225,8 @@ void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) 
     } else if (each.state == ReplacementState::kFailed) {
       problems.push_back({Level::kWarning, HealthArea::kUpkeep, "autorepair_stopped",
                           fmt::format("Auto-repair has stopped for {} nodes", each.role),
-                          cause(each) + " Its replacement did not become healthy. Auto-repair resumes when a new node of this role is healthy, or when you run this command.",
+                          cause(each) + " Its replacement did not become healthy. Auto-repair resumes when a new node "
+                                        "of this role is healthy, or when you run this command.",
                           "terrace autorepair resume"});
     } else if (facts.now_s - each.time_s < kReplacementShown_s) {
       recent.push_back(&each);

@@ -108,7 +108,8 @@ void judge_unchecked_stacks(const HealthFacts& facts, std::vector<Problem>& prob
     if (condition == Condition::kNoState) {
       problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "state_missing",
                           "This directory has no state of " + joined(names),
-                          "The cluster's nodes are running. If another operator has the state files, get them from that operator. Otherwise import the objects.",
+                          "The cluster's nodes are running. If another operator has the state files, get them from "
+                          "that operator. Otherwise import the objects.",
                           "terrace import all"});
       continue;
     }
@@ -140,8 +141,9 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
     add(Problem::Level::kUnknown, "unreadable", each.summary, each.detail, "terrace doctor");
   for (const Addition& each : facts.additions.found)
     add(Problem::Level::kWarning, "added_by_hand", fmt::format("Added by hand to {}: {}", each.object, each.text),
-        fmt::format("No stack manages it, so \"terrace up {}\" does not remove it. Import it into a stack, or delete it.",
-                    each.stack),
+        fmt::format(
+            "No stack manages it, so \"terrace up {}\" does not remove it. Import it into a stack, or delete it.",
+            each.stack),
         each.command);
   for (const Additions::Unchecked& each : facts.additions.unchecked)
     add(Problem::Level::kUnknown, "unreadable", each.what + " cannot be checked for manual additions", each.why,
@@ -161,7 +163,8 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
   if (etcd_works && facts.has(Part::kCa) && !facts.is_ca_published)
     problems.push_back({Problem::Level::kWarning, HealthArea::kEtcdUpkeep, "ca_missing",
                         "The CA of etcd is not published",
-                        "The CA's parameter is missing in SSM. Without it no node can join, and the nodes' certificates expire within two days.",
+                        "The CA's parameter is missing in SSM. Without it no node can join, and the nodes' "
+                        "certificates expire within two days.",
                         "terrace certs create"});
   if (etcd_works && facts.has(Part::kSnapshots)) judge_snapshots(facts, problems);
   if (!facts.alarm_emails.empty() && facts.has(Part::kAlarms)) judge_alarms(facts, problems);

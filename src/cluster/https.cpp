@@ -78,7 +78,8 @@ NameServers look_up_name_servers(const std::string& domain) {
 
 Finding delegation_finding(const std::string& domain, const std::set<std::string>& of_zone, const NameServers& found) {
   const std::string fix = fmt::format(
-      "At the domain's registrar or in its parent zone, set the name servers {}. ACM issues no certificate before that.",
+      "At the domain's registrar or in its parent zone, set the name servers {}. ACM issues no certificate before "
+      "that.",
       fmt::join(of_zone, ", "));
   if (!found.ok())
     return {Finding::Level::kWarning, "domain",

@@ -144,7 +144,8 @@ Diagnostics check_ignored_files(const IgnoredFiles& ignored, bool has_shared_sta
   for (const std::string& path : ignored.present) {
     std::string summary = "The plan depends on a file that git ignores";
     std::string detail = fmt::format(
-        "Other clones don't have {0}, so their plans would undo its effect. Move it out of the directory, or add the line \"!/{0}\" to .gitignore and commit both. Never commit a private key or a password.",
+        "Other clones don't have {0}, so their plans would undo its effect. Move it out of the directory, or add the "
+        "line \"!/{0}\" to .gitignore and commit both. Never commit a private key or a password.",
         path);
     if (has_shared_states && ignored.is_from_git)
       diagnostics.error(std::move(summary), std::move(detail));

@@ -72,7 +72,9 @@ std::string way_forward(const stacks::StackGraph& stacks, const std::vector<Stac
            !data_holder(object.stack, object.resource.type).empty();
   });
   if (loses_data) return kNewClusterAdvice;
-  return fmt::format("To apply the change, first destroy the stacks that use these objects:\n  terrace down {}\n  terrace up all", joined(users, " "));
+  return fmt::format(
+      "To apply the change, first destroy the stacks that use these objects:\n  terrace down {}\n  terrace up all",
+      joined(users, " "));
 }
 
 }  // namespace
@@ -100,10 +102,10 @@ Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plan
       fmt::format("The plan of the stack {} removes objects that are in use. Nothing was changed.\n\n{}", stack,
                   conflict_list(conflicts));
   if (needs_more_stacks) {
-    diagnostics.error(
-        summary + " in this stack alone",
-        fmt::format("{}\nThis run does not include the stacks that use these objects. To change them together, run:\n  terrace up {} {}", cause,
-                    stack, joined(users, " ")));
+    diagnostics.error(summary + " in this stack alone",
+                      fmt::format("{}\nThis run does not include the stacks that use these objects. To change them "
+                                  "together, run:\n  terrace up {} {}",
+                                  cause, stack, joined(users, " ")));
   } else {
     diagnostics.error(
         summary, fmt::format("{}\n{}\n{}", cause, undo_advice(edits, conflicts), way_forward(stacks, objects, users)));
@@ -123,10 +125,11 @@ Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans&
       if (after == before || after >= next) continue;
       std::vector<EditedValue> edits = edits_behind(stacks, plans, stack, {resource});
       std::erase_if(edits, [&](const EditedValue& edit) { return edit.after != std::to_string(after); });
-      diagnostics.error(
-          refusal_summary(edits, "Cannot change the storage of a database"),
-          fmt::format("The database {0} has {1} GiB. AWS can only add storage, and at least 10% at a time. Nothing was changed.\n\nSet the size to {1}, or to {2} or more. For a smaller size, create another database and copy the data into it.",
-                      lang::text_of(change.before, "identifier"), before, next));
+      diagnostics.error(refusal_summary(edits, "Cannot change the storage of a database"),
+                        fmt::format("The database {0} has {1} GiB. AWS can only add storage, and at least 10% at a "
+                                    "time. Nothing was changed.\n\nSet the size to {1}, or to {2} or more. For a "
+                                    "smaller size, create another database and copy the data into it.",
+                                    lang::text_of(change.before, "identifier"), before, next));
       return diagnostics;
     }
   }

@@ -91,7 +91,8 @@ RollStep next_roll_step(const RollView& view) {
   if (view.voters) {
     if (group.desired < 3)
       return refuse(
-          fmt::format("etcd has {} member{}: replacing one would lose the quorum. Set etcd_size to 3, apply, wait until \"terrace etcd status\" shows three members, then roll",
+          fmt::format("etcd has {} member{}: replacing one would lose the quorum. Set etcd_size to 3, apply, wait "
+                      "until \"terrace etcd status\" shows three members, then roll",
                       group.desired, group.desired == 1 ? "" : "s"));
     least = std::max(group.desired - 1, group.desired / 2 + 1);
     // A member whose instance is gone counts for the quorum until it is removed: with one more gone it may be lost.
@@ -99,7 +100,9 @@ RollStep next_roll_step(const RollView& view) {
       const bool is_here =
           std::any_of(group.nodes.begin(), group.nodes.end(), [&](const Node& node) { return node.id == member; });
       if (!is_here)
-        return {RollStep::Kind::kWait, {}, "etcd still lists " + member + " as a member, although that instance no longer exists"};
+        return {RollStep::Kind::kWait,
+                {},
+                "etcd still lists " + member + " as a member, although that instance no longer exists"};
     }
   }
   RollStep step{RollStep::Kind::kReplace, {}, {}};

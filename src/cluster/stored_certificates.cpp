@@ -125,7 +125,8 @@ LocalCopy compare_certificates(const LocalCertificates& local, const std::option
 std::string outdated_text(LocalCopy copy) {
   if (copy == LocalCopy::kBehind)
     return "The config bucket has newer certificates than certs/. To download them, run \"terrace certs fetch\".";
-  return "The certificates in certs/ and those in the config bucket have both changed. To download the stored ones, run \"terrace certs fetch\", which keeps a copy of yours.";
+  return "The certificates in certs/ and those in the config bucket have both changed. To download the stored ones, "
+         "run \"terrace certs fetch\", which keeps a copy of yours.";
 }
 
 Result<LocalCertificates, FileError> read_local_certificates(FileSystem& files, const std::string& root) {

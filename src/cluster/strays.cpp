@@ -100,8 +100,7 @@ Task<void> find_by_tags(StraySearch& search, const Nameless& kind, std::string c
   params[kind.filters].push_back(std::move(filter));
   aws::ApiResult answer = co_await search.backend.client().call_all("ec2", kind.operation, std::move(params));
   if (!answer) {
-    search.result.diagnostics.error("Failed to search for untracked resources",
-                                    aws::with_advice(answer.error()));
+    search.result.diagnostics.error("Failed to search for untracked resources", aws::with_advice(answer.error()));
     co_return;
   }
   for (const Json& object : list_at(*answer, kind.list)) {

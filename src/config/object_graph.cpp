@@ -399,7 +399,8 @@ class GraphBuilder {
     }
     diagnostics_.error(
         "Cycle: " + names,
-        fmt::format("Each of these depends on the next one, and the last one depends on the first: {}.\n{}\n\nRemove one of these references, for example by moving the shared expression into a local value.",
+        fmt::format("Each of these depends on the next one, and the last one depends on the first: {}.\n{}\n\nRemove "
+                    "one of these references, for example by moving the shared expression into a local value.",
                     path, places),
         first.range);
   }

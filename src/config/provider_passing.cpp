@@ -58,10 +58,12 @@ class Checker {
     for (const ProviderConfig& provider : call.module->providers) {
       std::string name = name_of(provider);
       if (is_empty(provider)) {
-        diagnostics_.warning("Redundant empty provider block",
-                             fmt::format("An empty provider block only declares that {} uses \"{}\". Use an entry in its required_providers block instead, which also lets callers pass a configuration.",
-                                         child, name),
-                             provider.range);
+        diagnostics_.warning(
+            "Redundant empty provider block",
+            fmt::format("An empty provider block only declares that {} uses \"{}\". Use an entry in its "
+                        "required_providers block instead, which also lets callers pass a configuration.",
+                        child, name),
+            provider.range);
         continue;
       }
       configured = true;

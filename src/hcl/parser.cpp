@@ -30,8 +30,8 @@ void Parser::error(std::string summary, std::string detail, SourceRange subject,
 }
 
 void Parser::too_deep(const SourceRange& subject) {
-  error("Nesting too deep", fmt::format("Blocks and expressions may be nested at most {} levels deep.", kDeepestNesting),
-        subject);
+  error("Nesting too deep",
+        fmt::format("Blocks and expressions may be nested at most {} levels deep.", kDeepestNesting), subject);
 }
 
 bool Parser::invalid_token(const Token& token) {

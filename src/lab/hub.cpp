@@ -313,7 +313,8 @@ struct Hub::Impl {
       Json filter{{"Name", "resource-id"}, {"Values", Json::array({id})}};
       Json params{{"Filters", Json::array({std::move(filter)})}};
       const aws::ApiResult described = co_await session_->client().call_all("ec2", "DescribeTags", std::move(params));
-      warnings_.check("reading the instance tags", described.ok() ? Status<std::string>() : Failure{described.error().describe()});
+      warnings_.check("reading the instance tags",
+                      described.ok() ? Status<std::string>() : Failure{described.error().describe()});
       if (described.ok()) kept.machine->set_tags(instance_tags(*described));
     }
   }

@@ -135,8 +135,8 @@ Status<std::string> Node::set_clock(Duration ahead) {
 }
 
 Status<std::string> Node::set_missing_disks(const std::vector<std::string>& /*uses*/) {
-  return Failure{
-      std::string("The nodes of this lab store their data in folders and have no disks. Use a lab with -systemd or -machines.")};
+  return Failure{std::string(
+      "The nodes of this lab store their data in folders and have no disks. Use a lab with -systemd or -machines.")};
 }
 
 Status<std::string> Node::wipe() {

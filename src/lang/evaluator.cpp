@@ -55,7 +55,8 @@ class ConstantScope final : public Scope {
 Value Evaluator::run(const Expression& expression, const LocalNames* names) {
   if (is_stack_full()) {
     return fail("Expression too deep",
-                "This expression and the expressions that it refers to are nested too deeply. Refer to the value more directly.",
+                "This expression and the expressions that it refers to are nested too deeply. Refer to the value more "
+                "directly.",
                 expression.range);
   }
   Value value = can_be_expensive(expression.kind) ? cached(expression, names) : dispatch(expression, names);

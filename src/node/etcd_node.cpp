@@ -163,7 +163,8 @@ Task<Result<bool, std::string>> EtcdNode::restart_in_turn(std::string purpose) {
     }
   }
   const Status<std::string> unlocked = co_await etcd_.unlock(endpoint, **lease);
-  if (!unlocked.ok()) log_.write(LogLevel::kWarn, "failed to release the lock, which will expire with its lease: " + unlocked.error());
+  if (!unlocked.ok())
+    log_.write(LogLevel::kWarn, "failed to release the lock, which will expire with its lease: " + unlocked.error());
   co_return may;
 }
 

@@ -40,7 +40,8 @@ void reject_unstorable(const Value& value, const std::string& what, const Source
     return;
   }
   diagnostics.error("Infinite number",
-                    fmt::format("A number in {} is infinite and can't be stored. Functions such as log and pow can return infinity: log(0, 2), pow(10, 400). Make sure that the result is finite.",
+                    fmt::format("A number in {} is infinite and can't be stored. Functions such as log and pow can "
+                                "return infinity: log(0, 2), pow(10, 400). Make sure that the result is finite.",
                                 what),
                     range);
 }

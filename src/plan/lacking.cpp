@@ -25,7 +25,8 @@ Diagnostics lacking_type(const schema::ProviderSchema& schema, const std::string
                                                            : "ephemeral resource";
   Diagnostics diagnostics;
   std::string advice = hcl::did_you_mean(type, schema.types(mode).names());
-  if (advice.empty()) advice = " If a newer or external provider has this type, install that provider with \"terrace init\".";
+  if (advice.empty())
+    advice = " If a newer or external provider has this type, install that provider with \"terrace init\".";
   diagnostics.error(
       mode == state::Mode::kManaged ? "Invalid resource type" : "Invalid " + kind,
       fmt::format("The provider {} of this program does not support {} type \"{}\".{}", source, kind, type, advice),

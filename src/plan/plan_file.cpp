@@ -517,7 +517,8 @@ Checked<SavedPlan> decode_plan(std::string_view bytes, const std::string& name, 
   auto refuse = [&result, &name](const std::string& why) {
     result.diagnostics.error(
         "Failed to load plan file",
-        fmt::format("{} can't be used as a plan: {}. Create a new one with \"terrace plan -out={}\".", name, why, name));
+        fmt::format("{} can't be used as a plan: {}. Create a new one with \"terrace plan -out={}\".", name, why,
+                    name));
   };
   if (is_foreign_plan_file(bytes)) {
     refuse("Terraform or OpenTofu wrote it, and only that program can show or apply it");

@@ -334,7 +334,8 @@ Task<Diagnostics> Planner::make() {
   check_removals();
   if (!options_.excludes.empty())
     diagnostics_.warning("Resource targeting is in effect",
-                         "This plan omits the resources that -exclude names and everything that depends on them. To see all changes, plan again without -exclude.");
+                         "This plan omits the resources that -exclude names and everything that depends on them. To "
+                         "see all changes, plan again without -exclude.");
   if (!options_.targets.empty() && options_.warns_of_targets) {
     diagnostics_.warning(
         "Resource targeting is in effect",

@@ -161,8 +161,9 @@ Task<ObjectPtr> Planner::convert_moved(Place place, ObjectPtr object, schema::Pr
   Task<schema::ReadResponse> moving = provider.move_state(request);
   schema::ReadResponse response = co_await moving;
   if (!response.diagnostics.has_errors() && !response.new_state.has_content())
-    response.diagnostics.error("Provider returned no object",
-                               "The provider returned no object when it converted the moved resource. This is a bug in the provider.");
+    response.diagnostics.error(
+        "Provider returned no object",
+        "The provider returned no object when it converted the moved resource. This is a bug in the provider.");
   const bool wrong = response.diagnostics.has_errors();
   say(std::move(response.diagnostics), address, origin.range);
   if (wrong) co_return nullptr;

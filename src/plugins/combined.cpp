@@ -35,7 +35,8 @@ Value in_terms_of(const schema::Block& block, const Value& written, Diagnostics&
     }
     if (!schema::is_empty(written.attribute(member.name)))
       diagnostics.error("Unsupported provider argument",
-                        fmt::format("The external provider, which handles the types that are not built in, does not accept \"{}\". Allow a newer version and run \"terrace init -upgrade\".",
+                        fmt::format("The external provider, which handles the types that are not built in, does not "
+                                    "accept \"{}\". Allow a newer version and run \"terrace init -upgrade\".",
                                     member.name));
   }
   return config;

@@ -35,7 +35,8 @@ class PlanCheck {
     if (!config.has_content() || !planned.has_content()) {
       // Unknown values cannot be checked.
       if (config.is_known() && config.is_null() != planned.is_null())
-        wrong_.push_back(location(path) + (config.is_null() ? ": planned without being configured" : ": configured, but missing from the plan"));
+        wrong_.push_back(location(path) + (config.is_null() ? ": planned without being configured"
+                                                            : ": configured, but missing from the plan"));
       return;
     }
     auto of = [](const Value& object, const std::string& name) {

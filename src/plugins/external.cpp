@@ -139,7 +139,8 @@ Diagnostics ExternalProviders::locate(const ExternalNeed& need, Served& served) 
       (!served.program || served.program->version != planned_with))
     diagnostics.error(
         "Inconsistent dependency lock file",
-        fmt::format("The plan was made with {} {}, but {}. Install that version with \"terrace init\" and the same {}, or create a new plan.",
+        fmt::format("The plan was made with {} {}, but {}. Install that version with \"terrace init\" and the same {}, "
+                    "or create a new plan.",
                     shown_source(source), planned_with,
                     served.program ? "another version is selected now" : "it is not installed", kLockFile));
   // An argument may turn out to be empty. If it is not, the built-in provider refuses it.

@@ -187,12 +187,12 @@ Diagnostics Process::read_handshake() {
   const std::string line = to_utf8(handshake_.substr(0, end));
   const std::vector<std::string> parts = split(line, '|');
   if (parts.size() < 5 || parts[0] != "1" || parts[2] != "unix" || parts[4] != "grpc")
-    return error_of(
-        summary, fmt::format("{} is not a provider that terrace can talk to. Its output began with: {}", program_.path, line));
+    return error_of(summary, fmt::format("{} is not a provider that terrace can talk to. Its output began with: {}",
+                                         program_.path, line));
   if (parts[1] != "5" && parts[1] != "6")
-    return error_of(summary,
-                    fmt::format("It uses version {} of the plugin protocol. terrace supports versions 5 and 6. Use another version of the provider.",
-                                parts[1]));
+    return error_of(summary, fmt::format("It uses version {} of the plugin protocol. terrace supports versions 5 and "
+                                         "6. Use another version of the provider.",
+                                         parts[1]));
   protocol_ = parts[1] == "5" ? 5 : 6;
   socket_ = parts[3];
   ChannelSettings settings;
@@ -303,9 +303,9 @@ Diagnostics Process::call_errors(const Call& call, std::string_view method) {
     return error_of(fmt::format("Provider {} did not respond", name),
                     fmt::format("The call {} failed: {}.", method, call.message));
   if (std::exchange(has_reported_exit_, true))
-    return error_of(fmt::format("Provider {} ended unexpectedly", name),
-                    fmt::format("The call {} did not complete. Another error of this run has the provider's last output.",
-                                method));
+    return error_of(
+        fmt::format("Provider {} ended unexpectedly", name),
+        fmt::format("The call {} did not complete. Another error of this run has the provider's last output.", method));
   const int signal = status_.signal;
   std::string why =
       "This is a bug in the provider. Report it to the provider's developers with the output below." + last_output();

@@ -324,7 +324,9 @@ class PluginProvider final : public schema::Provider {
     response.new_state = Value::null(type.implied_type);
     response.diagnostics.warning(
         "An object may exist that is not in the state",
-        fmt::format("An earlier run was stopped while provider {} created this {}. terrace can't find out whether the object exists, so check by hand. If it exists, run \"terrace import\" with its address and id before you apply. Otherwise the next apply creates a duplicate.{}",
+        fmt::format("An earlier run was stopped while provider {} created this {}. terrace can't find out whether the "
+                    "object exists, so check by hand. If it exists, run \"terrace import\" with its address and id "
+                    "before you apply. Otherwise the next apply creates a duplicate.{}",
                     name(), request.type, known_by(type.block, request.planned)));
     co_return response;
   }

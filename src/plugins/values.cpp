@@ -112,7 +112,8 @@ class Reader {
   }
 
   Value read(const Type& type, int depth) {
-    if (depth > kMaxValueDepth) throw Unreadable{"", fmt::format("the value is nested more than {} levels deep", kMaxValueDepth)};
+    if (depth > kMaxValueDepth)
+      throw Unreadable{"", fmt::format("the value is nested more than {} levels deep", kMaxValueDepth)};
     const MsgpackItem item = items_.next();
     if (item.kind == Kind::kNil) return Value::null(type);
     if (item.kind == Kind::kExtension) return unknown(item, type);

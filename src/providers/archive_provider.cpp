@@ -105,7 +105,8 @@ class Packer {
     if (!info) return fail(info.error().message);
     if (info->is_directory) return fail(path + " is a directory; pack it with source_dir");
     bytes_ += info->size;
-    if (bytes_ > kMaxArchiveBytes) return fail(fmt::format("the files are larger than {} MiB in total", kMaxArchiveBytes >> 20));
+    if (bytes_ > kMaxArchiveBytes)
+      return fail(fmt::format("the files are larger than {} MiB in total", kMaxArchiveBytes >> 20));
     if (members_.size() == kMaxFiles) return fail(fmt::format("there are more than {} files", kMaxFiles));
     std::error_code error;
     std::string content;

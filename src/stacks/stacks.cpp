@@ -37,8 +37,9 @@ class Finder {
   void find() {
     Result<std::vector<DirectoryEntry>, FileError> entries = files_.list("stacks");
     if (!entries) {
-      diagnostics_.error("Not a cluster directory",
-                         fmt::format("{}. Change to a directory that \"terrace new\" created.", entries.error().message));
+      diagnostics_.error(
+          "Not a cluster directory",
+          fmt::format("{}. Change to a directory that \"terrace new\" created.", entries.error().message));
       return;
     }
     for (const DirectoryEntry& entry : *entries) {

@@ -154,7 +154,8 @@ std::string state_or_journal(FileSystem& files, const std::string& state) {
 }
 
 constexpr const char* kInitAdvice =
-    "Existing states may be in the previous backend. Run \"terrace init -migrate-state\" to copy them, or \"terrace init -reconfigure\" to leave them there.";
+    "Existing states may be in the previous backend. Run \"terrace init -migrate-state\" to copy them, or \"terrace "
+    "init -reconfigure\" to leave them there.";
 
 }  // namespace
 

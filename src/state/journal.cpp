@@ -240,7 +240,9 @@ Checked<JournalContent> parse_journal(std::string_view text, const std::string& 
     if (cursor.failed()) {
       if (text.empty()) break;  // the last line, torn by a power failure
       result.diagnostics.error("Unreadable journal",
-                               fmt::format("Line {} of {} could not be read: {}. This journal of an interrupted run lists objects that would otherwise be lost. Restore the file, or make sure that every object in it is in the state, then delete it.",
+                               fmt::format("Line {} of {} could not be read: {}. This journal of an interrupted run "
+                                           "lists objects that would otherwise be lost. Restore the file, or make sure "
+                                           "that every object in it is in the state, then delete it.",
                                            number, path, cursor.error()));
       return result;
     }
@@ -262,7 +264,8 @@ Diagnostics replay(JournalContent& journal, const std::string& path, State& stat
   if (!state.lineage.empty() && state.lineage != journal.lineage) {
     diagnostics.error(
         "Journal of another state",
-        fmt::format("{} was left by an interrupted run on a state with lineage {}, and the state here has lineage {}. Restore the state that it belongs to, or move the journal elsewhere.",
+        fmt::format("{} was left by an interrupted run on a state with lineage {}, and the state here has lineage {}. "
+                    "Restore the state that it belongs to, or move the journal elsewhere.",
                     path, journal.lineage, state.lineage));
     return diagnostics;
   }

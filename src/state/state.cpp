@@ -122,7 +122,8 @@ class Reader {
       else if (key == "attributes")
         object->attributes = compact_json(cursor_.raw());
       else if (key == "attributes_flat")
-        cursor_.fail("an object is in the format of Terraform 0.11 or earlier; upgrade the state with Terraform 0.12 first");
+        cursor_.fail(
+            "an object is in the format of Terraform 0.11 or earlier; upgrade the state with Terraform 0.12 first");
       else if (key == "sensitive_attributes")
         object->sensitive_attributes = cursor_.skip_same("[]") ? "" : compact_json(cursor_.raw());
       else if (key == "identity")
@@ -220,7 +221,8 @@ class Reader {
 
   void mode(ResourceAddress& address) {
     const std::string_view text = cursor_.string_view();
-    if (text != "managed" && text != "data") cursor_.fail(fmt::format("the mode of a resource must be \"managed\" or \"data\", not \"{}\"", text));
+    if (text != "managed" && text != "data")
+      cursor_.fail(fmt::format("the mode of a resource must be \"managed\" or \"data\", not \"{}\"", text));
     address.mode = text == "data" ? Mode::kData : Mode::kManaged;
   }
 
@@ -496,8 +498,7 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
     result.diagnostics.error(
         "Unsupported state file format",
         version < 0
-            ? fmt::format(
-                  "{} has no format version, so it is not a state file. It was left as it is.", name)
+            ? fmt::format("{} has no format version, so it is not a state file. It was left as it is.", name)
             : fmt::format("The state {} has format version {}, which only old releases of Terraform read. Upgrade it "
                           "with Terraform 0.13 to 1.x first. The state was left as it is.",
                           name, version));

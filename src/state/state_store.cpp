@@ -263,7 +263,8 @@ Task<std::optional<LockInfo>> LocalStateStore::holder() {
 Task<Diagnostics> LocalStateStore::force_unlock(std::string) {
   Diagnostics diagnostics;
   diagnostics.error("Local state cannot be unlocked by another process",
-                    "The lock of a local state is held by a running process until it exits. Stop that process, or wait for it with -lock-timeout=5m.");
+                    "The lock of a local state is held by a running process until it exits. Stop that process, or wait "
+                    "for it with -lock-timeout=5m.");
   co_return diagnostics;
 }
 

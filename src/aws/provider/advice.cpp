@@ -29,7 +29,8 @@ constexpr const char* kFreePlanType =
     "or t3.small; in a cluster, set etcd_instance_type, worker_instance_type or admiral_instance_type in "
     "cluster.tfvars.";
 constexpr const char* kPendingVerification =
-    "AWS is still verifying the account for this region, which takes from minutes to a day. Run the same command again after AWS confirms the verification by email.";
+    "AWS is still verifying the account for this region, which takes from minutes to a day. Run the same command again "
+    "after AWS confirms the verification by email.";
 constexpr const char* kBlockedAccount =
     "AWS has blocked the account. Open a case with AWS Support to have it verified.";
 constexpr const char* kNoCapacity =
@@ -43,7 +44,9 @@ constexpr const char* kMarketplaceImage =
     "console.";
 
 constexpr const char* kNameTaken =
-    "A resource with this name already exists and is not in this state. It was created manually, by another cluster of the same name, or from another copy of this directory. Import it with \"terrace import ADDRESS ID\" in the stack's folder, delete it, or choose another name.";
+    "A resource with this name already exists and is not in this state. It was created manually, by another cluster of "
+    "the same name, or from another copy of this directory. Import it with \"terrace import ADDRESS ID\" in the "
+    "stack's folder, delete it, or choose another name.";
 constexpr const char* kRemovingOperations = "Delete* Terminate* Detach* Disassociate* Deregister* Release* Remove*";
 
 // The first matching row wins. The codes come from "Error codes for the Amazon EC2 API", from "Error responses" in the
@@ -100,7 +103,8 @@ constexpr Advice kAdvice[] = {
      "PutRolePolicy PutUserPolicy PutGroupPolicy CreatePolicy CreatePolicyVersion", "size"},
     {"*LimitExceeded* *QuotaExceeded* TooManyBuckets TooManyLoadBalancers TooManyHostedZones TooManyTargetGroups "
      "MaximumNumberOf* MaxSpotInstanceCountExceeded",
-     "The account has reached its quota. Delete unused resources, or request a higher quota in the AWS console under Service Quotas. Then run the same command again: it continues from here."},
+     "The account has reached its quota. Delete unused resources, or request a higher quota in the AWS console under "
+     "Service Quotas. Then run the same command again: it continues from here."},
     {"InsufficientInstanceCapacity InsufficientHostCapacity InsufficientDBInstanceCapacity* SpotMaxPriceTooLow",
      kNoCapacity},
 
@@ -109,7 +113,8 @@ constexpr Advice kAdvice[] = {
      "Bucket names are unique across all AWS accounts, and another account has this one. Choose another name; in a "
      "cluster, another cluster_name."},
     {"*SnapshotAlreadyExists*",
-     "A snapshot with the name of the database's final snapshot already exists. Delete that snapshot if nobody needs it, or set another final_snapshot_identifier and apply. Then run the same command again.",
+     "A snapshot with the name of the database's final snapshot already exists. Delete that snapshot if nobody needs "
+     "it, or set another final_snapshot_identifier and apply. Then run the same command again.",
      "Delete*"},
     {"*AlreadyExist* *.Duplicate Duplicate* BucketAlreadyOwnedByYou ResourceExistsException *NameAlreadyInUse*",
      kNameTaken},
@@ -123,16 +128,21 @@ constexpr Advice kAdvice[] = {
      "The zone has records that are not in this state. Delete them, or set force_destroy = true, apply, and destroy "
      "again."},
     {"DependencyViolation",
-     "A resource that is not in this state still uses this one: usually a network interface, an instance, or a security group rule, created manually or by another stack. \"aws ec2 describe-network-interfaces\" shows what an interface belongs to. Delete that resource first, then run the same command again."},
+     "A resource that is not in this state still uses this one: usually a network interface, an instance, or a "
+     "security group rule, created manually or by another stack. \"aws ec2 describe-network-interfaces\" shows what an "
+     "interface belongs to. Delete that resource first, then run the same command again."},
     {"DeleteConflict*",
-     "A policy, an access key or a role that is not in this state is attached to this resource. Detach or delete it in IAM first, then run the same command again."},
+     "A policy, an access key or a role that is not in this state is attached to this resource. Detach or delete it in "
+     "IAM first, then run the same command again."},
     {"*InUse *InUse.* *InUseException *InUseFault",
-     "Another resource still uses this one. If it belongs to another stack, destroy that stack first. If it was created manually, delete it manually. Then run the same command again.",
+     "Another resource still uses this one. If it belongs to another stack, destroy that stack first. If it was "
+     "created manually, delete it manually. Then run the same command again.",
      kRemovingOperations},
     {"*InUse *InUse.*",
      "The requested address, priority or volume is already in use by another object. Choose another one, or free it."},
     {"OperationNotPermitted",
-     "The resource is protected. Remove the protection where it was set: in the configuration, or by hand in the AWS console.",
+     "The resource is protected. Remove the protection where it was set: in the configuration, or by hand in the AWS "
+     "console.",
      "Delete* Terminate* Stop*"},
 
     // Missing objects.
@@ -163,7 +173,8 @@ constexpr LaunchAdvice kLaunchAdvice[] = {
     {"*do not have sufficient*capacity*", kNoCapacity},
     {"*no spot capacity*", kNoCapacity},
     {"*not supported in your requested availability zone*",
-     "One zone does not offer this instance type, and the group tries the others. If no node launches, choose another type in cluster.tfvars."},
+     "One zone does not offer this instance type, and the group tries the others. If no node launches, choose another "
+     "type in cluster.tfvars."},
     {"*max spot instance count*",
      "The account's quota of Spot Instances in this region is too low. Request a higher one in the AWS console under "
      "Service Quotas, Amazon EC2."},

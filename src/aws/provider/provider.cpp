@@ -179,8 +179,10 @@ class AwsProvider final : public schema::Provider {
   Task<Diagnostics> configure(Value config) override {
     Diagnostics diagnostics;
     if (!config.is_wholly_known()) {
-      diagnostics.error("Provider configuration is not known yet",
-                        "An argument of the provider \"aws\" is not known until apply, so its resources cannot be planned. First apply the resources that the argument depends on, with -target or in a separate stack.");
+      diagnostics.error(
+          "Provider configuration is not known yet",
+          "An argument of the provider \"aws\" is not known until apply, so its resources cannot be planned. First "
+          "apply the resources that the argument depends on, with -target or in a separate stack.");
       co_return diagnostics;
     }
     Json json = to_json(config);

@@ -136,7 +136,8 @@ Task<bool> read_trail_account(Context& c) {
   if (account == nullptr)
     co_return c.fail(
         "reading CloudTrail's account",
-        "the region " + c.region + " has no such account. In the bucket policy, use the service cloudtrail.amazonaws.com instead");
+        "the region " + c.region +
+            " has no such account. In the bucket policy, use the service cloudtrail.amazonaws.com instead");
   c.state["id"] = account;
   c.state["arn"] = arn(c, "iam", "", account, "root");
   co_return true;

@@ -102,7 +102,8 @@ Task<bool> wait_for(Context& c, Json wanted) {
       if (!same_policy(found, text)) different = name;
     }
     if (different.empty() && now.contains("QueueArn")) co_return true;
-    if (wait.is_over("waiting for", fmt::format("its attribute {} does not have the new value yet", different))) co_return false;
+    if (wait.is_over("waiting for", fmt::format("its attribute {} does not have the new value yet", different)))
+      co_return false;
     co_await wait.pause();
   }
 }

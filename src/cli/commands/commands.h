@@ -24,7 +24,6 @@ struct Command {
   std::string_view name;
   std::string_view summary;
   CommandFunction run;
-  bool is_main;  // listed first
   Place place = Place::kCluster;
 };
 

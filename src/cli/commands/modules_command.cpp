@@ -48,8 +48,7 @@ int functions_command(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-constexpr Command kModulesSubcommands[] = {
-    {"functions", "Describe the functions of the language", functions_command, true}};
+constexpr Command kModulesSubcommands[] = {{"functions", "Describe the functions of the language", functions_command}};
 
 }  // namespace
 

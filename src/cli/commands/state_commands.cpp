@@ -270,13 +270,13 @@ int state_push(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kStateCommands[] = {
-    {"list", "List objects", state_list, true},
-    {"show", "Show one object", state_show, true},
-    {"mv", "Move objects to another address", state_mv, true},
-    {"pull", "Print the state", state_pull, true},
-    {"push", "Replace the state with a file", state_push, true},
-    {"replace-provider", "Replace the provider of objects", state_replace_provider, true},
-    {"rm", "Remove objects from the state without destroying them", state_rm, true},
+    {"list", "List objects", state_list},
+    {"show", "Show one object", state_show},
+    {"mv", "Move objects to another address", state_mv},
+    {"pull", "Print the state", state_pull},
+    {"push", "Replace the state with a file", state_push},
+    {"replace-provider", "Replace the provider of objects", state_replace_provider},
+    {"rm", "Remove objects from the state without destroying them", state_rm},
 };
 
 }  // namespace

@@ -207,11 +207,11 @@ int workspace_delete(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kWorkspaceCommands[] = {
-    {"list", "List the workspaces", workspace_list, true},
-    {"show", "Print the selected workspace", workspace_show, true},
-    {"new", "Create a workspace and select it", workspace_new, true},
-    {"select", "Select a workspace", workspace_select, true},
-    {"delete", "Delete a workspace", workspace_delete, true},
+    {"list", "List the workspaces", workspace_list},
+    {"show", "Print the selected workspace", workspace_show},
+    {"new", "Create a workspace and select it", workspace_new},
+    {"select", "Select a workspace", workspace_select},
+    {"delete", "Delete a workspace", workspace_delete},
 };
 
 }  // namespace

@@ -105,9 +105,10 @@ Status<AppProblem> check_change(const std::string& app, const Composition& runni
       if (old == before.end()) continue;
       for (const auto& [setting, value] : settings.items()) {
         if (old->second.at(setting) == value) continue;
-        return Failure{AppProblem{fmt::format("The {} {} can't be changed", kind.name, name),
-                                  fmt::format("Its setting {} differs from the running version, and Docker cannot update an existing {}. {}",
-                                              setting, kind.name, kind.fix)}};
+        return Failure{AppProblem{
+            fmt::format("The {} {} can't be changed", kind.name, name),
+            fmt::format("Its setting {} differs from the running version, and Docker cannot update an existing {}. {}",
+                        setting, kind.name, kind.fix)}};
       }
     }
   }

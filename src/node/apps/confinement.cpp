@@ -83,7 +83,8 @@ std::string forbidden_in_service(const Json& service, const ListedApp& listed) {
 Status<AppProblem> check_confinement(const std::string& app, const Json& document, const ListedApp& listed) {
   const auto refusal = [&](const std::string& subject, const std::string& forbidden) {
     return Failure{AppProblem{fmt::format("{} can't use {}", subject, forbidden),
-                              fmt::format("The application {} is confined. Remove that setting, or set host_access = true for it under applications in cluster.tfvars.",
+                              fmt::format("The application {} is confined. Remove that setting, or set host_access = "
+                                          "true for it under applications in cluster.tfvars.",
                                           app)}};
   };
   for (const auto& [name, service] : object_at(document, "services").items()) {

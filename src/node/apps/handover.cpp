@@ -29,7 +29,8 @@ Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::se
   for (const nlohmann::json& service : step.moved) {
     nlohmann::json spec = object_at(service, "Spec");
     force_update(spec);
-    log_.write(LogLevel::kInfo, text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
+    log_.write(LogLevel::kInfo,
+               text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
     const std::string path = update_path(service);
     const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));
     if (!updated.ok()) co_return Failure{updated.error().message};

@@ -35,7 +35,8 @@ void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<
     for (const std::string& instance : home.instances) {
       if (home.gone.empty() && !schedulable.contains(instance))
         service->why = fmt::format(
-            "waiting for the node {0}, which has {1}. To start without that data, run \"terrace autorepair replace {0}\"",
+            "waiting for the node {0}, which has {1}. To start without that data, run \"terrace autorepair replace "
+            "{0}\"",
             instance, fmt::join(home.volumes, ", "));
     }
   }

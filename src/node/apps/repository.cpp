@@ -20,7 +20,8 @@ Result<AppPackage, AppProblem> read_stack(const std::string& checkout, const std
   const fs::path folder = fs::canonical(fs::path(checkout) / kStacks / name, error);
   const fs::path relative = folder.lexically_relative(fs::canonical(checkout, error));
   if (relative.empty() || *relative.begin() == "..")
-    return Failure{AppProblem{"It is a symbolic link to a folder outside the repository", "Commit the files themselves."}};
+    return Failure{
+        AppProblem{"It is a symbolic link to a folder outside the repository", "Commit the files themselves."}};
   return package_application(
       name, [&reader](const std::string& path) { return reader.read(path); }, variables);
 }

@@ -39,8 +39,8 @@ Task<Status<std::string>> VolumeKeeper::reconcile() {
     std::optional<nlohmann::json> spec = held_spec(policy_, *service, ledger_, observed_.docker().nodes);
     if (!spec) continue;
     const bool is_held = number_at(object_at(*spec, "Labels"), kHeldLabel) > 0;
-    log_.write(LogLevel::kInfo,
-               text_at(*spec, "Name") + (is_held ? " is pinned to the nodes that have its volumes" : " may start on another node"));
+    log_.write(LogLevel::kInfo, text_at(*spec, "Name") + (is_held ? " is pinned to the nodes that have its volumes"
+                                                                  : " may start on another node"));
     const std::string path = update_path(*service);
     const DockerEngine::Response updated = co_await docker_.post(path, std::move(*spec));
     if (!updated.ok()) co_return Failure{updated.error().message};

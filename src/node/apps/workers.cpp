@@ -64,8 +64,8 @@ Task<Status<std::string>> WorkerGroup::shrink(Group group, std::string instance)
   const std::string operation = "TerminateInstanceInAutoScalingGroup";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
   if (!response.ok()) co_return Failure{error_message(response.error())};
-  changed(fmt::format("Scaling the workers from {} to {}: the other workers have room for the tasks of {}.", group.desired,
-                      group.desired - 1, instance));
+  changed(fmt::format("Scaling the workers from {} to {}: the other workers have room for the tasks of {}.",
+                      group.desired, group.desired - 1, instance));
   co_return Status<std::string>();
 }
 

@@ -16,7 +16,8 @@ void Budget::spend(size_t bytes) {
   spent_ += bytes;
   if (spent_ <= kMaxExpandedBytes) return;
   throw AppProblem{"The application is too large",
-                   fmt::format("After aliases, variables, extends, include, env_file, ports and configs are expanded, its files exceed the limit of {} MiB ({} bytes).",
+                   fmt::format("After aliases, variables, extends, include, env_file, ports and configs are expanded, "
+                               "its files exceed the limit of {} MiB ({} bytes).",
                                kMaxExpandedBytes >> 20U, kMaxExpandedBytes)};
 }
 

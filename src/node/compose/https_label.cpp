@@ -18,12 +18,14 @@ constexpr int kMaxPort = 65535;
 Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
   static const RE2 kHostAndPort(R"(([^:]*?)\.? *: *(\d{1,5}))");
   PublicHost host;
-  if (entry.find('/') != std::string_view::npos) return Failure{std::string("The value must not have a scheme or a path")};
+  if (entry.find('/') != std::string_view::npos)
+    return Failure{std::string("The value must not have a scheme or a path")};
   if (!RE2::FullMatch(ascii_lower(entry), kHostAndPort, &host.name, &host.port))
     return Failure{std::string("Each host needs the port that the container listens on")};
   if (host.port < 1 || host.port > kMaxPort) return Failure{fmt::format("A port must be from 1 to {}", kMaxPort)};
   if (!is_host_name(host.name))
-    return Failure{std::string("A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard")};
+    return Failure{
+        std::string("A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard")};
   return host;
 }
 

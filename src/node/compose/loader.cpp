@@ -131,7 +131,8 @@ void Loader::extend(const std::string& file, YamlDocument& document, const std::
   const Json extends = service["extends"];
   require_variables(app_, fmt::format("services.{}.extends", name), extends);
   const std::string base_name = text_at(extends, "service");
-  if (base_name.empty()) throw AppProblem{name + " has \"extends\" without a service", "Set \"service\" under \"extends\"."};
+  if (base_name.empty())
+    throw AppProblem{name + " has \"extends\" without a service", "Set \"service\" under \"extends\"."};
   const std::string base_path = extends.value("file", file);
   YamlDocument& source = extends.contains("file") ? base_file(base_path, name, scope, bases) : document;
   if (!object_at(source.value, "services").contains(base_name))

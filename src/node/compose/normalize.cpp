@@ -75,10 +75,11 @@ class Normalizer {
       nearest = distance;
       advice = fmt::format("Did you mean \"{}\"?", known);
     }
-    if (name.find("\xC2\xA0") != std::string::npos) advice = "The key contains a non-breaking space. Replace it with an ordinary space.";
-    throw AppProblem{
-        fmt::format("Unknown key \"{}\"", name),
-        fmt::format("The key is in {}, {}. {}", context_.file, place.empty() ? "at its top level" : "under " + place, advice)};
+    if (name.find("\xC2\xA0") != std::string::npos)
+      advice = "The key contains a non-breaking space. Replace it with an ordinary space.";
+    throw AppProblem{fmt::format("Unknown key \"{}\"", name),
+                     fmt::format("The key is in {}, {}. {}", context_.file,
+                                 place.empty() ? "at its top level" : "under " + place, advice)};
   }
 
   std::string text(const Json& value, const std::string& place) const {

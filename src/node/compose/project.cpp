@@ -249,7 +249,8 @@ class ProjectReader {
     std::string text = config.contains("file") ? folder_.read(text_at(config, "file"), subject)
                                                : text_at(config, config.contains("text") ? "text" : "content");
     if (text.empty())
-      throw AppProblem{subject + " is empty", "Docker rejects an empty config. Give it a file, content or environment that is not empty."};
+      throw AppProblem{subject + " is empty",
+                       "Docker rejects an empty config. Give it a file, content or environment that is not empty."};
     if (text.size() > kMaxConfigBytes)
       throw AppProblem{subject + " is too large",
                        fmt::format("It has {} bytes, and Docker's limit is {}. Put the file into the image.",

@@ -102,10 +102,12 @@ void check_configs_and_secrets(Project& project) {
       const bool is_external = flag_at(entry, "external");
       if (!is_external && !take_member(entry, "name").is_null())
         project.warnings.push_back(fmt::format(
-            "The {} {} does not use its \"name\" setting: terrace generates a new name whenever it changes.", singular(part), name));
+            "The {} {} does not use its \"name\" setting: terrace generates a new name whenever it changes.",
+            singular(part), name));
       if (is_external && part == "configs")
         project.warnings.push_back(fmt::format(
-            "The config {} is external: terrace does not create it, so a new swarm will not have it. Give it a file.", name));
+            "The config {} is external: terrace does not create it, so a new swarm will not have it. Give it a file.",
+            name));
     }
   }
 }
@@ -128,7 +130,8 @@ void check_name_in_docker(const Project& project, const std::string& kind, const
   const size_t longest = kMaxNameInDocker - project.name.size() - 1;
   if (name.size() <= longest && RE2::FullMatch(name, kValidEnd)) return;
   throw AppProblem{fmt::format("Invalid {} name \"{}\"", kind, name),
-                   fmt::format("In swarm mode a name can have up to {} letters, digits, hyphens and underscores, and must end with a letter or digit.",
+                   fmt::format("In swarm mode a name can have up to {} letters, digits, hyphens and underscores, and "
+                               "must end with a letter or digit.",
                                longest)};
 }
 

@@ -98,7 +98,9 @@ class MountTranslator {
       volumes_.insert(source);
     if (type != "bind") return;
     if (source.ends_with("/docker.sock")) {
-      warn(name_ + " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
+      warn(
+          name_ +
+          " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
     } else if (!flag_at(mount, "read_only")) {
       folders_.insert(source);
     }
@@ -122,7 +124,8 @@ Status<AppProblem> check_shared_volume(const std::string& name, const Json& volu
   static const RE2 kFolderName(R"([[:alnum:]][\w.-]{0,127})");
   if (!RE2::FullMatch(name, kFolderName))
     return Failure{AppProblem{fmt::format("Invalid name \"{}\" of a shared volume", name),
-                              "The name must begin with a letter or digit, and have up to 128 letters, digits, dots, hyphens and underscores."}};
+                              "The name must begin with a letter or digit, and have up to 128 letters, digits, dots, "
+                              "hyphens and underscores."}};
   for (const auto& [key, value] : volume.items()) {
     if (key != "labels" && !(key == "driver" && value == "local"))
       return Failure{AppProblem{fmt::format("The volume {} is shared, and can't use {}", name, key),

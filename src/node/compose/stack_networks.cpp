@@ -27,7 +27,8 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   if (!object_at(service, "networks").contains("host")) return;
   const Json& host = *project.document["networks"].emplace("host", Json{{"external", true}, {"name", "host"}}).first;
   if (mode == "host" && (!flag_at(host, "external") || host.value("name", "host") != "host"))
-    throw AppProblem{name + " can't use network_mode: host", "The application's network \"host\" hides the nodes' host network. Rename it."};
+    throw AppProblem{name + " can't use network_mode: host",
+                     "The application's network \"host\" hides the nodes' host network. Rename it."};
 }
 
 // Checks the networks of a service, and adds their names to `joined_networks`.

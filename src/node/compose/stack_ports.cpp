@@ -119,9 +119,10 @@ class PortTranslator {
     const auto [owner, is_new] = owners_.try_emplace(key, service, port.is_host_mode);
     const auto& [other, is_host_mode] = owner->second;
     if (is_new || (is_host_mode && port.is_host_mode && other != service)) return;
-    throw AppProblem{other == service ? fmt::format("{} publishes port {} twice", service, key)
-                                      : fmt::format("Both {} and {} publish port {}", other, service, key),
-                     "A published port is open at every address of the nodes, and can have only one target. Change one of them."};
+    throw AppProblem{
+        other == service ? fmt::format("{} publishes port {} twice", service, key)
+                         : fmt::format("Both {} and {} publish port {}", other, service, key),
+        "A published port is open at every address of the nodes, and can have only one target. Change one of them."};
   }
 
   Project& project_;

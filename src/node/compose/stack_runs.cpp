@@ -84,7 +84,8 @@ std::set<std::string> mark_runs(Project& project, const std::set<std::string>& a
   std::set<std::string> migrations;
   for (const std::string& name : awaited) {
     if (is_scheduled(services.at(name)))
-      throw AppProblem{name + " has a schedule, and another service waits for it", "Split it into two services: one with the schedule, and one to wait for."};
+      throw AppProblem{name + " has a schedule, and another service waits for it",
+                       "Split it into two services: one with the schedule, and one to wait for."};
     if (is_replicated(services.at(name)) && !always_restarts(services.at(name))) migrations.insert(name);
   }
   for (const std::string& name : migrations) {

@@ -81,7 +81,8 @@ class ServiceTranslator {
     const bool is_built = !take_member(service_, "build").is_null();
     const std::string image = text_at(service_, "image");
     if (image.empty() && is_built)
-      refuse("has \"build\" but no \"image\"", "Nodes do not build images. Build and push the image, and set \"image\" to its name.");
+      refuse("has \"build\" but no \"image\"",
+             "Nodes do not build images. Build and push the image, and set \"image\" to its name.");
     if (image.empty()) refuse("has no image", "Set \"image\", for example image: nginx:1.27.");
     if (!RE2::FullMatch(image, kReference))
       refuse(fmt::format("has the invalid image \"{}\"", image),
@@ -95,8 +96,10 @@ class ServiceTranslator {
       const std::optional<CommandLine> line = parse_command_line(text_at(service_, key));
       if (!line) refuse(fmt::format("has an invalid {}", key), "Close its quotes, and put parentheses in quotes.");
       if (line->is_cut)
-        warn(fmt::format("runs its {} only up to the first shell operator (; & | < >), as in Compose. For a shell, write sh -c '...'",
-                         key));
+        warn(
+            fmt::format("runs its {} only up to the first shell operator (; & | < >), as in Compose. For a shell, "
+                        "write sh -c '...'",
+                        key));
       budget_.spend(Budget::kValueBytes * line->words.size());
       service_[key] = line->words;
     }
@@ -169,7 +172,8 @@ class ServiceTranslator {
     service_.erase("container_name");
     if (!awaited.empty())
       warn(
-          fmt::format("starts without waiting for {}: depends_on has no effect, so the service must retry until its dependencies are ready",
+          fmt::format("starts without waiting for {}: depends_on has no effect, so the service must retry until its "
+                      "dependencies are ready",
                       joined(awaited)));
     for (const auto& [service, alias] : aliases) {
       if (!alias.empty() && alias != service)
@@ -200,7 +204,8 @@ class ServiceTranslator {
     service_["deploy"]["restart_policy"] = std::move(policy);
     if (is_job() || is_scheduled(service_)) return;
     if (condition == "none" && !is_awaited)
-      warn("is never restarted, not even after its node reboots or is replaced. To restart it, set restart: on-failure");
+      warn(
+          "is never restarted, not even after its node reboots or is replaced. To restart it, set restart: on-failure");
     if (condition == "any" && is_awaited)
       warn("restarts whenever it exits, although other services wait for it to complete. Set restart: on-failure");
   }

@@ -167,7 +167,9 @@ class Decision {
   }
 
   static Action report() { return act(Kind::kReport, "the other nodes are waiting for this node's report"); }
-  static Action confirm() { return act(Kind::kConfirm, "etcd/cluster.json names the cluster that this node bootstrapped"); }
+  static Action confirm() {
+    return act(Kind::kConfirm, "etcd/cluster.json names the cluster that this node bootstrapped");
+  }
 
   // Stop first, then move the data away.
   Action discard(std::string why) const { return act(view_.running ? Kind::kStop : Kind::kPutAside, std::move(why)); }
@@ -217,7 +219,8 @@ class Decision {
              "the object if the instance is gone";
     if (from_nothing) {
       if (const Report* report = formed_before())
-        return report->instance + " had data of a cluster, but the marker etcd/cluster.json is missing (docs/node.md, A lost marker)";
+        return report->instance +
+               " had data of a cluster, but the marker etcd/cluster.json is missing (docs/node.md, A lost marker)";
     }
     int staying = 0;
     Duration patience{0};
@@ -271,7 +274,8 @@ class Decision {
     } else if (std::optional<std::string> why = seed_must_wait(false)) {
       return wait(*why);
     }
-    return act(Kind::kSeed, "all instances of the group are running, none has data, and this instance has the lowest ID");
+    return act(Kind::kSeed,
+               "all instances of the group are running, none has data, and this instance has the lowest ID");
   }
 
   Action restore() const {
@@ -397,7 +401,8 @@ class Decision {
       if (view_.no_quorum_for < (view_.saw_forming ? policy_.forming_patience : policy_.quorum_patience))
         return wait("waiting for the cluster to respond");
       return wait(
-          "etcd has no quorum and this node has no data: if the data is lost, restore a snapshot with `terrace etcd restore`");
+          "etcd has no quorum and this node has no data: if the data is lost, restore a snapshot with `terrace etcd "
+          "restore`");
     }
     // A detached instance would be removed again as soon as it has joined.
     if (view_.group && view_.group->find(view_.me) == nullptr) return wait("the group does not list this instance");

@@ -91,7 +91,8 @@ Result<Authority, std::string> parse_authority(const std::string& pem) {
   if (!key.ok()) return Failure{"the CA's key: " + key.error()};
   const auto signing = std::find_if(certificates->begin(), certificates->end(),
                                     [&](const pki::Certificate& each) { return each.public_key == key->public_key(); });
-  if (signing == certificates->end()) return Failure{std::string("the CA's key does not match any of its certificates")};
+  if (signing == certificates->end())
+    return Failure{std::string("the CA's key does not match any of its certificates")};
   std::iter_swap(certificates->begin(), signing);
   return Authority{std::move(*certificates), std::move(*key)};
 }

@@ -83,7 +83,8 @@ Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string 
   if (!response.ok()) co_return Response(Failure{response.error()});
   if (response->empty()) co_return Response(Json());
   Json document = checked_json(*response);
-  if (document.is_discarded()) co_return Response(Failure{no_response("Docker's response to " + path + " is not JSON")});
+  if (document.is_discarded())
+    co_return Response(Failure{no_response("Docker's response to " + path + " is not JSON")});
   co_return Response(std::move(document));
 }
 

@@ -94,7 +94,8 @@ class SwarmLeader {
 
   std::optional<SwarmStep> remove_lost(const SwarmEntry& entry) const {
     if (!is_lost(entry)) return std::nullopt;
-    const std::string why = name_of(entry) + (is_gone(entry) ? " no longer exists" : " is down, and belongs to no registered node");
+    const std::string why =
+        name_of(entry) + (is_gone(entry) ? " no longer exists" : " is down, and belongs to no registered node");
     if (is_manager(entry)) return demote(entry, why);
     SwarmStep step;
     step.kind = Kind::kRemove;
@@ -136,7 +137,8 @@ class SwarmLeader {
         if (first.empty()) first = name_of(each) + " is removed";
       } else if (std::optional<SwarmEntry> desired = peer == nullptr ? std::nullopt : relabeled(each, *peer)) {
         if (first.empty())
-          first = peer->instance + (desired->drained || desired->is_handing_over() ? " accepts no new tasks" : " accepts tasks");
+          first = peer->instance +
+                  (desired->drained || desired->is_handing_over() ? " accepts no new tasks" : " accepts tasks");
         step->changed.push_back(std::move(*desired));
       }
     }

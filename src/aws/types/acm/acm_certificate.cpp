@@ -242,7 +242,8 @@ Task<bool> renew(Context& c) {
     std::string status = summary.is_object() ? text_at(summary, "RenewalStatus") : "";
     if (status == "SUCCESS") co_return true;
     if (status == "FAILED") co_return c.fail("renewing", text_at(summary, "RenewalStatusReason"));
-    if (wait.is_over("renewing", "the renewal is not complete (AWS is still working on it; run the same command again later)"))
+    if (wait.is_over("renewing",
+                     "the renewal is not complete (AWS is still working on it; run the same command again later)"))
       co_return false;
     co_await wait.pause();
   }

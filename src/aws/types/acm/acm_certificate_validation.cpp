@@ -88,7 +88,8 @@ Task<bool> create(Context& c) {
     }
     if (status != "PENDING_VALIDATION") {
       std::string why = text_at(certificate, status == "REVOKED" ? "RevocationReason" : "FailureReason");
-      co_return c.fail("waiting for", "ACM will not issue the certificate: its status is " + status + (why.empty() ? "" : ", " + why));
+      co_return c.fail("waiting for",
+                       "ACM will not issue the certificate: its status is " + status + (why.empty() ? "" : ", " + why));
     }
     if (wait.is_over("waiting for", "ACM has not validated " + unproven(certificate))) co_return false;
     co_await wait.pause();

@@ -616,8 +616,8 @@ std::string capacity_problem(const Json& config, const char* capacity) {
   const Json& units = config[capacity];
   const bool on_demand = text_at(config, "billing_mode") == "PAY_PER_REQUEST";
   if (units.is_number() && on_demand && units != Json(0))
-    return fmt::format("{} is only for tables with billing_mode = \"PROVISIONED\", and this table is billed per request.",
-                       capacity);
+    return fmt::format(
+        "{} is only for tables with billing_mode = \"PROVISIONED\", and this table is billed per request.", capacity);
   if (units.is_number() && !on_demand && units < Json(1))
     return fmt::format("{} is {}. It must be 1 or more, or billing_mode \"PAY_PER_REQUEST\".", capacity, units.dump());
   return "";

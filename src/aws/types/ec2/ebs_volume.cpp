@@ -185,7 +185,8 @@ std::string iops_problem(const Json& volume) {
   const bool set = volume["iops"].is_number() && volume["iops"] != Json(0);
   if (is_provisioned(volume) && !set) return fmt::format("A volume of the type {} needs iops.", type_of(volume));
   if (set && !is_provisioned(volume) && type_of(volume) != "gp3")
-    return fmt::format("iops is only for volumes of the types io1, io2 and gp3, and this volume's type is {}.", type_of(volume));
+    return fmt::format("iops is only for volumes of the types io1, io2 and gp3, and this volume's type is {}.",
+                       type_of(volume));
   return "";
 }
 

@@ -155,7 +155,8 @@ Task<bool> change_credits(Context& c) {
   Json params = Json::object();
   params["InstanceCreditSpecifications"] = Json::array();
   params["InstanceCreditSpecifications"].push_back(std::move(one));
-  bool ok = co_await call_for(c, "ModifyInstanceCreditSpecification", std::move(params), "changing the CPU credit option of");
+  bool ok =
+      co_await call_for(c, "ModifyInstanceCreditSpecification", std::move(params), "changing the CPU credit option of");
   co_return ok;
 }
 
@@ -191,12 +192,14 @@ Task<bool> start_again(Context& c, std::string id) {
     if (started) {
       ok = co_await wait_for_state(c, id, "running");
       if (!ok) co_return false;
-      co_return c.fail(why, fmt::format("AWS could not start the instance as a {}, so its type was reverted to {}: starting",
-                                        text_at(c.planned, "instance_type"), text_at(c.prior, "instance_type")));
+      co_return c.fail(why,
+                       fmt::format("AWS could not start the instance as a {}, so its type was reverted to {}: starting",
+                                   text_at(c.planned, "instance_type"), text_at(c.prior, "instance_type")));
     }
   }
   if (!started)
-    co_return c.fail(started.error(), "the instance is stopped, and AWS failed to start it. Start it by hand: starting");
+    co_return c.fail(started.error(),
+                     "the instance is stopped, and AWS failed to start it. Start it by hand: starting");
   bool ok = co_await wait_for_state(c, id, "running");
   co_return ok;
 }

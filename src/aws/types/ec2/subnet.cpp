@@ -148,7 +148,9 @@ Task<bool> wait_for_ipv6(Context& c, const std::string& association, bool made) 
       status = text_at(state, "State");
       reason = text_at(state, "StatusMessage");
     }
-    if (made && status == "failed") co_return c.fail("associating an IPv6 block with", "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
+    if (made && status == "failed")
+      co_return c.fail("associating an IPv6 block with",
+                       "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
     if (made ? status != "associating" && !going(status) : status == "disassociated") co_return true;
     if (wait.is_over("waiting for the IPv6 block of", "it is still " + status)) co_return false;
     co_await wait.pause();

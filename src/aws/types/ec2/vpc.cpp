@@ -182,7 +182,9 @@ Task<bool> wait_for_ipv6(Context& c, std::string association, std::string wanted
       reason = text_at(state, "StatusMessage");
     }
     if (status == wanted) co_return true;
-    if (status == "failed") co_return c.fail("associating an IPv6 block with", "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
+    if (status == "failed")
+      co_return c.fail("associating an IPv6 block with",
+                       "AWS reports the state \"failed\"" + (reason.empty() ? "" : ": " + reason));
     if (wait.is_over("waiting for the IPv6 block of", "it is not " + wanted)) co_return false;
     co_await wait.pause();
   }

@@ -38,7 +38,8 @@ Task<bool> wait_until(Context& c, bool there) {
     Result<bool, ApiError> found = co_await is_there(c, attributes);
     if (!found) co_return c.fail(found.error(), "waiting for");
     if (*found == there) co_return true;
-    if (wait.is_over("waiting for", there ? "the route table is not associated with the endpoint yet" : "the route table is still associated with the endpoint"))
+    if (wait.is_over("waiting for", there ? "the route table is not associated with the endpoint yet"
+                                          : "the route table is still associated with the endpoint"))
       co_return false;
     co_await wait.pause();
   }

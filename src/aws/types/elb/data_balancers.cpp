@@ -219,7 +219,8 @@ Task<bool> read_certificate(Context& c) {
   Json found;
   bool ok = co_await list_certificates(c, found);
   if (!ok) co_return false;
-  if (found.empty()) co_return c.fail("finding the ACM Certificate", "no certificate matches the domain, tags and status");
+  if (found.empty())
+    co_return c.fail("finding the ACM Certificate", "no certificate matches the domain, tags and status");
   if (found.size() > 1 && !flag_at(c.config, "most_recent"))
     co_return c.fail("finding the ACM Certificate",
                      std::to_string(found.size()) + " match. To use the newest, set most_recent = true");

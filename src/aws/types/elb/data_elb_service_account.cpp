@@ -33,10 +33,10 @@ const char* account_of(const std::string& region) {
 Task<bool> read(Context& c) {
   const char* account = account_of(c.region);
   if (account == nullptr)
-    co_return c.fail(
-        "reading the load balancers' account",
-        "the region " + c.region +
-            " has no such account. In the bucket policy, use the service logdelivery.elasticloadbalancing.amazonaws.com instead");
+    co_return c.fail("reading the load balancers' account",
+                     "the region " + c.region +
+                         " has no such account. In the bucket policy, use the service "
+                         "logdelivery.elasticloadbalancing.amazonaws.com instead");
   c.state["id"] = account;
   c.state["arn"] = arn(c, "iam", "", account, "root");
   co_return true;

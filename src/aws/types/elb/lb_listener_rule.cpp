@@ -220,7 +220,8 @@ Task<bool> recover(Context& c) {
 std::string condition_problem(const Json& condition) {
   auto is_set = [&](const auto& field) { return has(condition, field.first); };
   if (std::count_if(std::begin(kFields), std::end(kFields), is_set) == 1) return "";
-  return "A condition must have exactly one block of host_header, http_header, http_request_method, path_pattern, query_string and source_ip. Write a condition for each.";
+  return "A condition must have exactly one block of host_header, http_header, http_request_method, path_pattern, "
+         "query_string and source_ip. Write a condition for each.";
 }
 
 std::string values_problem(const Json& condition) {

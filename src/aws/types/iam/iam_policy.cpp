@@ -138,7 +138,8 @@ Task<bool> remove_policy(Context& c) {
   if (done || is_code(done.error(), {"NoSuchEntity"})) co_return true;
   if (is_code(done.error(), {"DeleteConflict"}))
     co_return c.fail("deleting",
-                     "the policy is attached to a user, group or role outside of this configuration. List them with `aws iam list-entities-for-policy`, detach them, and destroy again");
+                     "the policy is attached to a user, group or role outside of this configuration. List them with "
+                     "`aws iam list-entities-for-policy`, detach them, and destroy again");
   co_return c.fail(done.error(), "deleting");
 }
 

@@ -464,7 +464,8 @@ Task<bool> update(Context& c) {
     if (!ok) co_return false;
   } else if (c.changed("replicate_source_db")) {
     co_return c.fail("updating",
-                     "it can't become the replica of another database. Replace it with -replace=ADDRESS, or restore the previous replicate_source_db");
+                     "it can't become the replica of another database. Replace it with -replace=ADDRESS, or restore "
+                     "the previous replicate_source_db");
   }
   Json params = modification(c);
   if (!params.empty()) {

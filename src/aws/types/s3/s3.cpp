@@ -88,8 +88,8 @@ Task<bool> delete_objects(Context& context, std::string bucket, Json objects, bo
   if (kept->empty()) co_return true;
   const Json& first = kept->front();
   co_return context.fail("deleting objects of",
-                         fmt::format("S3 did not delete {} of the objects in {}. The first is {}: {}: {}", kept->size(), bucket, text_at(first, "Key"),
-                                     text_at(first, "Code"), text_at(first, "Message")));
+                         fmt::format("S3 did not delete {} of the objects in {}. The first is {}: {}: {}", kept->size(),
+                                     bucket, text_at(first, "Key"), text_at(first, "Code"), text_at(first, "Message")));
 }
 
 // Route 53's hosted zones of S3's website endpoints, by region (docs.aws.amazon.com/general/latest/gr/s3.html).

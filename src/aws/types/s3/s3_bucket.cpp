@@ -170,7 +170,8 @@ Task<bool> is_free(Context& c, const std::string& name) {
   const bool exists = tags || is_code(tags.error(), {"NoSuchTagSet", "NoSuchTagSetError"});
   if (exists)
     c.diagnostics.error(fmt::format("creating S3 Bucket ({}): it already exists", name),
-                        "This account already has a bucket with this name. It was not changed. Choose another name, or import the bucket with an import block or \"terrace import\".");
+                        "This account already has a bucket with this name. It was not changed. Choose another name, or "
+                        "import the bucket with an import block or \"terrace import\".");
   co_return !exists;
 }
 

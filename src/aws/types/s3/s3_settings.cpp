@@ -58,7 +58,8 @@ Task<bool> put_versioning(Context& c) {
     const Json before = c.prior.is_object() ? first_block(c.prior, "versioning_configuration") : Json();
     if (before.is_object() && text_at(before, "status") != "Disabled")
       co_return c.fail("writing",
-                       "versioning can't be set back to status = \"Disabled\". Use \"Suspended\", which keeps existing versions and creates no new ones");
+                       "versioning can't be set back to status = \"Disabled\". Use \"Suspended\", which keeps existing "
+                       "versions and creates no new ones");
     c.state["id"] = c.state["bucket"];
     co_return true;
   }

@@ -123,19 +123,19 @@ int status(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kAppsSubcommands[] = {
-    {"list", "List the applications (the default)", list_apps, true},
-    {"status", "Show one: services, failed tasks, versions", status, true},
-    {"check", "Show what a folder would deploy, without a cluster", apps_check_command, true},
-    {"deploy", "Deploy the application in a folder", apps_deploy_command, true},
-    {"rollback", "Roll back to an earlier version", apps_rollback_command, true},
-    {"scale", "Set the number of tasks of services", apps_scale_command, true},
-    {"remove", "Remove an application", apps_remove_command, true},
-    {"logs", "Show the logs of an application", apps_logs_command, true},
-    {"run", "Run a one-off task of a service", apps_run_command, true},
-    {"exec", "Open a shell in a running task", apps_exec_command, true},
-    {"secret", "Set, list, rotate or remove secrets", apps_secret_command, true},
-    {"login", "Store the password of a private registry", apps_login_command, true},
-    {"logout", "Remove the password of a private registry", apps_logout_command, true},
+    {"list", "List the applications (the default)", list_apps},
+    {"status", "Show one: services, failed tasks, versions", status},
+    {"check", "Show what a folder would deploy, without a cluster", apps_check_command},
+    {"deploy", "Deploy the application in a folder", apps_deploy_command},
+    {"rollback", "Roll back to an earlier version", apps_rollback_command},
+    {"scale", "Set the number of tasks of services", apps_scale_command},
+    {"remove", "Remove an application", apps_remove_command},
+    {"logs", "Show the logs of an application", apps_logs_command},
+    {"run", "Run a one-off task of a service", apps_run_command},
+    {"exec", "Open a shell in a running task", apps_exec_command},
+    {"secret", "Set, list, rotate or remove secrets", apps_secret_command},
+    {"login", "Store the password of a private registry", apps_login_command},
+    {"logout", "Remove the password of a private registry", apps_logout_command},
 };
 
 }  // namespace

@@ -208,10 +208,10 @@ bool add_login(AppsAccess& access, Json& auths, const std::string& registry, con
 }
 
 constexpr Command kSecretCommands[] = {
-    {"set", "Store a value from standard input", set, true},
-    {"list", "List the keys", list, true},
-    {"remove", "Delete a value", remove, true},
-    {"rotate", "Give a database a new password", apps_rotate_command, true},
+    {"set", "Store a value from standard input", set},
+    {"list", "List the keys", list},
+    {"remove", "Delete a value", remove},
+    {"rotate", "Give a database a new password", apps_rotate_command},
 };
 
 }  // namespace

@@ -113,8 +113,8 @@ int test_alarm(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kAlarmsSubcommands[] = {
-    {"list", "List the alarms and their recipients", list_alarms, true},
-    {"test", "Trigger a test alarm", test_alarm, true},
+    {"list", "List the alarms and their recipients", list_alarms},
+    {"test", "Trigger a test alarm", test_alarm},
 };
 
 }  // namespace

@@ -283,10 +283,10 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kAutorepairSubcommands[] = {
-    {"status", "Show past replacements, and why failed nodes are kept", repair_status_command, true},
-    {"pause", "Stop replacing one node, or all nodes", repair_pause_command, true},
-    {"resume", "End a pause, or try again after a failed replacement", repair_resume_command, true},
-    {"replace", "Replace a failed node that auto-repair has not replaced", repair_replace_command, true},
+    {"status", "Show past replacements, and why failed nodes are kept", repair_status_command},
+    {"pause", "Stop replacing one node, or all nodes", repair_pause_command},
+    {"resume", "End a pause, or try again after a failed replacement", repair_resume_command},
+    {"replace", "Replace a failed node that auto-repair has not replaced", repair_replace_command},
 };
 
 }  // namespace

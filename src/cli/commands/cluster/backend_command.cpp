@@ -299,9 +299,9 @@ int backend_local(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kBackendCommands[] = {
-    {"show", "Show where the states are stored", backend_show, true},
-    {"s3", "Store them in an S3 bucket that all operators share", backend_s3, true},
-    {"local", "Store them in local files", backend_local, true},
+    {"show", "Show where the states are stored", backend_show},
+    {"s3", "Store them in an S3 bucket that all operators share", backend_s3},
+    {"local", "Store them in local files", backend_local},
 };
 
 }  // namespace

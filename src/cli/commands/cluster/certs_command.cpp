@@ -491,11 +491,11 @@ int fetch_certs_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kCertsSubcommands[] = {
-    {"create", "Create missing certificates and publish the etcd CA", create_command, true},
-    {"show", "Show all certificates", show_certs_command, true},
-    {"fetch", "Download the certificates from the config bucket", fetch_certs_command, true},
-    {"renew", "Renew certificates", renew_command, true},
-    {"delete", "Delete all certificates", delete_command, true},
+    {"create", "Create missing certificates and publish the etcd CA", create_command},
+    {"show", "Show all certificates", show_certs_command},
+    {"fetch", "Download the certificates from the config bucket", fetch_certs_command},
+    {"renew", "Renew certificates", renew_command},
+    {"delete", "Delete all certificates", delete_command},
 };
 
 }  // namespace

@@ -89,9 +89,9 @@ int show(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kCloudtrailSubcommands[] = {
-    {"create", "Create or update the trail", create, true},
-    {"show", "Show the trail and whether it is logging", show, true},
-    {"delete", "Delete the trail and its bucket", remove, true},
+    {"create", "Create or update the trail", create},
+    {"show", "Show the trail and whether it is logging", show},
+    {"delete", "Delete the trail and its bucket", remove},
 };
 
 }  // namespace

@@ -253,9 +253,9 @@ int push(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kConfigSubcommands[] = {
-    {"show", "Print the configuration of a role's nodes", show, true},
-    {"diff", "Compare it with the local files", diff, true},
-    {"push", "Upload the changed configuration", push, true},
+    {"show", "Print the configuration of a role's nodes", show},
+    {"diff", "Compare it with the local files", diff},
+    {"push", "Upload the changed configuration", push},
 };
 
 }  // namespace

@@ -284,12 +284,12 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kEtcdSubcommands[] = {
-    {"status", "Show the status of etcd", status_subcommand, true},
-    {"members", "List the members", members_subcommand, true},
-    {"backup", "Take a snapshot", backup_subcommand, true},
-    {"snapshots", "List the snapshots", snapshots_subcommand, true},
-    {"restore", "Restore a snapshot", restore_subcommand, true},
-    {"upgrade", "Upgrade etcd, one member at a time", etcd_upgrade_command, true},
+    {"status", "Show the status of etcd", status_subcommand},
+    {"members", "List the members", members_subcommand},
+    {"backup", "Take a snapshot", backup_subcommand},
+    {"snapshots", "List the snapshots", snapshots_subcommand},
+    {"restore", "Restore a snapshot", restore_subcommand},
+    {"upgrade", "Upgrade etcd, one member at a time", etcd_upgrade_command},
 };
 
 }  // namespace

@@ -342,11 +342,11 @@ int fetch_key_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kKeysSubcommands[] = {
-    {"create", "Create the key and store it", create_command, true},
-    {"exists", "Show where the key is stored", exists_command, true},
-    {"fetch", "Download the key from the config bucket", fetch_key_command, true},
-    {"add", "Add the key to the running ssh-agent", add_command, true},
-    {"delete", "Delete the key", delete_command, true},
+    {"create", "Create the key and store it", create_command},
+    {"exists", "Show where the key is stored", exists_command},
+    {"fetch", "Download the key from the config bucket", fetch_key_command},
+    {"add", "Add the key to the running ssh-agent", add_command},
+    {"delete", "Delete the key", delete_command},
 };
 
 }  // namespace

@@ -122,9 +122,9 @@ int show_lock_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kSessionSubcommands[] = {
-    {"lock", "Lock the cluster", lock_command, true},
-    {"unlock", "Unlock the cluster", unlock_command, true},
-    {"show", "Show who holds the lock", show_lock_command, true},
+    {"lock", "Lock the cluster", lock_command},
+    {"unlock", "Unlock the cluster", unlock_command},
+    {"show", "Show who holds the lock", show_lock_command},
 };
 
 }  // namespace
