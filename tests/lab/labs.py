@@ -38,7 +38,7 @@ class Forming(lab.LabCase):
         one.until_well(size)
         events = one.status()["events"]
         note(f"form {size}, all at once (with making the stacks)", None, time.monotonic() - began)
-        self.assertTrue(any("leads etcd" in each["text"] for each in events))
+        self.assertTrue(any("is the etcd leader" in each["text"] for each in events))
         one.start_client()
         one.until_writes()
         self.nothing_is_lost(one)

@@ -80,7 +80,7 @@ class Repairing(lab.LabCase):
         self.assertEqual([each["node"] for each in status["replacements"]], [self.ids[silent]])
         health = json.loads(self.terrace("status", "-check", "-json", "etcd", expect=2))["health"]
         problems = {each["code"]: each for each in health["problems"]}
-        self.assertIn("silent for at least 10 minutes", problems["node_replaced"]["cause"])
+        self.assertIn("did not respond for at least 10 minutes", problems["node_replaced"]["cause"])
         self.assertIn(f"{with_data} has db_rows", problems["node_not_replaced"]["cause"])
         self.assertIn(
             "db_rows", self.terrace(*problems["node_not_replaced"]["command"].split()[1:3], "-auto-approve", with_data)

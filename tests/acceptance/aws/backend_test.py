@@ -208,7 +208,7 @@ class S3Test(unittest.TestCase):
         self.proxy.before = lambda _, request: denied if ".journal" in request.path else None
         self.write(self.here, BACKEND % ("a", "") + VPC)
         output = self.here("apply", "-auto-approve")
-        self.assertEqual(output.count("Run without a journal"), 1)
+        self.assertEqual(output.count("Running without a journal"), 1)
         self.assertIn("s3://states/a/terraform.tfstate.journal/", " ".join(output.split()))
         self.assertEqual([r["type"] for r in self.state()["resources"]], ["aws_vpc"])
         self.here("plan", "-detailed-exitcode")

@@ -339,8 +339,8 @@ class DataTest(unittest.TestCase):
         self.assertEqual([each["lb_port"] for each in found["aws_elb.it"]["listener"]], [80])
         self.subset({"arn": made["aws_acm_certificate"]["arn"], "status": "ISSUED", "tags": {"Name": "made"}}, found["aws_acm_certificate.it"])
         self.assertIn("BEGIN CERTIFICATE", found["aws_acm_certificate.it"]["certificate"])
-        self.assertIn("none has this name", self.refused('data "aws_lb" "none" { name = "none" }'))
-        self.assertIn("none has this domain", self.refused('data "aws_acm_certificate" "none" { domain = "example.org" }'))
+        self.assertIn("nothing matches the name", self.refused('data "aws_lb" "none" { name = "none" }'))
+        self.assertIn("no certificate matches the domain", self.refused('data "aws_acm_certificate" "none" { domain = "example.org" }'))
 
     def test_storage(self):
         """aws_db_instance, aws_db_subnet_group, aws_efs_file_system, aws_iam_instance_profile."""
@@ -395,7 +395,7 @@ class DataTest(unittest.TestCase):
         self.same(made["aws_efs_file_system"], found["aws_efs_file_system.it"], "id", "arn", "dns_name", "encrypted", "creation_token", "name", "tags")
         self.subset({"role_name": "made", "role_arn": made["aws_iam_role"]["arn"], "arn": made["aws_iam_instance_profile"]["arn"]},
                     found["aws_iam_instance_profile.it"])
-        self.assertIn("none has this identifier", self.refused('data "aws_db_instance" "none" { db_instance_identifier = "none" }'))
+        self.assertIn("no DB instance has this identifier", self.refused('data "aws_db_instance" "none" { db_instance_identifier = "none" }'))
 
     def test_names(self):
         """aws_iam_policy, aws_iam_role, aws_kms_alias, aws_kms_key, aws_route53_zone, aws_secretsmanager_secret,

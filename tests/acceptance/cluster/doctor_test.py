@@ -149,7 +149,7 @@ class NewAccount(unittest.TestCase):
         )
         self.assertRegex(output, "warning plan .*Set rds_backup_days = 1")
         self.assertIn('warning quota "terrace up all" would use 6 vCPUs, and the quota is 5', output)
-        self.assertRegex(output, "warning quota replacing a node .* would use 6 vCPUs.*-max-surge=0")
+        self.assertRegex(output, "warning quota a roll launches .* would use 6 vCPUs.*-max-surge=0")
         self.assertEqual(re.findall(r"(?m)^error (\w+)", self.doctor("all", expect=1)), ["plan", "quota"])
         self.assertNotRegex(self.doctor("worker"), "up all|rds")
         self.set("rds_backup_days = 1")

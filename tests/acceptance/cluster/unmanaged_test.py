@@ -162,7 +162,7 @@ class Unmanaged(cluster.AppliedCase):
         status = self.status("iam")
         self.assertFalse(status["additions_checked"])
         unknown = [each["summary"] for each in status["health"]["problems"] if each["severity"] == "unknown"]
-        self.assertEqual(unknown, ["The roles cannot be checked for additions"])
+        self.assertEqual(unknown, ["The roles cannot be checked for manual additions"])
 
     def test_a_refused_edit_is_more_than_a_changed_configuration(self) -> None:
         values = self.cluster.directory / "cluster.tfvars"

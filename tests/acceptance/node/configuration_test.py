@@ -126,7 +126,7 @@ class Bootstrap(OneNode):
         self.assertEqual(asked(), ["daemon-reload", "enable var-lib-docker.mount", "try-restart a.service",
                                    "restart --no-block terraced.service"])
         for name in ("docker.service", "terrace-etcd.service", "var-lib-docker.mount"):
-            self.assertIn(f"{name} has changed and waits for the next reboot", done.stderr)
+            self.assertIn(f"{name} has changed, and takes effect at the next reboot", done.stderr)
         # One that went away is ended while systemd still knows how, but none that etcd needs.
         self.configure([{"path": "/etc/terrace/etcd.env", "contents": inline("A=1\n")}], [drop_in])
         self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
@@ -286,7 +286,7 @@ class Applications(OneNode):
         self.assertFalse(self.path("/var/lib/apps/.git").exists())
         # It is away: the last good one stays.
         pathlib.Path(self.folder.name, "repository").rename(pathlib.Path(self.folder.name, "elsewhere"))
-        self.sync(repository, lambda: "the last good version stays" in self.node.said())
+        self.sync(repository, lambda: "keeping the last good version" in self.node.said())
         self.assertEqual((self.current(), self.hooked()), ("three", "onetwothree"), "each version's hooks run once")
 
     def test_a_repository_behind_ssh_is_reached_with_the_deploy_key(self):

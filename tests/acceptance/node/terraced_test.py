@@ -89,7 +89,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         self.assertEqual(node.end(), 0)
         self.assertIsNone(node.etcd_pid())
         node.start("etcd")
-        until("the node misses the CA", lambda: "no new certificate: " in node.said())
+        until("the node misses the CA", lambda: "renewing this node's certificate: " in node.said())
         self.assertEqual(ssm.describe_parameters()["Parameters"], [])
         ssm.put_parameter(Name=ca, Type="SecureString", Value=another_ca())
         self.assertEqual(node.end(), 0)
@@ -555,7 +555,7 @@ class CommandLine(unittest.TestCase):
 
     def test_what_is_wrong_is_said(self):
         for arguments, words in [(["fly"], "there is no command fly"), (["run", "-supervisor=cron"], "systemd or process"),
-                                 (["run", "-speed=9"], "no option -speed"), ([], "which command?")]:
+                                 (["run", "-speed=9"], "no option -speed"), ([], "no command was given")]:
             result = self.run_with(*arguments)
             self.assertEqual(result.returncode, 1)
             self.assertIn(words, result.stderr)

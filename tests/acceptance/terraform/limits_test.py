@@ -63,7 +63,7 @@ class LimitsTest(unittest.TestCase):
             (chain, "", "Chain of references is too long"),
             (wrapped(3, "[", "]"), "", "The limit is 1000 levels"),
             (wrapped(3, "{ a = ", " }"), "", "The limit is 1000 levels"),
-            (wrapped(200, "abs(", ")"), "", "taken together, are nested too deeply"),
+            (wrapped(200, "abs(", ")"), "", "refers to are nested too deeply"),
             ('output "o" { value = fileset(".", file("data")) }', "{" * 200000 + "}" * 200000, "pattern"),
         ):
             with self.subTest(reported=reported):

@@ -66,7 +66,7 @@ TEST_F(TypesTest, AnInstanceThatDoesNotStartInItsNewSizeRunsOnInTheOldOne) {
   const Json before = {{"id", "i-1"}, {"instance_type", "t3.micro"}};
   Json after = before;
   after["instance_type"] = "m5.large";
-  EXPECT_THAT(apply("aws_instance", before, after), HasSubstr("so it runs as a t3.micro again"));
+  EXPECT_THAT(apply("aws_instance", before, after), HasSubstr("so its type was reverted to t3.micro"));
   EXPECT_EQ(asked("StartInstances"), 2);
   EXPECT_THAT(sent["ModifyInstanceAttribute"], HasSubstr("InstanceType.Value=t3.micro"));
 }

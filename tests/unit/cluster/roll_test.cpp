@@ -112,7 +112,7 @@ TEST(Roll, WaitsWhileEtcdCountsAMemberThatIsGone) {
   seen.members = {"i-0", "i-1", "i-2", "i-3"};  // of four members three are a quorum: none can be spared
   const RollStep step = next_roll_step(seen);
   EXPECT_EQ(step.kind, Kind::kWait);
-  EXPECT_THAT(step.why, HasSubstr("etcd still counts i-0"));
+  EXPECT_THAT(step.why, HasSubstr("etcd still lists i-0"));
   seen.members = {"i-1", "i-2", "i-3"};
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
 }

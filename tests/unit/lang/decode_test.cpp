@@ -43,7 +43,7 @@ TEST(DecodeYaml, EndsAndStaysSmall) {
   }
   Result<Value, std::string> value = decode_yaml(aliases);
   ASSERT_FALSE(value);
-  EXPECT_NE(value.error().find("takes more than 128 MiB"), std::string::npos) << value.error();
+  EXPECT_NE(value.error().find("is larger than 128 MiB"), std::string::npos) << value.error();
 }
 
 }  // namespace

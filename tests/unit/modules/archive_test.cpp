@@ -71,7 +71,7 @@ TEST_F(ArchiveTest, TakesFilesOutOfBothKinds) {
 
 TEST_F(ArchiveTest, StopsAtItsLimits) {
   write({{"a", std::string(600, 'x')}, {"b", std::string(600, 'x')}});
-  EXPECT_THAT(rejection({1000, 10}), HasSubstr("when it is unpacked"));
+  EXPECT_THAT(rejection({1000, 10}), HasSubstr("when unpacked"));
   EXPECT_THAT(rejection({2000, 1}), HasSubstr("more than 1 files"));
   EXPECT_EQ(rejection({2000, 2}), "");
 }

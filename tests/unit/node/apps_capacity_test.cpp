@@ -58,7 +58,7 @@ TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
   world.service("web", 2 * kGiB);
   for (int i = 0; i < 3; ++i) world.waits("web");
   EXPECT_EQ(missing_workers(world.docker, kNow).workers, 2U);
-  EXPECT_EQ(missing_workers(world.docker, kNow).why, "shop_web has no place: no suitable node");
+  EXPECT_EQ(missing_workers(world.docker, kNow).why, "shop_web cannot be scheduled: no suitable node");
   world.docker.nodes = Json::array();
   EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U) << "nothing is known of their size";
   world.docker.services[0]["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.platform.os == linux"};
@@ -168,7 +168,8 @@ TEST_F(WorkerGroupTest, TerminatesASpareWorkerAfterTenMinutes) {
   ASSERT_EQ(requests_.size(), 1U);
   EXPECT_THAT(requests_[0], HasSubstr("TerminateInstanceInAutoScalingGroup"));
   EXPECT_THAT(requests_[0], HasSubstr("InstanceId=i-a"));
-  EXPECT_EQ(workers_.last_change(), "The workers shrink from 2 to 1: the others have room for what runs on i-a.");
+  EXPECT_EQ(workers_.last_change(),
+            "Scaling the workers from 2 to 1: the other workers have room for the tasks of i-a.");
 }
 
 TEST_F(WorkerGroupTest, KeepsTheVolumesOfARemovedApplication) {

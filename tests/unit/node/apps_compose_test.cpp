@@ -81,7 +81,7 @@ TEST(AppsYaml, RejectsUnboundedExpansion) {
     for (int j = 0; j < 10; ++j) bomb += (j == 0 ? "*a" : ",*a") + std::to_string(i - 1);
     bomb += "]\n";
   }
-  EXPECT_THAT(read_yaml(bomb).error(), HasSubstr("with its aliases written out"));
+  EXPECT_THAT(read_yaml(bomb).error(), HasSubstr("after its aliases are expanded"));
   EXPECT_THAT(read_yaml(std::string(60, '[') + std::string(60, ']')).error(), HasSubstr("50 levels deep"));
   EXPECT_THAT(read_yaml(std::string(1000000, '[')).error(), HasSubstr("200000 brackets and commas"));
 }

@@ -132,8 +132,8 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_with("restart: 'no'"), "web is never restarted"},
       {web_with("deploy: {restart_policy: {condition: none}}"), "web is never restarted"},
       {web_with("command: a && b"), "only up to the first of"},
-      {web_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 of every address"},
-      {web_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 of every address"},
+      {web_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 at every address"},
+      {web_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 at every address"},
       {web_with("container_name: www"), "Other services reach web by the name web, not by www."},
       {web_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "while that node is down: /b of web, data."},
       {web_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
@@ -178,7 +178,7 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
   };
   expect_refusals({{{}, "No application in shop"},
                    {{{"compose.yaml", ""}}, "compose.yaml has no services"},
-                   {{{"compose.yaml", "services: {web: {build: .}}"}}, "web is to be built"},
+                   {{{"compose.yaml", "services: {web: {build: .}}"}}, "web has \"build\" but no \"image\""},
                    {{{"compose.yaml", "services: {web: {image: 'A:'}}"}}, "web has the invalid image"},
                    {{{"compose.yaml", "services: {a.b: {image: a}}"}}, "Invalid service name"},
                    {{{"compose.yaml", "{services: {}},"}}, "line 1, column 15: unexpected text"},
@@ -206,10 +206,10 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
                    {web_with("", "include: [compose.yaml]"), "\"include\" has a cycle"},
                    {web_with("", "", {{".env", "A=1\nB='x\n"}}), "line 2 has a quote that is not closed"},
                    {web_with("", "", {{".env", "A=caf\xE9"}}), "line 1 is not in UTF-8"},
-                   {constrained("node.role == manager"), "web can run on no node"},
-                   {constrained("Node.Role==Manager"), "web can run on no node"},
-                   {constrained("node.role != worker"), "web can run on no node"},
-                   {constrained("node.labels.role == etcd"), "web can run on no node"},
+                   {constrained("node.role == manager"), "web cannot run on any node"},
+                   {constrained("Node.Role==Manager"), "web cannot run on any node"},
+                   {constrained("node.role != worker"), "web cannot run on any node"},
+                   {constrained("node.labels.role == etcd"), "web cannot run on any node"},
                    {constrained("node.role = worker"), "invalid constraint"}});
   EXPECT_EQ(outcome_of(constrained("node.role != manager")), "");
 }
@@ -227,7 +227,7 @@ TEST(AppsPackage, RefusesFilesOutsideOfTheFolder) {
 }
 
 TEST(AppsPackage, RefusesASecretThatWouldBeExposedOrDamaged) {
-  const std::string in_clear = "The secret s would be stored in clear";
+  const std::string in_clear = "The secret s would be stored unencrypted";
   const std::string from_variable = "secrets: {s: {environment: S}}", from_file = "secrets: {s: {file: s}}";
   const AppFiles dot_env = {{".env", "S=1\nURL=x:$S\n"}};
   expect_refusals({{web_with("", "secrets: {s: {file: ./.env}}", dot_env), in_clear},

@@ -110,7 +110,7 @@ TEST_F(AppsSchedule, StartsOnlyTheNewestMissedTimeWithinAnHour) {
   step_at("02:00");
   const RunBook before = book_;
   EXPECT_THAT(step_at("04:59").create, SizeIs(1));
-  EXPECT_THAT(book_.runs.back().why, HasSubstr("earlier times were missed"));
+  EXPECT_THAT(book_.runs.back().why, HasSubstr("earlier scheduled runs were missed"));
   book_ = before;
   EXPECT_THAT(step_at("06:00").create, IsEmpty());
   EXPECT_EQ(book_.runs.back().state, RunState::kFailed);

@@ -229,7 +229,7 @@ TEST_F(Certificates, WhatIsNoAuthorityIsSaidToBeNone) {
             std::string::npos);
   const std::string other = *make_authority("harbor", clock_, random_);
   const std::string mixed = parse_authority(text)->bundle() + parse_authority(other)->key.pem();
-  EXPECT_EQ(parse_authority(mixed).error(), "the CA's key belongs to none of its certificates");
+  EXPECT_EQ(parse_authority(mixed).error(), "the CA's key does not match any of its certificates");
 }
 
 }  // namespace

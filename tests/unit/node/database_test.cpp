@@ -137,7 +137,7 @@ TEST_F(Databases, ReportsAnOldPasswordThatStaysInUse) {
   run_for(seconds(10));
   EXPECT_THAT(keeper_.problems(), IsEmpty());
   run_for(hours(3), hours(1));
-  EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("still has the old one")));
+  EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("still uses the old password")));
   EXPECT_NE(world_.passwords.at("shop_a"), "");
 }
 

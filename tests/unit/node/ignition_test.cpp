@@ -53,7 +53,7 @@ TEST(Ignition, NamesThePlaceOfWhatItCannotTakeUp) {
             "storage.files[0].path: \"etc/a\" is not an absolute file path");
   EXPECT_THAT(refusal(R"("storage": {"files": [{"path": "/a/../../b"}]})"), HasSubstr("not an absolute file path"));
   EXPECT_EQ(refusal(R"("storage": {"files": [{"path": "/a", "contents": {"source": "https://example.com/a"}}]})"),
-            "storage.files[0].contents.source: only data: and s3: are fetched, not https:");
+            "storage.files[0].contents.source: only data: and s3: sources are supported, not https:");
   EXPECT_EQ(refusal(R"("storage": {"links": [{"path": "/a", "target": "/b"}]})"),
             "storage.links: it can't be applied to a running node");
   EXPECT_EQ(refusal(R"("systemd": {"units": [{"name": "../a"}]})"), "systemd.units[0].name: invalid unit name");

@@ -187,7 +187,7 @@ TEST(Membership, ALearnerOfAnotherNodeComesFirst) {
   View view = node_two();
   view.marker = formed();
   view.cluster = Cluster{kCluster, "", {voter(1, "i-1", "10.0.0.1"), Member{3, "i-3", "10.0.0.3", true, true}}};
-  EXPECT_EQ(decided(view).why, "another learner comes first: i-3");
+  EXPECT_EQ(decided(view).why, "another learner must be promoted first: i-3");
 }
 
 TEST(Membership, WithoutAQuorumItStartsAndWaits) {
@@ -202,12 +202,12 @@ TEST(Membership, WithoutAQuorumItStartsAndWaits) {
 TEST(Membership, WithoutAQuorumAndWithoutDataTheOperatorIsAwaited) {
   View view = node_two();
   view.marker = formed();
-  EXPECT_EQ(decided(view).why, "waiting for the cluster to answer");
+  EXPECT_EQ(decided(view).why, "waiting for the cluster to respond");
   view.no_quorum_for = Policy{}.quorum_patience;
   EXPECT_EQ(decided(view).kind, Kind::kWait);
   EXPECT_NE(decided(view).why.find("terrace etcd restore"), std::string::npos);
   view.saw_forming = true;
-  EXPECT_EQ(decided(view).why, "waiting for the cluster to answer");
+  EXPECT_EQ(decided(view).why, "waiting for the cluster to respond");
   view.no_quorum_for = Policy{}.forming_patience;
   EXPECT_NE(decided(view).why.find("terrace etcd restore"), std::string::npos);
 }
@@ -359,11 +359,11 @@ TEST(Membership, ARestoreMovesOldDataAwayAndIsMadeByTheFirst) {
   view.has_data = false;
   view.record.reset();
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).why, "i-1 seeds the cluster");
+  EXPECT_EQ(decided(view).why, "i-1 is bootstrapping the cluster");
   view.restore_for = Policy{}.restore_notice;
   EXPECT_EQ(decided(view).kind, Kind::kRestoreData) << "i-1 has not seen the request";
   view.reports[0].restore = "r1";
-  EXPECT_EQ(decided(view).why, "i-1 seeds the cluster");
+  EXPECT_EQ(decided(view).why, "i-1 is bootstrapping the cluster");
   view.restore_for = Policy{}.restore_patience;  // it cannot
   EXPECT_EQ(decided(view).kind, Kind::kRestoreData);
   view.restore_for = Duration{0};

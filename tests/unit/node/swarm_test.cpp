@@ -167,7 +167,7 @@ TEST(Swarm, AManagerContinuesAloneIfTheOthersCannotReturn) {
   SwarmView view = without_leader();
   const SwarmStep waits = decide(SwarmPolicy{}, view);
   EXPECT_EQ(waits.kind, Kind::kWait);
-  EXPECT_THAT(waits.why, HasSubstr("3 of 3 managers can come back"));
+  EXPECT_THAT(waits.why, HasSubstr("3 of 3 managers can recover"));
   view.quorum_lost = kMinute;
   const SwarmStep alone = decide(SwarmPolicy{}, view);
   EXPECT_EQ(alone.kind, Kind::kWrite);

@@ -68,9 +68,9 @@ TEST_F(Key, FilesOfTheOpensslProgramAreRead) {
 }
 
 TEST_F(Key, WhatIsNoKeyIsRefused) {
-  EXPECT_THAT(read_key("").error(), HasSubstr("no private key in PEM"));
+  EXPECT_THAT(read_key("").error(), HasSubstr("no PEM-encoded private key"));
   std::string pem = make_key(KeyKind::kEcdsaP256)->pem();
-  EXPECT_THAT(read_key(pem.substr(0, 90)).error(), HasSubstr("no private key in PEM"));
+  EXPECT_THAT(read_key(pem.substr(0, 90)).error(), HasSubstr("no PEM-encoded private key"));
 }
 
 }  // namespace

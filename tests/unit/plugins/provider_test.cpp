@@ -135,7 +135,7 @@ TEST_F(PluginProviderTest, ProviderDiagnosticsAreShown) {
   const schema::ApplyResponse other =
       create(thing({{"name", Value::string("c")}, {"behavior", Value::string("inconsistent")}}));
   ASSERT_TRUE(other.diagnostics.has_errors());
-  EXPECT_THAT(other.diagnostics.items()[0].detail, HasSubstr("name: the new value is not the planned one"));
+  EXPECT_THAT(other.diagnostics.items()[0].detail, HasSubstr("name: the new value differs from the plan"));
   EXPECT_FALSE(
       create(thing({{"name", Value::string("d")}, {"behavior", Value::string("loud")}})).diagnostics.has_errors());
 }
@@ -203,7 +203,7 @@ TEST_F(PluginProviderTest, SchemasAreKept) {
 
 TEST_F(PluginProviderTest, OtherProgramsAreRejected) {
   const std::vector<std::pair<std::string, std::string>> programs = {
-      {"echo hello", "It began with: hello"},
+      {"echo hello", "Its output began with: hello"},
       {"echo '1|4|unix|/tmp/x|grpc'", "version 4 of the plugin protocol"},
       {"echo broken >&2; exit 3", "exit status 3 during start-up"}};
   host_ = std::make_unique<PluginHost>(loop_, network_, files_, random_, log_, settings());

@@ -126,7 +126,7 @@ TEST(Values, WhatAStateCannotStoreIsRefused) {
   EXPECT_EQ(from_msgpack(bytes({0xCA, 0x7F, 0x80, 0, 0}), Type::number()).error(), "a finite number is required");
   std::string deep;
   for (int i = 0; i < 1000; ++i) deep += bytes({0x92, 0xC4, 0x09}) + "\"dynamic\"";
-  EXPECT_EQ(from_msgpack(deep + "\xC0", Type::dynamic()).error(), "it nests deeper than 900 levels");
+  EXPECT_EQ(from_msgpack(deep + "\xC0", Type::dynamic()).error(), "the value is nested more than 900 levels deep");
   const Value mixed = Value::list(Type::dynamic(), {Value::number(1), Value::string("x")});
   EXPECT_EQ(from_msgpack(to_msgpack(mixed, mixed.type()), mixed.type()).error(),
             "[1]: all elements must have the same type");
@@ -258,7 +258,7 @@ TEST(Consistency, PlansKeepConfiguredValues) {
   EXPECT_TRUE(check_planned("p", block, none, config, thing("a", Value::number(3))).empty());
   const Diagnostics wrong = check_planned("p", block, none, config, thing("b", Value::number(3)));
   ASSERT_TRUE(wrong.has_errors());
-  EXPECT_NE(wrong.items()[0].detail.find("name: the planned value is not the configured one"), std::string::npos);
+  EXPECT_NE(wrong.items()[0].detail.find("name: the planned value differs from the configuration"), std::string::npos);
   // The prior value may be equivalent.
   EXPECT_TRUE(check_planned("p", block, thing("A", Value::number(3)), config, thing("A", Value::number(3))).empty());
 }

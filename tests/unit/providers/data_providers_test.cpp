@@ -192,7 +192,7 @@ TEST_F(DataProvidersTest, HttpFollowsRedirectsAndTriesAgain) {
 
   network.requests.clear();
   network.answers = {{500, {}, ""}, {404, {}, ""}};
-  EXPECT_THAT(rejection("http", "http", {{"url", url}}), HasSubstr("the server answered 500"));
+  EXPECT_THAT(rejection("http", "http", {{"url", url}}), HasSubstr("the server responded with 500"));
   network.requests.clear();
   const Value retry = Value::object({{"attempts", Value::number(int64_t{1})},
                                      {"max_delay_ms", Value::null(Type::number())},

@@ -68,7 +68,7 @@ TEST(State, ForgetsNoObjectOfAFileThatWasMergedByHand) {
   };
   EXPECT_EQ(merged(0, 1).value.resources.begin()->second.instances.size(), 2u);
   ASSERT_TRUE(merged(1, 1).diagnostics.has_errors());
-  EXPECT_NE(merged(1, 1).diagnostics.items()[0].detail.find("t.n[1] is in it twice"), std::string::npos);
+  EXPECT_NE(merged(1, 1).diagnostics.items()[0].detail.find("t.n[1] appears twice"), std::string::npos);
 }
 
 TEST(State, ReadsEscapesAndSpacesWhereverTheyAre) {

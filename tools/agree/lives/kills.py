@@ -53,7 +53,7 @@ def orphans(folder: pathlib.Path) -> set[str]:
 def is_named(thing: pathlib.Path, output: str) -> bool:
     """Whether a warning names this object of the tests' provider. A kill may have left its file empty."""
     name = json.loads(thing.read_text() or '{"name": "objects/"}')["name"] if thing.exists() else None
-    return name is not None and re.search(rf'It was to have:\s+name = "{re.escape(name)}', output) is not None
+    return name is not None and re.search(rf'Its planned attributes:\s+name = "{re.escape(name)}', output) is not None
 
 
 def tracer(folder: pathlib.Path) -> tuple[str, ...]:
