@@ -14,6 +14,7 @@
 #include "config/evaluation.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
+#include "hcl/scanner.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
 
@@ -165,8 +166,8 @@ class Checker {
       error.detail = fmt::format("{} does not set {}, which has no default.", kValuesFile, variable.name);
     } else if (error.subject.valid() && error.subject.file->path == kValuesFile && lines_.contains(variable.name)) {
       const hcl::Expression& written = *lines_.at(variable.name).expression;
-      Diagnostics ignored;
-      wrong = lang::constant(written, ignored).value_or(lang::Value());
+      Diagnostics not_constant;
+      wrong = lang::constant(written, not_constant).value_or(lang::Value());
       const bool is_bare_word = wrong.is_null() && hcl::as_traversal(written) != nullptr;
       if (is_bare_word) wrong = lang::Value::string(lang::traversal_text(*hcl::as_traversal(written)));
       const Result<lang::Value, lang::ConvertError> converted = lang::convert(wrong, variable.constraint.type);
@@ -174,6 +175,14 @@ class Checker {
         error.detail = fmt::format("The value of {} has the wrong type: {}.", variable.name,
                                    converted ? "it is a word without quotes" : converted.error().message);
       error.summary = "Invalid value for variable";
+      const std::string_view culprit = std::string_view(error.subject.file->text)
+                                           .substr(error.subject.start, error.subject.end - error.subject.start);
+      if (!is_bare_word && not_constant.has_errors() && hcl::is_identifier(culprit)) {
+        error.detail = fmt::format(
+            "The value of {} contains a word without quotes. Put a string in quotes, or write true or false.",
+            variable.name);
+        return error;
+      }
     }
     error.detail += " " + advice(stack, variable.name, wrong);
     return error;

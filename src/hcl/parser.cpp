@@ -66,6 +66,11 @@ bool Parser::invalid_token(const Token& token) {
       } else if (text == "/*") {
         error("Unterminated comment", "There is no \"*/\" that ends this comment before the end of the file.",
               range_of(token));
+      } else if (const std::optional<int32_t> code = invisible_character(text)) {
+        error("Invalid character",
+              fmt::format("This line contains U+{:04X}, {}. Replace it with an ordinary space, or delete it.", *code,
+                          *code == 0xA0 ? "a non-breaking space" : "an invisible character"),
+              range_of(token));
       } else {
         error("Invalid character", "This character is not used within the language.", range_of(token));
       }

@@ -324,4 +324,12 @@ std::vector<Token> scan(const SourceFile& file, ScanMode mode) {
   return Scanner(file.text, mode).run();
 }
 
+std::optional<int32_t> invisible_character(std::string_view text) {
+  if (text.empty()) return std::nullopt;
+  std::size_t end = 0;
+  const int32_t c = decode(text, end);
+  if (c < 0 || (u_isUWhiteSpace(c) == 0 && u_iscntrl(c) == 0)) return std::nullopt;
+  return c;
+}
+
 }  // namespace terrace::hcl

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -71,5 +72,8 @@ std::vector<Token> scan(const SourceFile& file, ScanMode mode);
 
 // Is `text` a valid identifier: letter or underscore, then letters, digits, underscores and hyphens (UAX 31 with '-')?
 bool is_identifier(std::string_view text);
+
+// Returns the code point that `text` begins with, if an editor shows it as a space or not at all.
+std::optional<int32_t> invisible_character(std::string_view text);
 
 }  // namespace terrace::hcl

@@ -80,6 +80,8 @@ TEST_F(ValueChecksTest, AWrongTypeGetsAHint) {
        {std::pair("on = yes\n", "Write true or false"), std::pair("on = \"yes\"\n", "Write true or false"),
         std::pair("from = \"203.0.113.7/32\"\n", "Write a list"), std::pair("size = \"three\"\n", "Write a number"),
         std::pair("from = [203.0.113.7/32]\n", "Write addresses in quotes: \"203.0.113.7/32\""),
+        std::pair("from = [\"a\", b]\n", "from contains a word without quotes"),
+        std::pair("disks = { root = big }\n", "disks contains a word without quotes"),
         std::pair("disks = { rot = 20 }\n",
                   "disks has no attribute \"rot\". Its attributes are root. Did you mean \"root\"?")}) {
     const std::vector<Diagnostic> found = check(text);

@@ -42,6 +42,17 @@ TEST(Limits, OfSizeAndEncoding) {
   EXPECT_EQ(parse_file(source).diagnostics.items().size(), 1U);
 }
 
+TEST(Limits, InvisibleCharactersAreNamed) {
+  for (const auto& [character, name] :
+       {std::pair(std::string("\u00a0"), "U+00A0, a non-breaking space"),
+        std::pair(std::string("\u200b"), "U+200B, an invisible character"), std::pair(std::string("\u3000"), "U+3000"),
+        std::pair(std::string("\x1a"), "U+001A"), std::pair(std::string(1, '\0'), "U+0000")}) {
+    const Checked<File> file = parse_file(std::make_shared<SourceFile>(SourceFile{"x.tf", "a = " + character + "1\n"}));
+    ASSERT_TRUE(file.diagnostics.has_errors()) << name;
+    EXPECT_NE(file.diagnostics.items()[0].detail.find(name), std::string::npos) << file.diagnostics.items()[0].detail;
+  }
+}
+
 TEST(Limits, StrayLineEndingsAreNamed) {
   EXPECT_EQ(problem_of("# network\ra = 1\r"), "Unsupported line ends");
   EXPECT_EQ(problem_of("# network\ra = 1\n"), "Unsupported line ends");

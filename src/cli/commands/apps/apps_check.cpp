@@ -54,7 +54,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
               "values of secrets. Exits with 1 if a deploy would refuse its files. It needs no cluster and no "
-              "credentials, so the TERRACE_ variables may have placeholders.");
+              "credentials, so the TERRACE_ variables may have placeholders, and the rules for listed applications "
+              "are not checked.");
   folder.add_to(flags);
   flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
   flags.boolean("json", &json, "Print the result as JSON.");
