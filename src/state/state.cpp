@@ -490,7 +490,7 @@ Checked<State> parse_state(std::string_view text, const std::string& name) {
         "Unsupported state file format",
         fmt::format(
             "The state {} has format version {}, and this release reads version 4. A newer program wrote it; use "
-            "that one, or go back to an older backup. The state was left as it is.",
+            "that one, or restore an older backup. The state was left as it is.",
             name, version));
     return result;
   }

@@ -34,10 +34,11 @@ Checked<ClusterPlan> read_cluster_plan(Context& context, const std::string& path
                     "  terrace -chdir=stacks/NAME apply {}",
                     path, shell_word(join_path(working_directory(), path))));
   } else if (plan::is_foreign_plan_file(*bytes)) {
-    result.diagnostics.error("Failed to load plan file",
-                             fmt::format("Terraform or OpenTofu wrote {0}, and only that program can apply it. Make a "
-                                         "new plan with \"terrace plan -out={0} all\".",
-                                         path));
+    result.diagnostics.error(
+        "Failed to load plan file",
+        fmt::format("Terraform or OpenTofu wrote {0}, and only that program can apply it. Create a "
+                    "new plan with \"terrace plan -out={0} all\".",
+                    path));
   } else {
     result = decode_cluster_plan(*bytes, path);
   }
@@ -85,7 +86,7 @@ Diagnostics check_directory(Context& context, const stacks::StackGraph& stacks, 
     diagnostics.error(
         "Saved plan is stale",
         fmt::format("The plan was made with the state of {} at {}, but this directory {}. Nothing was "
-                    "changed. Bring the directory up to date, or make a new plan.",
+                    "changed. Bring the directory up to date, or create a new plan.",
                     name, state.place,
                     stack == stacks.stacks().end() ? "has no such stack" : "has it at " + stack->second.state));
     break;
@@ -126,7 +127,7 @@ RunFlags planned_flags(const RunFlags& given, const ClusterPlan& saved) {
 Diagnostics conflicting_option_error(const std::string& option) {
   Diagnostics diagnostics;
   diagnostics.error(fmt::format("{} can't change a saved plan", option),
-                    fmt::format("The plan was made with other options. Nothing was changed. Leave out {0}, or make a "
+                    fmt::format("The plan was made with other options. Nothing was changed. Leave out {0}, or create a "
                                 "new plan with {0}.",
                                 option));
   return diagnostics;

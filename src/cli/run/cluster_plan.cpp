@@ -152,7 +152,7 @@ Checked<ClusterPlan> decode_cluster_plan(std::string_view bytes, const std::stri
   Checked<ClusterPlan> result;
   const auto refuse = [&](const std::string& why) {
     result.diagnostics.error("Failed to load plan file",
-                             fmt::format("{} can't be used as a plan: {}. Make a new one with \"terrace plan all "
+                             fmt::format("{} can't be used as a plan: {}. Create a new one with \"terrace plan all "
                                          "-out=FILE\".",
                                          name, why));
     return std::move(result);

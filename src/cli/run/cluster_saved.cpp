@@ -28,7 +28,7 @@ Diagnostics stale_plan(const std::vector<std::string>& stacks) {
   if (stacks.empty()) return diagnostics;
   diagnostics.error("Saved plan is stale",
                     fmt::format("The {} changed since the plan was made, by this plan or by another run. Nothing was "
-                                "changed. Make a new plan, and review it.",
+                                "changed. Create a new plan, and review it.",
                                 stacks.size() == 1 ? "state of " + stacks.front() + " has"
                                                    : "states of " + joined(stacks) + " have"));
   return diagnostics;
@@ -158,7 +158,7 @@ Diagnostics ClusterRun::compare_with_saved_plan() {
   if (!differences.empty())
     diagnostics.error("Saved plan is stale",
                       "Something in AWS has changed since the plan was made, and the apply would differ from it:\n" +
-                          differences + "Nothing was changed. Make a new plan, and review it.");
+                          differences + "Nothing was changed. Create a new plan, and review it.");
   return diagnostics;
 }
 

@@ -36,7 +36,7 @@ std::string account_in_use(Context& context, ClusterAccess& access, const cluste
 void refuse_fixed(Diagnostics& diagnostics, const std::string& name, const std::string& before,
                   const std::string& after, const char* reason) {
   diagnostics.error(fmt::format(R"(Cannot change {} from "{}" to "{}")", name, before, after),
-                    fmt::format("{} Nothing was changed.\n\nTo keep the cluster as it is, go back to {} = \"{}\".\n{}",
+                    fmt::format("{} Nothing was changed.\n\nTo keep the cluster as it is, restore {} = \"{}\".\n{}",
                                 reason, name, before, cluster::kNewClusterAdvice));
 }
 

@@ -74,7 +74,7 @@ TEST(EtcdVersions, AnApplyKeepsTheMinorVersion) {
   EXPECT_EQ(refusal("e:latest", {"3.5.36"}, "e:latest"), "");
   EXPECT_THAT(refusal("e:v3.5.36", {"3.5.36"}, "e:v3.6.18"), HasSubstr("terrace etcd upgrade"));
   EXPECT_THAT(refusal("e:v3.5.36", {}, "e:v3.7.0"), HasSubstr("cannot skip"));
-  EXPECT_THAT(refusal("e:v3.6.18", {"3.5.36", "3.6.18"}, "e:v3.5.36"), HasSubstr("go back to ETCD_IMAGE=e:v3.6.18"));
+  EXPECT_THAT(refusal("e:v3.6.18", {"3.5.36", "3.6.18"}, "e:v3.5.36"), HasSubstr("restore ETCD_IMAGE=e:v3.6.18"));
   EXPECT_THAT(refusal("e:v3.6.18", {}, "e:v3.5.36"), HasSubstr("does not start"));
   EXPECT_THAT(refusal("e:latest", {"3.6.18"}, "e:v3.5.36"), HasSubstr("does not start"));
   for (const char* image : {"e:latest", ""}) EXPECT_THAT(refusal("e:v3.6.18", {}, image), HasSubstr("has no version"));

@@ -91,7 +91,7 @@ bool require_applied_files(Context& context, ClusterAccess& access, const std::s
       fmt::format("The files differ from the {}. Nothing was changed. {} \"terrace up etcd\", then this command.",
                   is_applied ? "nodes' permissions" : "configuration of etcd's nodes, and not only in etcd's image",
                   cluster::changes_minor_version(file_image, stored_image)
-                      ? fmt::format("Go back to ETCD_IMAGE={} in {}, run", stored_image, cluster::kEtcdImageFile)
+                      ? fmt::format("Restore ETCD_IMAGE={} in {}, run", stored_image, cluster::kEtcdImageFile)
                       : "Run"));
 }
 
