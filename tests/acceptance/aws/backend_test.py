@@ -104,7 +104,7 @@ class S3Test(unittest.TestCase):
         self.assertEqual([item["LockID"]["S"] for item in items], ["states/a/terraform.tfstate-md5"])
         # Somebody deletes the state: that is no state of nothing.
         self.s3.delete_object(Bucket="states", Key="a/terraform.tfstate")
-        self.refused(self.here, ["s3://states/a/terraform.tfstate is gone", "states/a/terraform.tfstate-md5"], "apply", "-auto-approve")
+        self.refused(self.here, ["s3://states/a/terraform.tfstate is missing", "states/a/terraform.tfstate-md5"], "apply", "-auto-approve")
 
     def killed_after(self, terrace, operation):
         """An apply that ends when AWS has carried out `operation` and before the answer is read."""

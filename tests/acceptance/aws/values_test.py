@@ -253,7 +253,7 @@ class ValuesTest(unittest.TestCase):
         self.client("s3").create_bucket(Bucket="theirs", CreateBucketConfiguration={"LocationConstraint": world.REGION})
         self.write('resource "aws_s3_bucket" "ours" { bucket = "theirs" }', "us-east-1")
         output = self.terrace("apply", "-auto-approve", expect=1)
-        self.assertIn("it exists already", output)
+        self.assertIn("it already exists", output)
         self.terrace("destroy", "-auto-approve")
         self.assertEqual([bucket["Name"] for bucket in self.client("s3").list_buckets()["Buckets"]], ["theirs"])
 

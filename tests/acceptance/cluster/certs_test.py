@@ -217,7 +217,7 @@ class CertsTest(unittest.TestCase):
         self.terrace("certs", "create")
         self.terrace("certs", "renew")
         self.assertEqual(self.files(), before)
-        self.refused("certs", "renew", "site", words=["was issued by CN=harbor.example", "not overwritten"])
+        self.refused("certs", "renew", "site", words=["was issued by CN=harbor.example", "does not overwrite it"])
 
     def test_bad_input(self):
         self.assertIn("rootCA, etcd-ca, etcd-server, etcd-peer, etcd-client, site",

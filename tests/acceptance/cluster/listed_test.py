@@ -162,7 +162,7 @@ class ListedTest(unittest.TestCase):
         self.client("ecr").create_repository(repositoryName="harbor/shop")
         said = self.refusal("doctor", "applications")
         self.assertIn("Set github_provider = false", said)
-        self.assertIn("taken already: repository harbor/shop", said)
+        self.assertIn("already in use: repository harbor/shop", said)
 
     def test_an_engine_is_removed_only_without_protection_and_after_the_question(self) -> None:
         self.start("vpc", "route53", "rds")

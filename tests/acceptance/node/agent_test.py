@@ -30,7 +30,7 @@ class AgentTest(unittest.TestCase):
         if missing.SANITIZERS:
             return missing.report("the agent in an empty root", "sanitizers need /proc")
         inside = ["/opt/terrace/lib/ld-linux-x86-64.so.2", "--library-path", "/opt/terrace/lib", "/opt/terrace/bin/terraced"]
-        for arguments, code, words in ((["-help"], 0, "Usage: terraced COMMAND"), (["dance"], 1, "there is no command dance"),
+        for arguments, code, words in ((["-help"], 0, "Usage: terraced COMMAND"), (["dance"], 1, "unknown command dance"),
                                        (["status"], 1, "terraced")):
             done = subprocess.run(["unshare", "--map-root-user", "chroot", self.root, *inside, *arguments], capture_output=True, text=True,
                                   timeout=60, env={"PATH": os.environ["PATH"]})

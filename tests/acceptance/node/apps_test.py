@@ -197,7 +197,7 @@ class Applications(unittest.TestCase):
     def test_says_what_is_wrong_before_anything_is_sent(self):
         cases = {
             "services: {web: {build: .}}": 'web has "build" but no "image"',
-            "services: {web: {image: a, volumes: ['./data:/data']}}": "web mounts ./data of this machine",
+            "services: {web: {image: a, volumes: ['./data:/data']}}": "web mounts ./data from this machine",
             "services: {web: {image: '${TAG}'}}": "wrong needs ${TAG}",
             "services: {web: {image: a}": "compose.yaml can't be read",
         }

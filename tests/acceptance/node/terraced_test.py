@@ -554,7 +554,7 @@ class CommandLine(unittest.TestCase):
                               env={"PATH": os.environ["PATH"], **variables})
 
     def test_what_is_wrong_is_said(self):
-        for arguments, words in [(["fly"], "there is no command fly"), (["run", "-supervisor=cron"], "systemd or process"),
+        for arguments, words in [(["fly"], "unknown command fly"), (["run", "-supervisor=cron"], "systemd or process"),
                                  (["run", "-speed=9"], "no option -speed"), ([], "no command was given")]:
             result = self.run_with(*arguments)
             self.assertEqual(result.returncode, 1)

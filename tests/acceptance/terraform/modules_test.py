@@ -209,7 +209,7 @@ class ModulesTest(unittest.TestCase):
             (f"{local}?checksum={zeros}", "checksums did not match"),
             ("https://HOST/greeting.tar.gz?checksum=file:https://HOST/SUMS", "checksums did not match"),
             ("https://HOST/moved.zip?checksum=file:https://HOST/SUMS", "no checksum for moved.zip"),
-            ("https://HOST/greeting.zip?checksum=file:https://HOST/none", "none answered 404"),
+            ("https://HOST/greeting.zip?checksum=file:https://HOST/none", "none responded with 404"),
             ("https://HOST/greeting.zip?checksum=crc32:00000000", "invalid checksum"),
             (f"https://HOST/named?checksum={zeros}", "only be given for an archive"),
             (f"git::REPOSITORY?checksum={zeros}", "only be given for an archive"),
@@ -300,7 +300,7 @@ class ModulesTest(unittest.TestCase):
         """)
         said = self.terrace("init", expect=1)
         for part in ("pathspec 'v9' did not match", "has no version that >= 3.0 allows", "newest: This string does not use correct version constraint syntax",
-                     "there is no directory nowhere in", "none.zip answered 404", "too many redirects", "the limit is 1 MiB",
+                     "there is no directory nowhere in", "none.zip responded with 404", "too many redirects", "the limit is 1 MiB",
                      "odd/aws has no released version", "the limit is 16 MiB"):
             self.assertIn(part, " ".join(said.replace("│", " ").split()))
         self.assertNotIn("hunter2", said)

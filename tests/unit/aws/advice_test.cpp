@@ -41,7 +41,7 @@ TEST(Advice, DependsOnTheOperation) {
   EXPECT_THAT(advice_on("OperationNotPermitted", "elbv2:DeleteLoadBalancer"), HasSubstr("protected"));
   EXPECT_THAT(advice_on("OperationNotPermitted", "ec2:CreateSubnet"), IsEmpty());
   EXPECT_THAT(advice_on("ResourceInUseException", "dynamodb:CreateTable"), HasSubstr("terrace import"));
-  EXPECT_THAT(advice_on("ResourceInUseException", "acm:DeleteCertificate"), HasSubstr("still uses it"));
+  EXPECT_THAT(advice_on("ResourceInUseException", "acm:DeleteCertificate"), HasSubstr("still uses this one"));
   EXPECT_THAT(advice_on("IpAddressInUse", "efs:CreateMountTarget"), HasSubstr("Choose another one"));
   EXPECT_THAT(advice_on("DBSnapshotAlreadyExists", "rds:DeleteDBInstance"), HasSubstr("final_snapshot_identifier"));
   EXPECT_THAT(advice_on("LimitExceeded", "iam:PutRolePolicy", "Maximum policy size exceeded"), HasSubstr("Shorten"));

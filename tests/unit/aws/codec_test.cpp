@@ -186,7 +186,7 @@ TEST_F(CodecTest, DrawsIdempotencyTokensOnce) {
 TEST_F(CodecTest, ChecksParameters) {
   const Operation& operation = *models.service("ec2")->operation("DescribeVpcs");
   EXPECT_THAT(check_parameters(operation, {{"VpcIds", {"vpc-1"}}}), testing::IsEmpty());
-  EXPECT_THAT(check_parameters(operation, {{"VpcIds", "vpc-1"}}), ElementsAre("VpcIds: a list is needed"));
+  EXPECT_THAT(check_parameters(operation, {{"VpcIds", "vpc-1"}}), ElementsAre("VpcIds: a list is required"));
   EXPECT_THAT(check_parameters(operation, {{"Filters", {{{"Nmae", "x"}}}}}),
               ElementsAre("Filters[0].Nmae: there is no such member in Filter"));
   EXPECT_THAT(check_parameters(*models.service("s3")->operation("GetObject"), {{"Bucket", "b"}}),

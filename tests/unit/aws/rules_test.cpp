@@ -225,7 +225,7 @@ TEST(Rules, SpeakOfArgumentsThatExist) {
 
 TEST(Rules, InvalidRulesAreReported) {
   for (const char* word : {"range=1", "range=5..1", "length=..", "is=nothing", "is=", "step=x", "conflicts="})
-    EXPECT_EQ(parse_rows(std::string("a string o ") + word).error(), std::string("a: ") + word + " means nothing");
+    EXPECT_EQ(parse_rows(std::string("a string o ") + word).error(), std::string("a: unknown option ") + word);
 }
 
 TEST(Groups, ExpandWhereTheyAreIncluded) {

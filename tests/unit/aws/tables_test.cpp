@@ -171,7 +171,7 @@ TEST(Tables, OperationsKnowEveryArgumentByItsName) {
 TEST(Tables, WhatIsWrongInATableIsTold) {
   EXPECT_EQ(parse_rows("a string o\nb string").error(), "b: NAME TYPE MODES is expected");
   EXPECT_EQ(parse_rows("a string x").error(), "a: no mode");
-  EXPECT_EQ(parse_rows("a string o sideways").error(), "a: sideways means nothing");
+  EXPECT_EQ(parse_rows("a string o sideways").error(), "a: unknown option sideways");
   EXPECT_EQ(parse_rows("block b list {\n a string o\n").error(), "a closing brace is missing");
 }
 

@@ -76,7 +76,7 @@ TEST_F(FileSystemTest, ReadsNothingThatNeverEnds) {
   ASSERT_EQ(mkfifo(path("pipe").c_str(), 0600), 0);
   EXPECT_THAT(files.read(path("pipe")).error().message, HasSubstr("not a regular file"));
   std::filesystem::create_symlink("/dev/zero", path("zero"));
-  EXPECT_THAT(files.read(path("zero")).error().message, HasSubstr("does not end"));
+  EXPECT_THAT(files.read(path("zero")).error().message, HasSubstr("exceeds the size limit"));
   EXPECT_EQ(*files.read("/dev/null"), "");
 }
 

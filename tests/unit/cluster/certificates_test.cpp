@@ -137,7 +137,7 @@ TEST_F(CertificatesTest, OfOthersAreNeverWrittenOver) {
   files.put("certs/site.pem", "not a certificate");
   EXPECT_EQ(state("site"), State::kForeign);
   EXPECT_EQ(create(), "");
-  EXPECT_THAT(renew("site"), HasSubstr("not overwritten"));
+  EXPECT_THAT(renew("site"), HasSubstr("does not overwrite it"));
 
   test::MemoryFileSystem ours = std::move(files);
   files = test::MemoryFileSystem();

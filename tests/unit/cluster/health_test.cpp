@@ -269,7 +269,7 @@ TEST(Health, EachReasonNotToReplaceANodeIsExplained) {
   EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("i-w2 has shop_db"));
   EXPECT_EQ(judge_health(facts).problems[1].command, "terrace autorepair replace i-w2");
   facts.repairs->leader = "i-e2";
-  EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("earlier agent")) << "i-e2 no longer leads";
+  EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("outdated agent")) << "i-e2 no longer leads";
 }
 
 TEST(Health, AReplacementIsShownForADayOrUntilItWorks) {

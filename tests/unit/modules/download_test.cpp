@@ -42,7 +42,7 @@ TEST_F(DownloadTest, TheLimitEndsTheTransferAndLeavesNoFile) {
 
 TEST_F(DownloadTest, AnErrorOmitsTheQuery) {
   network.answer(404, "");
-  EXPECT_EQ(fetch(6).error(), "https://example.test/a.zip answered 404");
+  EXPECT_EQ(fetch(6).error(), "https://example.test/a.zip responded with 404");
 }
 
 }  // namespace

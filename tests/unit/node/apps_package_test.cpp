@@ -131,13 +131,13 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_with("env_file: [{path: ../x.env, required: false}]"), "web runs without ../x.env"},
       {web_with("restart: 'no'"), "web is never restarted"},
       {web_with("deploy: {restart_policy: {condition: none}}"), "web is never restarted"},
-      {web_with("command: a && b"), "only up to the first of"},
+      {web_with("command: a && b"), "only up to the first shell operator"},
       {web_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 at every address"},
       {web_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 at every address"},
       {web_with("container_name: www"), "Other services reach web by the name web, not by www."},
       {web_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "while that node is down: /b of web, data."},
       {web_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
-      {web_with("volumes: ['/var/run/docker.sock:/s']"), "root on its node"},
+      {web_with("volumes: ['/var/run/docker.sock:/s']"), "root access to its node"},
       {web_with("tmpfs: '/a:exec'"), "without the tmpfs option exec"},
       {web_with("networks: [p]", "networks: {p: {external: true}}"), "must define it, with name: p."},
       {web_with("", "networks: {p: {name: proxy}}"), "The network p is not created"},
@@ -196,9 +196,9 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
                    {web_with("links: ['db:x']"), "web depends on db, which is not defined"},
                    {web_with("depends_on: [db]", "  db: {image: b, profiles: [p]}"), "db, which is skipped"},
                    {web_with("ports: ['80:80']", "  db: {image: b, ports: ['80:81']}"), "Both db and web publish"},
-                   {web_with("volumes: ['./data:/d']"), "web mounts ./data of this machine"},
-                   {web_with("volumes: ['C:\\data:/d']"), "of this machine"},
-                   {web_with("volumes: [{type: bind, source: data, target: /d}]"), "web mounts data of this machine"},
+                   {web_with("volumes: ['./data:/d']"), "web mounts ./data from this machine"},
+                   {web_with("volumes: ['C:\\data:/d']"), "from this machine"},
+                   {web_with("volumes: [{type: bind, source: data, target: /d}]"), "web mounts data from this machine"},
                    {web_with("volumes_from: [db]"), "web can't use volumes_from"},
                    {web_with("", "networks: {n: {driver_opts: {encrypted: ''}}}"), "Encrypted networks do not work"},
                    {web_with("", "configs: {c: {environment: TEXT}}"), "The config c needs ${TEXT}"},
@@ -251,7 +251,7 @@ TEST(AppsPackage, LimitsEveryKindOfExpansion) {
   const std::string text = large.substr(0, 20000);
   AppFiles includes = web_with("", "include: [30]", {{"0", "{}"}});
   for (int i = 1; i <= 30; ++i) includes[std::to_string(i)] = fmt::format("include: [{0}, {0}]", i - 1);
-  const std::string limit = "more than the limit of 16 MiB";
+  const std::string limit = "exceed the limit of 16 MiB";
   expect_refusals(
       {{web_with("", "x-0: &a0 " + text + repeated("\nx-{0}: &a{0} [*a{1}, *a{1}]")), limit},
        {web_with("", "", {{".env", "V0=" + text + repeated("\nV{0}=$V{1}$V{1}")}}),

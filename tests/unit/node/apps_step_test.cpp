@@ -335,7 +335,7 @@ TEST(AppsStep, AnAlarmFailsANewVersion) {
   view.services[0].watch = std::chrono::minutes(5);
   EXPECT_EQ(next_step(view).move, AppMove::kNothing) << "the alarm is still being watched";
   view.alarm = "errors";
-  EXPECT_EQ(next_step(view).next.why, "the alarm errors went off");
+  EXPECT_EQ(next_step(view).next.why, "the alarm errors was triggered");
   EXPECT_EQ(next_step(view).next.target.version, "v0");
   view.alarm.clear();
   view.now = 1200;

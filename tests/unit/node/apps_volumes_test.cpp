@@ -61,8 +61,9 @@ TEST_F(AppsVolumes, ATaskWaitsForItsNodeUntilThatIsTerminated) {
   EXPECT_THAT(holds(), IsEmpty());
   run({"b"});
   run({"b"});
-  EXPECT_EQ(ledger_.at(0).loss,
-            "db of shop runs on i-b without the data that it had in shop_data. That data was on the terminated i-a.");
+  EXPECT_EQ(
+      ledger_.at(0).loss,
+      "db of shop runs on i-b without the data that it had in shop_data. That data was on the terminated node i-a.");
   EXPECT_THAT(holds(), ElementsAre("node.labels.instance == i-b"));
   request_ = "r2";
   run({"b"});
