@@ -7,6 +7,7 @@
 
 #include "lang/members.h"
 #include "node/boot/bootstrap.h"
+#include "node/boot/ignition.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::cluster {
@@ -38,7 +39,40 @@ bool can_roll(const Group& group) {
   return group.role != "etcd" || group.desired >= 3;
 }
 
+using Files = std::map<std::string, std::string>;
+
+// Returns the texts of the files and units in an aws_s3_object, by name. A fetched file is described by its source.
+std::optional<Files> files_of(const lang::Value& object) {
+  if (any(object.marks_deep()) || !text_of(object, "key").ends_with("/ignition.json")) return std::nullopt;
+  const auto configuration = node::parse_ignition(text_of(object, "content"));
+  if (!configuration) return std::nullopt;
+  Files files;
+  for (const node::ConfiguredFile& file : configuration->files) {
+    const auto data = node::data_of(file.source);
+    files[file.path] = data ? *data : fmt::format("{}\n{}\n", file.source, file.sha512);
+  }
+  for (const node::ConfiguredUnit& unit : configuration->units) {
+    files[unit.name] = unit.contents.value_or("");
+    for (const auto& [name, contents] : unit.drop_ins) files[unit.name + ".d/" + name] = contents;
+  }
+  return files;
+}
+
 }  // namespace
+
+std::vector<ChangedFile> changed_files(const plan::Plan& plan, const plan::ResourceChange& change) {
+  if (change.action != plan::Action::kUpdate || plan.resource_of(change).address.type != "aws_s3_object") return {};
+  const std::optional<Files> before = files_of(change.before), after = files_of(change.after);
+  if (!before || !after) return {};
+  std::map<std::string, ChangedFile> all;
+  for (const auto& [name, text] : *before) all[name].before = text;
+  for (const auto& [name, text] : *after) all[name].after = text;
+  std::vector<ChangedFile> changed;
+  for (auto& [name, file] : all) {
+    if (file.before != file.after) changed.push_back({name, std::move(file.before), std::move(file.after)});
+  }
+  return changed;
+}
 
 std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Plan*>& plans) {
   std::vector<NodeChange> found;

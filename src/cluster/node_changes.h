@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,6 +24,17 @@ struct NodeChange {
   bool changes_launch_template = false;  // another instance type, disks and so on
   bool changes_configuration = false;
 };
+
+// A file or a unit that differs between two configurations of nodes.
+struct ChangedFile {
+  std::string name;                   // "/etc/motd", "docker.service"
+  std::optional<std::string> before;  // nullopt if it is added
+  std::optional<std::string> after;   // nullopt if it is removed
+};
+
+// Returns the files and units that an update of a role's configuration changes. Returns none for other objects, and if
+// a configuration is unknown until the apply, sensitive or not understood.
+std::vector<ChangedFile> changed_files(const plan::Plan& plan, const plan::ResourceChange& change);
 
 // Returns a change for each stack whose plan updates the launch template or configuration of an existing group.
 std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Plan*>& plans);

@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/listed_applications.h"
+#include "lang/members.h"
 
 namespace terrace::cluster {
 
@@ -55,6 +56,36 @@ std::optional<double> hour_of(std::string_view type) {
   return family->second * size->second;
 }
 
+std::string dollars_text(double dollars) {
+  return dollars < 10 ? fmt::format("${:.2f}", dollars) : fmt::format("${:.0f}", std::round(dollars));
+}
+
+// What decides the costs of a stack's nodes, before or after a plan.
+struct NodeGroup {
+  double nodes = 0;
+  std::string instance_type;
+  double gib = 0;
+
+  bool operator==(const NodeGroup&) const = default;
+
+  void read(const std::string& address, const lang::Value& object) {
+    if (!object.has_content()) return;
+    // A new group that scales by itself starts at its minimum.
+    if (address == "module.nodes.aws_autoscaling_group.this")
+      nodes = static_cast<double>(number_of(object, "desired_capacity", number_of(object, "min_size")));
+    if (address != "module.nodes.aws_launch_template.this") return;
+    instance_type = text_of(object, "instance_type");
+    gib = 0;
+    const lang::Value& disks = object.attribute("block_device_mappings");
+    if (!disks.has_content()) return;
+    for (const lang::Value& disk : disks.elements()) {
+      const lang::Value& volumes = disk.attribute("ebs");
+      if (volumes.has_content() && volumes.length() > 0)
+        gib += static_cast<double>(number_of(volumes.elements()[0], "volume_size"));
+    }
+  }
+};
+
 class Calculator {
  public:
   Calculator(const Values& values, bool has_certificate, const std::vector<Group>& running)
@@ -62,13 +93,11 @@ class Calculator {
 
   double cost_of(const std::string& stack) {
     const bool is_private = values_.text("topology", "public") == "private";
-    const double addresses = is_private ? 0 : 1;
     if (stack == "vpc") return is_private ? kHours * (kNatHour + kAddressHour) : 0;
     if (stack == "route53") return values_.text("domain").empty() ? kZoneMonth : 2 * kZoneMonth;
-    if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_))
-      return kHours * (kBalancerHour + kAddressHour * values_.number("zone_count", 3));
+    if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_)) return balancer_cost(kBalancerHour);
     if (stack == "https" && values_.flag("public_https"))
-      return kHours * (kApplicationBalancerHour + kAddressHour * values_.number("zone_count", 3)) +
+      return balancer_cost(kApplicationBalancerHour) +
              (values_.texts("alarm_emails").empty() ? 0 : 5 * kOwnMetricAlarmMonth);
     if (stack == "rds") return databases();
     if (stack == kApplicationsStack && !values_.texts("alarm_emails").empty())
@@ -84,31 +113,76 @@ class Calculator {
     for (const Group& group : running_) {
       if (group.role != stack) continue;
       double sum = 0;
-      for (const Node& node : group.nodes)
-        sum += kHours * (price(node.instance_type) + addresses * kAddressHour) + gib * kDiskMonth;
+      for (const Node& node : group.nodes) sum += node_cost(node.instance_type, gib);
       return sum;
     }
-    const double hour = price(values_.text(stack + "_instance_type", stack == "admiral" ? "t3.small" : "t3.micro"));
-    return nodes * (kHours * (hour + addresses * kAddressHour) + gib * kDiskMonth);
+    return nodes * node_cost(values_.text(stack + "_instance_type", stack == "admiral" ? "t3.small" : "t3.micro"), gib);
+  }
+
+  // Returns what a plan adds to the costs of its stack.
+  double change_of(const std::string& stack, const plan::Plan& plan) {
+    double sum = 0;
+    NodeGroup old_group, new_group;
+    for (const plan::ResourceChange& change : plan.changes) {
+      const state::ResourceAddress& resource = plan.resource_of(change).address;
+      // A forgotten object still costs the same.
+      if (resource.mode == state::Mode::kData || change.action == plan::Action::kForget) continue;
+      const lang::Value before = change.before.without_marks_deep(), after = change.after.without_marks_deep();
+      const std::string address = plan.address_of(change);
+      old_group.read(address, before);
+      new_group.read(address, after);
+      if (change.action != plan::Action::kNoOp)
+        sum += object_cost(stack, resource.type, after) - object_cost(stack, resource.type, before);
+    }
+    if (old_group == new_group) return sum;
+    return sum + group_cost(new_group) - group_cost(old_group);
   }
 
   bool has_unlimited_credits() const { return has_unlimited_credits_; }
   std::vector<std::string> take_no_prices() { return {no_prices_.begin(), no_prices_.end()}; }
 
  private:
-  double databases() {
-    const std::string type = values_.text("rds_instance_class", "db.t3.micro");
+  double node_cost(const std::string& type, double gib) {
+    const double addresses = values_.text("topology", "public") == "private" ? 0 : 1;
+    return kHours * (price(type) + addresses * kAddressHour) + gib * kDiskMonth;
+  }
+
+  double group_cost(const NodeGroup& group) {
+    return group.nodes == 0 ? 0 : group.nodes * node_cost(group.instance_type, group.gib);
+  }
+
+  double balancer_cost(double hour) const { return kHours * (hour + kAddressHour * values_.number("zone_count", 3)); }
+
+  double object_cost(const std::string& stack, const std::string& type, const lang::Value& object) {
+    if (!object.has_content()) return 0;
+    if (type == "aws_nat_gateway") return kHours * kNatHour;
+    if (type == "aws_eip") return kHours * kAddressHour;
+    if (type == "aws_route53_zone") return kZoneMonth;
+    if (type == "aws_elb") return balancer_cost(kBalancerHour);
+    if (type == "aws_lb") return balancer_cost(kApplicationBalancerHour);
+    if (type == "aws_cloudwatch_metric_alarm") return stack == "alarms" ? kAlarmMonth : kOwnMetricAlarmMonth;
+    // The metrics are sent while the topic exists.
+    if (type == "aws_sns_topic" && stack == "alarms") return kHours * 60 * kMetricRequest;
+    if (type != "aws_db_instance") return 0;
+    return database_cost(text_of(object, "engine"), text_of(object, "instance_class"), truth_of(object, "multi_az"),
+                         static_cast<double>(number_of(object, "allocated_storage")));
+  }
+
+  double database_cost(const std::string& engine, const std::string& type, bool is_multi_az, double gib) {
     const auto known = kDatabases.find(type);
-    const double copies = values_.flag("rds_multi_az") ? 2 : 1;
-    const double storage = values_.number("rds_storage_gib", 20) * kDatabaseDiskMonth;
+    double hour = 0;
+    if (known == kDatabases.end())
+      no_prices_.insert(type);
+    else
+      hour = engine == "postgres" ? known->second.first : known->second.second;
+    return (is_multi_az ? 2 : 1) * (kHours * hour + gib * kDatabaseDiskMonth) + kSecretMonth;
+  }
+
+  double databases() {
     double sum = 0;
-    for (const std::string& engine : rds_engines(values_)) {
-      if (known == kDatabases.end())
-        no_prices_.insert(type);
-      else
-        sum += copies * kHours * (engine == "postgres" ? known->second.first : known->second.second);
-      sum += copies * storage + kSecretMonth;
-    }
+    for (const std::string& engine : rds_engines(values_))
+      sum += database_cost(engine, values_.text("rds_instance_class", "db.t3.micro"), values_.flag("rds_multi_az"),
+                           values_.number("rds_storage_gib", 20));
     return sum;
   }
 
@@ -156,11 +230,10 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
 std::string costs_text(const Costs& costs) {
   const double total = costs.total();
   if (total <= 0) return {};
-  const std::string sum = total < 10 ? fmt::format("{:.2f}", total) : fmt::format("{:.0f}", std::round(total));
   const std::string without =
       costs.no_prices.empty() ? "" : fmt::format(" and without {}", fmt::join(costs.no_prices, ", "));
-  std::string text =
-      fmt::format("These stacks cost about ${} a month (prices of {}, without traffic{}).", sum, kPricesOf, without);
+  std::string text = fmt::format("These stacks cost about {} a month (prices of {}, without traffic{}).",
+                                 dollars_text(total), kPricesOf, without);
   for (const StackCost& each : costs.unused_balancers)
     text += fmt::format(
         "\nThe load balancer of {} costs ${:.0f} of that and has no nodes behind it. It serves admiral nodes once "
@@ -169,6 +242,18 @@ std::string costs_text(const Costs& costs) {
   if (costs.has_unlimited_credits)
     text += "\nA busy burstable node costs up to $37 more per vCPU, unless cpu_credits is \"standard\".";
   return text;
+}
+
+std::string cost_change_text(const Values& values, const Plans& plans) {
+  const std::vector<Group> no_groups;
+  Calculator calculator(values, false, no_groups);
+  double change = 0;
+  for (const auto& [stack, plan] : plans) change += calculator.change_of(stack, *plan);
+  const std::vector<std::string> no_prices = calculator.take_no_prices();
+  if (!no_prices.empty())
+    return fmt::format("The change in cost is unknown: terrace has no price for {}.", fmt::join(no_prices, ", "));
+  if (std::abs(change) < 0.005) return "This plan does not change the estimated cost.";
+  return fmt::format("This plan {} about {} a month.", change > 0 ? "adds" : "saves", dollars_text(std::abs(change)));
 }
 
 }  // namespace terrace::cluster

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster/groups.h"
+#include "cluster/plans.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
@@ -34,5 +35,9 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
 // Returns "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", a line for each
 // unused load balancer, and one for unlimited CPU credits. Returns an empty string if the total is zero.
 std::string costs_text(const Costs& costs);
+
+// Returns "This plan adds about $53 a month.", from the prices of the objects before and after the plans. Running nodes
+// count as if they were replaced.
+std::string cost_change_text(const Values& values, const Plans& plans);
 
 }  // namespace terrace::cluster

@@ -22,6 +22,27 @@ class NoResources final : public config::ResourceValues {
   }
 };
 
+// The stack vpc keeps its NAT gateway while private nodes of an earlier topology run, which only AWS knows. Without
+// such nodes, the topology alone decides.
+class NoRunningNodes final : public config::ResourceValues {
+ public:
+  explicit NoRunningNodes(const Stack& stack) : is_vpc_(stack.name == "vpc") {}
+  lang::Value resource_value(const config::ModuleInstance&, const config::Resource& resource) override {
+    return is_vpc_ && resource.address() == "data.aws_instances.nodes" ? lang::Value::tuple({})
+                                                                       : lang::Value::dynamic();
+  }
+
+ private:
+  bool is_vpc_;
+};
+
+void add_resource_addresses(const config::Module& module, const std::string& prefix, std::set<std::string>& addresses) {
+  for (const auto& [address, resource] : module.resources) addresses.insert(prefix + resource.address());
+  for (const auto& [name, call] : module.calls) {
+    if (call.module != nullptr) add_resource_addresses(*call.module, prefix + "module." + name + ".", addresses);
+  }
+}
+
 class Finder {
  public:
   Finder(FileSystem& files, state::Backends& backends, const std::map<std::string, std::string>& environment,
@@ -270,6 +291,31 @@ config::VariableSources variable_sources(const Stack& stack, const std::map<std:
   sources.options.insert(sources.options.end(), options.begin(), options.end());
   sources.undeclared_allowed = true;
   return sources;
+}
+
+std::set<std::string> absent_resources(FileSystem& files, const Stack& stack,
+                                       const std::map<std::string, std::string>& environment,
+                                       const std::vector<config::VariableOption>& options) {
+  NoRunningNodes resources(stack);
+  lang::FunctionContext functions;
+  functions.files = &files;
+  std::vector<SourceFilePtr> sources;
+  Checked<std::map<std::string, lang::Value>> values = config::collect_variables(
+      files, *stack.configuration->root, variable_sources(stack, environment, options), sources);
+  // Wrong values are reported by the commands that use them. Defaults must not stand in for them here.
+  if (values.diagnostics.has_errors()) return {};
+  config::Evaluation evaluation(*stack.configuration, std::move(values.value), functions, resources, "default");
+  std::set<std::string> absent;
+  add_resource_addresses(*stack.configuration->root, "", absent);
+  Diagnostics ignored;
+  for (config::ModuleInstance* module : evaluation.all_instances(ignored)) {
+    const std::string prefix = module->static_address.empty() ? "" : module->static_address + ".";
+    for (const auto& [address, resource] : module->module->resources) {
+      if (evaluation.expand(resource.count, resource.for_each, *module, ignored).size() > 0)
+        absent.erase(prefix + resource.address());
+    }
+  }
+  return absent;
 }
 
 Checked<StackGraph> find_stacks(FileSystem& files, state::Backends& backends,

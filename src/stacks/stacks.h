@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,12 @@ class StackGraph {
 // Where the values of a stack's variables come from.
 config::VariableSources variable_sources(const Stack& stack, const std::map<std::string, std::string>& environment,
                                          const std::vector<config::VariableOption>& options);
+
+// Returns the resources of a stack that have no instance with the cluster's values, such as "module.a.aws_eip.nat". A
+// resource whose count or for_each is unknown before a plan is not among them.
+std::set<std::string> absent_resources(FileSystem& files, const Stack& stack,
+                                       const std::map<std::string, std::string>& environment,
+                                       const std::vector<config::VariableOption>& options);
 
 // Reads the stacks of the cluster directory that is the working directory. Circles among them are errors. Values can
 // decide what a stack depends on: they come from kValuesFile, TF_VAR_ names in `environment`, and -var and -var-file.

@@ -24,6 +24,7 @@ struct GraphFlags {
   std::string format;
   std::string out;
   std::vector<std::string> plans;
+  bool stacks = false;
   RunFlags run;
 };
 
@@ -43,6 +44,8 @@ class GraphRun {
 
  private:
   bool read_plan(const std::string& path);
+  // Adds the stack's box, and then those of its modules.
+  bool draw_resources(const stacks::Stack& stack);
   static std::string stack_of(const std::string& plan_path);
 
   Context& context_;
@@ -119,12 +122,25 @@ bool GraphRun::draw_root() {
   return true;
 }
 
+bool GraphRun::draw_resources(const stacks::Stack& stack) {
+  Checked<config::ObjectGraph> graph = config::build_object_graph(*stack.configuration);
+  context_.show(graph.diagnostics);
+  if (graph.diagnostics.has_errors()) return false;
+  ResourceGraphOptions options{
+      stack.name, true, nullptr,
+      stacks::absent_resources(context_.files, stack, context_.environment.all(), flags_.run.variables)};
+  auto plan = plans_.find(stack.name);
+  if (plan != plans_.end()) options.plan = &plan->second.plan;
+  add_resources(drawing_, graph.value, options);
+  return true;
+}
+
 bool GraphRun::draw_stacks(const Arguments& names) {
   Checked<stacks::StackGraph> found =
       stacks::find_stacks(context_.files, providers_.backends(), context_.environment.all(), flags_.run.variables);
   context_.show(found.diagnostics);
   if (found.diagnostics.has_errors()) return false;
-  Checked<std::vector<std::string>> selected = found.value.select(names, false, false);
+  Checked<std::vector<std::string>> selected = found.value.select(names, flags_.run.only, false);
   context_.show(selected.diagnostics);
   if (selected.diagnostics.has_errors()) return false;
   for (const auto& [stack, plan] : plans_) {
@@ -136,13 +152,11 @@ bool GraphRun::draw_stacks(const Arguments& names) {
   }
   std::map<std::string, size_t> boxes;
   for (const std::string& name : selected.value) {
-    Checked<config::ObjectGraph> graph = config::build_object_graph(*found.value.at(name).configuration);
-    context_.show(graph.diagnostics);
-    if (graph.diagnostics.has_errors()) return false;
-    ResourceGraphOptions options{name, true, nullptr};
-    auto plan = plans_.find(name);
-    if (plan != plans_.end()) options.plan = &plan->second.plan;
-    boxes[name] = *add_resources(drawing_, graph.value, options);
+    boxes[name] = drawing_.boxes.size();
+    if (flags_.stacks)
+      drawing_.boxes.push_back({name, name, std::nullopt, true});
+    else if (!draw_resources(found.value.at(name)))
+      return false;
   }
   for (const std::string& name : selected.value) {
     for (const std::string& needed : found.value.at(name).needs) {
@@ -156,7 +170,7 @@ int GraphRun::write() {
   drawing_.reduce();
   // What is destroyed first is what nothing needs.
   if (flags_.type == "plan-destroy") drawing_.turn_around();
-  std::string text = dot_text(drawing_);
+  std::string text = flags_.stacks ? boxes_dot_text(drawing_) : dot_text(drawing_);
   if (flags_.format != "dot") {
     Result<std::string, std::string> picture = draw_picture(text, flags_.format);
     if (!picture) return context_.fail("Cannot draw the picture", picture.error());
@@ -184,6 +198,8 @@ int graph_command(Context& context, const Arguments& arguments) {
   flags.list(
       "plan", &given.plans, "FILE",
       "Color the objects that this saved plan creates, changes or destroys. In a cluster directory: stacks/NAME/FILE.");
+  flags.boolean("stacks", &given.stacks, "In a cluster directory: draw the stacks alone, without their resources.");
+  flags.boolean("only", &given.run.only, "In a cluster directory: only the named stacks, without their dependencies.");
   int depth = 0;
   bool cycles = false;
   flags.text(
@@ -196,9 +212,13 @@ int graph_command(Context& context, const Arguments& arguments) {
   given.run.add_variables_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (given.stacks && !given.plans.empty())
+    return context.fail("-stacks and -plan can't be combined",
+                        "-plan colors resources, and -stacks draws no resources. Leave out one of the two options.");
+  const bool of_stacks = given.stacks || is_cluster_directory(context);
   GraphRun run(context, std::move(given));
   if (!run.choose_format() || !run.read_plans()) return 1;
-  bool drawn = is_cluster_directory(context) ? run.draw_stacks(rest) : run.draw_root();
+  bool drawn = of_stacks ? run.draw_stacks(rest) : run.draw_root();
   return drawn ? run.write() : 1;
 }
 

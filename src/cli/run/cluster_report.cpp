@@ -207,50 +207,66 @@ int ClusterRun::show_plans(Listing listing) {
   for (const std::string& name : selected_) show_plan(name, listing);
   const bool failed = plans().size() < selected_.size();
   if (!failed) context_.print(has_changes() ? total_text(context_, plans()) : no_changes_text());
-  if (!failed && has_changes()) show_costs();
+  const std::string costs = !failed && has_changes() ? costs_text() : "";
+  if (!costs.empty()) context_.print(costs + "\n");
   // Repeat these warnings, which were printed before the plans.
   if (failed || has_changes()) context_.show(access_.values().unused);
   if (failed) show_failures();
   return failed ? 1 : 0;
 }
 
-void ClusterRun::show_costs() const {
-  if (flags_.destroy || flags_.refresh_only) return;
+std::string ClusterRun::costs_text() const {
+  if (flags_.destroy || flags_.refresh_only) return {};
   const bool has_certificate =
       std::ranges::count(selected_, "elb-dockerhub") > 0 && has_site_certificate(context_, access_);
-  const std::string text = cluster::costs_text(cluster::monthly_costs(access_.values(), selected_, has_certificate));
-  if (!text.empty()) context_.print(text + "\n");
+  return cluster::costs_text(cluster::monthly_costs(access_.values(), selected_, has_certificate));
 }
 
 bool ClusterRun::show_node_changes() {
-  if (flags_.json || flags_.destroy || flags_.refresh_only || interrupted_) return true;
+  if ((flags_.json && flags_.html.empty()) || flags_.destroy || flags_.refresh_only || interrupted_) return true;
   const std::vector<cluster::NodeChange> changes = cluster::node_changes(plans());
   if (changes.empty()) return true;
   if (!access_.connect()) return false;
   const std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
   if (!groups) return false;
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
-  context_.print(cluster::node_changes_text(changes, *groups, flags_.roll));
+  node_changes_text_ = cluster::node_changes_text(changes, *groups, flags_.roll);
+  if (!flags_.json) context_.print(node_changes_text_);
   return true;
 }
 
 bool ClusterRun::show_data_loss() {
   const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
-  if (losses) tell(first_stack(), data_loss_warning(*losses));
-  return losses.has_value();
+  if (!losses) return false;
+  data_loss_ = data_loss_warning(*losses);
+  tell(first_stack(), data_loss_);
+  return true;
 }
 
 bool ClusterRun::write_page(const std::string& path) {
   if (interrupted_) return false;
-  std::vector<PagePlan> plans;
+  std::vector<PagePlan> shown;
   for (const std::string& name : selected_) {
     const StackRun& run = *runs_.at(name);
+    // An edit was refused before any stack was planned.
+    if (!run.operation && !run.failed) continue;
     const stacks::Stack& stack = access_.stacks().at(name);
     const bool has_plan = run.operation && run.made && run.needs_failed.empty();
-    plans.push_back({name, stack.needs, has_plan ? &run.operation->run().plan() : nullptr, &registry(name),
+    shown.push_back({name, stack.needs, has_plan ? &run.operation->run().plan() : nullptr, &registry(name),
                      run.diagnostics, stack.directory});
   }
-  return write_plan_page(context_, path, access_.values().name, plans);
+  PageSummary summary;
+  summary.region = access_.values().region;
+  summary.diagnostics = refusal_.has_errors() ? refusal_ : data_loss_;
+  summary.nodes = node_changes_text_;
+  const bool is_planned = plans().size() == selected_.size();
+  // Do not wait for an unreachable AWS a second time.
+  if (!plans().empty() && access_.try_to_connect()) summary.account = access_.account();
+  if (is_planned && !flags_.refresh_only) {
+    summary.cost_change = cluster::cost_change_text(access_.values(), plans());
+    summary.costs = costs_text();
+  }
+  return write_plan_page(context_, path, access_.values().name, shown, summary);
 }
 
 bool ClusterRun::approved() {

@@ -69,7 +69,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   bool show_data_loss();
   // The roles whose nodes -roll replaces after the apply, as show_node_changes() said.
   const std::vector<std::string>& roles_to_roll() const { return roles_to_roll_; }
-  // Writes them as a page for a browser. False after an error was shown.
+  // Writes the plans as a page for a browser, with what show_node_changes() and show_data_loss() found. False after an
+  // error was shown.
   bool write_page(const std::string& path);
   // Writes them to the file of -out. `names` are those given to find(). False after an error was shown.
   bool save(const Arguments& names);
@@ -120,8 +121,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   void show_failures() const;
   // The last lines of a failed apply.
   void show_how_to_continue() const;
-  // What the stacks cost a month.
-  void show_costs() const;
+  // What the stacks cost a month; empty for a run that destroys or only refreshes.
+  std::string costs_text() const;
   Task<bool> close_all();
   Task<void> close_one(std::string name);
   StackRun* owner_of(const std::string& state) const;
@@ -146,6 +147,8 @@ class ClusterRun final : public providers::SiblingOutputs {
   std::vector<std::string> selected_;
   std::set<std::string> empty_;  // left out by plan()
   std::vector<std::string> roles_to_roll_;
+  std::string node_changes_text_;
+  Diagnostics data_loss_;
   std::map<std::string, std::unique_ptr<StackRun>> runs_;
   Diagnostics refusal_;
   std::unique_ptr<Doing> planning_;     // while it is planned

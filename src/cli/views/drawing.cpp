@@ -105,6 +105,9 @@ class DotWriter {
   std::string left_door(size_t box) const { return drawing_.boxes[box].id + ": needs"; }
   std::string right_door(size_t box) const { return drawing_.boxes[box].id + ": is needed"; }
 
+  // The node that says that a box is empty. Graphviz leaves out a box without nodes.
+  std::string empty_note(size_t box) const { return drawing_.boxes[box].id + ": is empty"; }
+
   bool has_doors(size_t box) const { return !drawing_.box_arrows.empty() && drawing_.boxes[box].is_stack; }
 
   // The nodes of a box and of those inside it.
@@ -135,7 +138,8 @@ class DotWriter {
         out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, quoted(right_door(box)), quoted(id));
     }
     if (nodes.empty())
-      out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, quoted(right_door(box)), quoted(left_door(box)));
+      out_ += fmt::format("{}{} -> {} -> {} [style = invis];\n", indent, quoted(right_door(box)),
+                          quoted(empty_note(box)), quoted(left_door(box)));
   }
 
   void write_inside(std::optional<size_t> box, const std::string& indent) {
@@ -149,6 +153,9 @@ class DotWriter {
           "{}  labeljust = \"r\"; style = \"rounded,filled\"; fillcolor = \"{}\"; color = \"{}\"; fontsize = {};\n",
           indent, drawn.is_stack ? "#eef2f8" : "#dfe6f0", drawn.is_stack ? "#1f3a5f" : "#b3bfd1",
           drawn.is_stack ? 16 : 11);
+      if (all_nodes_in(inner).empty())
+        out_ += fmt::format("{}  {} [shape = plain, style = \"\", label = \"no resources\"];\n", indent,
+                            quoted(empty_note(inner)));
       if (has_doors(inner)) write_doors(inner, indent + "  ");
       write_inside(inner, indent + "  ");
       out_ += indent + "}\n";
@@ -239,6 +246,19 @@ void Drawing::turn_around() {
 
 std::string dot_text(const Drawing& drawing) {
   return DotWriter(drawing).text();
+}
+
+std::string boxes_dot_text(const Drawing& drawing) {
+  std::string text =
+      "digraph G {\n"
+      "  rankdir = \"RL\";\n"
+      "  node [shape = box, style = \"rounded,filled\", fillcolor = \"#eef2f8\", color = \"#1f3a5f\", "
+      "fontname = \"sans-serif\", fontsize = 12, width = 1.4, height = 0.4];\n"
+      "  edge [color = \"#1f3a5f\", arrowsize = 0.8];\n";
+  for (const Drawing::Box& box : drawing.boxes) text += fmt::format("  {};\n", quoted(box.id));
+  for (const auto& [from, to] : drawing.box_arrows)
+    text += fmt::format("  {} -> {};\n", quoted(drawing.boxes[from].id), quoted(drawing.boxes[to].id));
+  return text + "}\n";
 }
 
 }  // namespace terrace::cli

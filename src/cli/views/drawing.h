@@ -44,5 +44,7 @@ struct Drawing {
 
 // The drawing in Graphviz's DOT.
 std::string dot_text(const Drawing& drawing);
+// The same for its boxes alone, each as a node.
+std::string boxes_dot_text(const Drawing& drawing);
 
 }  // namespace terrace::cli

@@ -7,7 +7,7 @@
 
 #include "base/encoding.h"
 #include "cli/version.h"
-#include "cli/views/drawing.h"
+#include "cli/views/box_layout.h"
 
 namespace terrace::cli {
 
@@ -34,42 +34,25 @@ int direction_at(std::string_view text) {
 }
 
 constexpr int kBoxHeight = 46;
-constexpr int kRowHeight = 60;
+constexpr int kMargin = 2;
 constexpr int kGap = 56;
 
 std::size_t characters(std::string_view text) {
   return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xC0) != 0x80; }));
 }
 
-struct GridPlace {
-  int column = 0;
-  int row = 0;
-};
-
-// Lays out the graph. A stack's column is its longest dependency chain. Rows put a stack near its dependencies.
-std::vector<GridPlace> places_of(const std::vector<GraphStack>& stacks, const Drawing& drawing) {
-  std::vector<GridPlace> places(stacks.size());
-  for (std::size_t round = 0; round < stacks.size(); ++round) {
-    for (const auto& [from, to] : drawing.box_arrows)
-      places[from].column = std::max(places[from].column, places[to].column + 1);
+// Returns the path of an arrow, from right to left. It bends only in the gaps between the columns.
+std::string arrow_path(const std::vector<BoxLayout::Place>& places, int box_width) {
+  constexpr int kHead = 10;  // the straight end, which carries the arrow's head
+  const auto left_of = [&](const BoxLayout::Place& place) { return kMargin + place.column * (box_width + kGap); };
+  std::string path = fmt::format("M{} {}", left_of(places.front()), kMargin + places.front().middle);
+  for (std::size_t i = 1; i < places.size(); ++i) {
+    const int right = left_of(places[i]) + box_width;
+    path += fmt::format("C{0} {1} {0} {2} {3} {2}L{4} {2}", right + (kGap + kHead) / 2, kMargin + places[i - 1].middle,
+                        kMargin + places[i].middle, right + kHead,
+                        i + 1 < places.size() ? left_of(places[i]) : right + kHead / 2);
   }
-  std::map<int, std::vector<std::pair<double, std::size_t>>> columns;
-  for (std::size_t i = 0; i < stacks.size(); ++i) columns[places[i].column].emplace_back(0.0, i);
-  for (auto& [column, members] : columns) {
-    for (auto& [height, stack] : members) {
-      double sum = 0;
-      int count = 0;
-      for (const auto& [from, to] : drawing.box_arrows) {
-        if (from != stack) continue;
-        sum += places[to].row;
-        ++count;
-      }
-      height = count > 0 ? sum / count : static_cast<double>(stack);
-    }
-    std::stable_sort(members.begin(), members.end());
-    for (std::size_t row = 0; row < members.size(); ++row) places[members[row].second].row = static_cast<int>(row);
-  }
-  return places;
+  return path;
 }
 
 }  // namespace
@@ -142,22 +125,17 @@ std::string stack_graph(const std::vector<GraphStack>& stacks) {
     }
   }
   drawing.reduce();
-  const std::vector<GridPlace> places = places_of(stacks, drawing);
+  const BoxLayout layout = lay_out_boxes(drawing, kBoxHeight);
   const int box = std::min(static_cast<int>(width), 320);
-  const auto x = [&](std::size_t stack) { return 2 + places[stack].column * (box + kGap); };
-  const auto y = [&](std::size_t stack) { return 2 + places[stack].row * kRowHeight; };
-  int right = 0, bottom = 0;
+  const auto x = [&](std::size_t stack) { return kMargin + layout.boxes[stack].column * (box + kGap); };
+  const auto y = [&](std::size_t stack) { return kMargin + layout.boxes[stack].middle - kBoxHeight / 2; };
+  int right = 0;
   std::string lines, boxes;
-  for (const auto& [from, to] : drawing.box_arrows) {
-    const int x1 = x(to) + box, y1 = y(to) + kBoxHeight / 2, x2 = x(from) - 5, y2 = y(from) + kBoxHeight / 2;
-    const int bend = std::min(kGap / 2 + 8, (x2 - x1) / 2 + 8);
-    lines += fmt::format("<path d=\"M{} {}C{} {} {} {} {} {}\" marker-end=\"url(#arrow)\"/>\n", x1, y1, x1 + bend, y1,
-                         x2 - bend, y2, x2, y2);
-  }
+  for (const std::vector<BoxLayout::Place>& arrow : layout.arrows)
+    lines += fmt::format("<path d=\"{}\" marker-end=\"url(#arrow)\"/>\n", arrow_path(arrow, box));
   for (std::size_t i = 0; i < stacks.size(); ++i) {
     const GraphStack& stack = stacks[i];
-    right = std::max(right, x(i) + box + 2);
-    bottom = std::max(bottom, y(i) + kBoxHeight + 2);
+    right = std::max(right, x(i) + box + kMargin);
     boxes += fmt::format(
         "<a class=\"{0}\" href=\"#{1}\"><title>{2}: {11}</title><rect x=\"{4}\" y=\"{5}\" width=\"{6}\" height=\"{7}\" "
         "rx=\"6\"/><text class=\"name\" x=\"{8}\" y=\"{9}\">{2}</text><text class=\"kind\" x=\"{8}\" "
@@ -170,7 +148,7 @@ std::string stack_graph(const std::vector<GraphStack>& stacks) {
       "<svg width=\"{0}\" height=\"{1}\" viewBox=\"0 0 {0} {1}\" role=\"group\" aria-label=\"Stacks\">\n"
       "<defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" refX=\"4\" refY=\"4\" markerWidth=\"8\" markerHeight=\"8\" "
       "orient=\"auto\"><path d=\"M0 0L8 4L0 8z\"/></marker></defs>\n{2}{3}</svg>\n",
-      right, bottom, lines, boxes);
+      right, layout.height + 2 * kMargin, lines, boxes);
 }
 
 std::string page_text(const std::string& title, const std::string& subtitle, const std::string& body, PageKind kind) {

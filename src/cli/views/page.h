@@ -23,7 +23,7 @@ std::string html_text(std::string_view text);
 // Like html_text(), for terminal output. Keeps its colours.
 std::string html_of_terminal(std::string_view text);
 
-// A box in the graph of stacks. Each stack is drawn to the right of its dependencies.
+// A box in the graph of stacks. Each stack is drawn to the right of its dependencies, and its arrows point to them.
 struct GraphStack {
   std::string name;
   std::vector<std::string> needs;  // dependencies outside of the graph are ignored

@@ -4,10 +4,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+#include "cli/views/line_diff.h"
 #include "cli/views/page.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
+#include "cluster/node_changes.h"
 
 namespace terrace::cli {
 
@@ -63,6 +66,36 @@ const char* kind_of(const ChangeView& change) {
   return change.previous_address.empty() ? "import" : "move";
 }
 
+bool is_dangerous(std::string_view kind) {
+  return kind == "destroy" || kind == "replace";
+}
+
+// Renders the sign, the address and the remark of a change. `address` is HTML.
+std::string change_line(const Kind& kind, const std::string& address, const std::string& remark) {
+  return fmt::format("<span class=\"sign\" aria-label=\"{}\">{}</span> <code>{}</code> <span class=\"quiet\">{}</span>",
+                     kind.words, html_text(kind.sign), address, html_text(remark));
+}
+
+std::string files_remark(const std::vector<cluster::ChangedFile>& files) {
+  std::vector<std::string> names;
+  for (const cluster::ChangedFile& file : files)
+    names.push_back(file.name + (!file.before ? " (added)" : !file.after ? " (removed)" : ""));
+  return joined(names);
+}
+
+std::string files_diff(const std::vector<cluster::ChangedFile>& files) {
+  std::string text;
+  for (const auto& [name, before, after] : files)
+    text += unified_diff(before ? name : "/dev/null", after ? name : "/dev/null", before.value_or(""),
+                         after.value_or(""), true) +
+            "\n";
+  return text;
+}
+
+std::string card(const char* kind, const char* title, const std::string& body) {
+  return fmt::format("<section class=\"card {}\">\n<h2>{}</h2>\n{}</section>\n", kind, title, body);
+}
+
 class PlanPage {
  public:
   explicit PlanPage(RenderOptions options) : options_(std::move(options)) {
@@ -71,9 +104,8 @@ class PlanPage {
   }
 
   void add(const PagePlan& stack) {
-    const std::string anchor = fmt::format("stack-{}", graph_.size() + 1);
     plan::Counts counts;
-    std::string changes = problems_of(stack);
+    std::string changes = problems_of(stack.diagnostics, stack.directory);
     const bool failed = stack.diagnostics.has_errors();
     if (stack.plan != nullptr) {
       counts = plan::count_changes(*stack.plan);
@@ -90,25 +122,58 @@ class PlanPage {
                        : counts.update > 0  ? "update"
                        : counts.create > 0  ? "create"
                                             : "none";
+    const std::string anchor = changes.empty() ? "unchanged" : fmt::format("stack-{}", graph_.size() + 1);
     graph_.push_back({stack.name, stack.needs, changed && !failed ? signs(counts) : note, kind, anchor, note});
+    if (changes.empty()) {
+      unchanged_.push_back(stack.name);
+      return;
+    }
     sections_ += fmt::format(
         "<section id=\"{}\" class=\"card {}\" data-stack>\n<h2>{} <span class=\"kind\">{}</span></h2>\n{}</section>\n",
         anchor, kind, html_text(stack.name), note, changes);
   }
 
-  std::string body() const {
-    std::string text =
-        fmt::format("<p class=\"total\"><strong>{}</strong>{}</p>\n", counted(total_),
-                    failed_ == 0 ? "" : fmt::format(". {} of {} stacks could not be planned.", failed_, graph_.size()));
+  std::string body(const PageSummary& summary) {
+    // A refusal can come before any plan.
+    std::string text = graph_.empty() && summary.diagnostics.has_errors() ? "" : total();
+    if (!summary.diagnostics.empty())
+      text += "<section class=\"card problems prose\">\n" + problems_of(summary.diagnostics, "") + "</section>\n";
+    text += dangers();
+    if (!summary.nodes.empty())
+      text += card("prose", "Running nodes", "<pre>" + html_text(trim(summary.nodes)) + "</pre>\n");
+    if (!summary.cost_change.empty())
+      text += card(
+          "prose", "Cost",
+          fmt::format("<p><strong>{}</strong>\n{}</p>\n", html_text(summary.cost_change), html_text(summary.costs)));
     if (graph_.size() > 1)
-      text +=
-          "<section class=\"card wide\">\n<h2>Stacks <span class=\"quiet\">each depends on those that lead to "
-          "it</span></h2>\n" +
-          stack_graph(graph_) + "</section>\n";
-    return text + filters() + sections_;
+      text += card("wide", "Stacks <span class=\"quiet\">Arrows point to dependencies.</span>", stack_graph(graph_));
+    text += filters() + sections_;
+    if (!unchanged_.empty())
+      text += fmt::format("<p id=\"unchanged\">No changes in {}.</p>\n", html_text(joined(unchanged_)));
+    return text;
   }
 
  private:
+  std::string total() const {
+    return fmt::format(
+        "<p class=\"total\"><strong>{} to add, {} to change, </strong><strong{}>{} to destroy</strong>{}</p>\n",
+        total_.create, total_.update, total_.destroy > 0 ? " class=\"destroy kind\"" : "", total_.destroy,
+        failed_ == 0 ? "" : fmt::format(". {} of {} stacks could not be planned.", failed_, graph_.size()));
+  }
+
+  // Lists the objects that are destroyed or replaced, with links to their changes. A long list is folded.
+  std::string dangers() const {
+    constexpr std::size_t kShown = 10;
+    if (dangers_.empty()) return {};
+    std::string first, rest;
+    for (std::size_t i = 0; i < dangers_.size(); ++i) (i < kShown ? first : rest) += dangers_[i];
+    std::string text = "<ul>\n" + first + "</ul>\n";
+    if (!rest.empty())
+      text +=
+          fmt::format("<details><summary>{} more</summary>\n<ul>\n{}</ul></details>\n", dangers_.size() - kShown, rest);
+    return card("problems", "Destroyed or replaced", text);
+  }
+
   static std::string counted(const plan::Counts& counts) {
     return fmt::format("{} to add, {} to change, {} to destroy", counts.create, counts.update, counts.destroy);
   }
@@ -123,26 +188,33 @@ class PlanPage {
     return text;
   }
 
-  std::string problems_of(const PagePlan& stack) {
-    if (stack.diagnostics.empty()) return {};
-    options_.directory = stack.directory;
-    return fmt::format("<pre>{}</pre>\n", html_of_terminal(render_diagnostics(stack.diagnostics, options_)));
+  std::string problems_of(const Diagnostics& diagnostics, const std::string& directory) {
+    if (diagnostics.empty()) return {};
+    options_.directory = directory;
+    return fmt::format("<pre>{}</pre>\n", html_of_terminal(render_diagnostics(diagnostics, options_)));
   }
 
   std::string change(const std::string& stack, const char* kind, const std::string& address, const std::string& remark,
                      const std::string& text) {
     const Kind& known = kind_named(kind);
     ++kinds_[static_cast<std::size_t>(&known - kKinds.data())];
+    std::string id;
+    if (is_dangerous(kind)) {
+      const std::string anchor = fmt::format("danger-{}", dangers_.size() + 1);
+      const std::string link = fmt::format("<a href=\"#{}\">{}: {}</a>", anchor, html_text(stack), html_text(address));
+      dangers_.push_back(fmt::format("<li class=\"{}\">{}</li>\n", kind, change_line(known, link, remark)));
+      id = fmt::format(" id=\"{}\"", anchor);
+    }
     return fmt::format(
-        "<details class=\"{0}\" data-kind=\"{0}\" data-stack=\"{1}\"><summary><span class=\"sign\" aria-label=\"{2}\">"
-        "{3}</span> <code>{4}</code> <span class=\"quiet\">{5}</span></summary>\n<pre>{6}</pre></details>\n",
-        kind, html_text(stack), known.words, html_text(known.sign), html_text(address), html_text(remark),
-        html_of_terminal(text));
+        "<details{0} class=\"{1}\" data-kind=\"{1}\" "
+        "data-stack=\"{2}\"><summary>{3}</summary>\n<pre>{4}</pre></details>\n",
+        id, kind, html_text(stack), change_line(known, html_text(address), remark), html_of_terminal(text));
   }
 
+  // Renders a stack's changes, the dangerous ones first.
   std::string changes_of(const PagePlan& stack) {
     const PlanView view = plan_view(*stack.plan, *stack.registry);
-    std::string text;
+    std::string dangerous, text;
     for (const ChangeView& drift : view.drift)
       text += change(stack.name, "drift", drift.address, "", drift_change_text(drift, true));
     auto next = view.changes.begin();
@@ -150,12 +222,17 @@ class PlanPage {
       if (is_left_alone(planned)) continue;
       const ChangeView& each = *next++;
       if (!is_shown(each)) continue;
-      const std::string remark = each.action == Action::kDelete ? delete_reason(each) : change_remark(planned);
-      text += change(stack.name, kind_of(each), each.address, remark, change_text(each, true));
+      const std::vector<cluster::ChangedFile> files = cluster::changed_files(*stack.plan, planned);
+      const std::string remark = each.action == Action::kDelete ? delete_reason(each)
+                                 : files.empty()                ? change_remark(planned)
+                                                                : files_remark(files);
+      const char* kind = kind_of(each);
+      (is_dangerous(kind) ? dangerous : text) +=
+          change(stack.name, kind, each.address, remark, files_diff(files) + change_text(each, true));
     }
     const std::string outputs = members_change_text(view.outputs_before, view.outputs_after, {true});
     if (!outputs.empty()) text += change(stack.name, "output", "Changes to Outputs", "", outputs);
-    return text;
+    return dangerous + text;
   }
 
   // Renders the filters. They need the script, so they are hidden until it runs.
@@ -179,6 +256,8 @@ class PlanPage {
   RenderOptions options_;
   std::vector<GraphStack> graph_;
   std::string sections_;
+  std::vector<std::string> dangers_;  // the items of their list
+  std::vector<std::string> unchanged_;
   plan::Counts total_;
   std::size_t failed_ = 0;
   std::array<int, kKinds.size()> kinds_{};
@@ -187,12 +266,13 @@ class PlanPage {
 }  // namespace
 
 bool write_plan_page(Context& context, const std::string& path, const std::string& subject,
-                     const std::vector<PagePlan>& plans) {
+                     const std::vector<PagePlan>& plans, const PageSummary& summary) {
   PlanPage page(context.render_options());
   for (const PagePlan& plan : plans) page.add(plan);
-  const std::string text =
-      page_text("Plan of " + subject, html_text("planned " + rfc3339(context.clock.wall())), page.body());
-  return write_page(context, path, text);
+  std::string subtitle = summary.region.empty() ? "" : summary.region + ", ";
+  if (!summary.account.empty()) subtitle += "account " + summary.account + ", ";
+  subtitle += "planned " + rfc3339(context.clock.wall());
+  return write_page(context, path, page_text("Plan of " + subject, html_text(subtitle), page.body(summary)));
 }
 
 }  // namespace terrace::cli

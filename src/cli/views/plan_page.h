@@ -20,8 +20,18 @@ struct PagePlan {
   std::string directory;  // the base of the paths in the diagnostics
 };
 
+// What the page says about a cluster as a whole. Empty parts are left out.
+struct PageSummary {
+  std::string account;
+  std::string region;
+  Diagnostics diagnostics;  // refused edits, and the warning that data is deleted
+  std::string cost_change;
+  std::string costs;
+  std::string nodes;  // the running nodes that are affected
+};
+
 // Writes the plans of `subject`, a cluster or a directory. Prints the error and returns false on failure.
 bool write_plan_page(Context& context, const std::string& path, const std::string& subject,
-                     const std::vector<PagePlan>& plans);
+                     const std::vector<PagePlan>& plans, const PageSummary& summary = {});
 
 }  // namespace terrace::cli

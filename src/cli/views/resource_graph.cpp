@@ -72,11 +72,16 @@ std::string counted(const std::string& name, int instances) {
 class Builder {
  public:
   Builder(Drawing& drawing, const config::ObjectGraph& graph, const ResourceGraphOptions& options)
-      : drawing_(drawing), graph_(graph), options_(options), changes_(changes_of(options.plan)) {
+      : drawing_(drawing),
+        graph_(graph),
+        options_(options),
+        changes_(changes_of(options.plan)),
+        absent_(options.absent) {
+    for (const auto& [address, change] : changes_) absent_.erase(address);
     prefix_ = options.stack.empty() ? "" : options.stack + ": ";
   }
 
-  std::optional<size_t> build() {
+  void build() {
     drawing_.shows_plan = drawing_.shows_plan || options_.plan != nullptr;
     if (!options_.stack.empty()) {
       stack_box_ = drawing_.boxes.size();
@@ -85,11 +90,14 @@ class Builder {
     add_nodes();
     add_arrows();
     add_removed();
-    return stack_box_;
   }
 
  private:
-  bool is_resource(uint32_t object) const { return graph_.objects()[object].kind == config::ObjectKind::kResource; }
+  // Whether the object is a resource that has an instance. Arrows lead through all other objects.
+  bool is_present_resource(uint32_t index) const {
+    const config::Object& object = graph_.objects()[index];
+    return object.kind == config::ObjectKind::kResource && !absent_.contains(object.text);
+  }
 
   // The box of a place in the tree of modules.
   std::optional<size_t> box_of(uint32_t path) {
@@ -107,7 +115,7 @@ class Builder {
   void add_nodes() {
     std::vector<uint32_t> resources;
     for (uint32_t i = 0; i < graph_.objects().size(); ++i) {
-      if (is_resource(i)) resources.push_back(i);
+      if (is_present_resource(i)) resources.push_back(i);
     }
     std::sort(resources.begin(), resources.end(),
               [&](uint32_t a, uint32_t b) { return graph_.objects()[a].text < graph_.objects()[b].text; });
@@ -135,7 +143,7 @@ class Builder {
       while (!waiting.empty()) {
         uint32_t next = waiting.back();
         waiting.pop_back();
-        if (is_resource(next)) {
+        if (is_present_resource(next)) {
           auto to = nodes_.find(next);
           if (to != nodes_.end()) drawing_.arrows.emplace_back(node, to->second);
           continue;
@@ -161,6 +169,7 @@ class Builder {
   const config::ObjectGraph& graph_;
   const ResourceGraphOptions& options_;
   std::map<std::string, BlockChange> changes_;
+  std::set<std::string> absent_;
   std::string prefix_;
   std::optional<size_t> stack_box_;
   std::map<uint32_t, size_t> module_boxes_;
@@ -169,9 +178,8 @@ class Builder {
 
 }  // namespace
 
-std::optional<size_t> add_resources(Drawing& drawing, const config::ObjectGraph& graph,
-                                    const ResourceGraphOptions& options) {
-  return Builder(drawing, graph, options).build();
+void add_resources(Drawing& drawing, const config::ObjectGraph& graph, const ResourceGraphOptions& options) {
+  Builder(drawing, graph, options).build();
 }
 
 }  // namespace terrace::cli

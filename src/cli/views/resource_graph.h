@@ -2,7 +2,7 @@
 // includes it.
 #pragma once
 
-#include <optional>
+#include <set>
 #include <string>
 
 #include "cli/views/drawing.h"
@@ -15,11 +15,11 @@ struct ResourceGraphOptions {
   std::string stack;  // its box is made, and its nodes' ids begin with it; empty for a root module alone
   bool without_remote_state = false;  // arrows between stacks stand for what those data sources read
   const plan::Plan* plan = nullptr;   // colours the nodes, and adds those that it destroys
+  std::set<std::string> absent = {};  // resources without an instance; left out unless the plan has them
 };
 
 // Adds the resources with their modules' boxes, and an arrow to every resource that one reaches through locals,
-// variables and outputs. Gives the stack's box.
-std::optional<size_t> add_resources(Drawing& drawing, const config::ObjectGraph& graph,
-                                    const ResourceGraphOptions& options);
+// variables and outputs. The stack's box is the first that it adds.
+void add_resources(Drawing& drawing, const config::ObjectGraph& graph, const ResourceGraphOptions& options);
 
 }  // namespace terrace::cli

@@ -4,6 +4,8 @@ import unittest
 import xml.etree.ElementTree as xml
 
 import cluster
+import documents
+import geometry
 import world
 
 
@@ -68,6 +70,31 @@ class GraphTest(unittest.TestCase):
         one = self.terrace("graph", "vpc")
         self.assertNotIn("cluster_iam", one)
 
+    @documents.runs("docs/operations.md", "Draw the cluster")
+    def test_the_stacks_alone_and_one_stack_alone(self):
+        documents.Shell("docs/operations.md", self.directory, self.terrace.environment).run("Draw the cluster")
+        picture = geometry.Picture.of_graphviz((self.directory / "stacks.svg").read_text())
+        self.assertEqual({box.name for box in picture.boxes}, set(cluster.FIVE))
+        self.assertEqual(picture.ends(), {("iam", "s3"), ("etcd", "iam"), ("etcd", "vpc"), ("worker", "etcd")})
+        self.assertNotIn("worker", self.terrace("graph", "-stacks", "etcd"))
+        names = {box.name for box in geometry.Picture.of_graphviz((self.directory / "etcd.svg").read_text()).boxes}
+        self.assertEqual({name for name in names if not name.startswith("etcd: ")}, {"cluster_etcd"})
+        self.assertIn("etcd: module.nodes.aws_autoscaling_group.this", names)
+
+    def test_resources_without_instances_are_left_out(self):
+        self.assertNotIn("aws_nat_gateway", self.terrace("graph", "vpc"))
+        self.assertIn("aws_nat_gateway", self.terrace("graph", "vpc", "-var=topology=private"))
+        self.stack("vpc")("plan", "-var-file=../../cluster.tfvars", "-var=topology=private", "-out=tfplan")
+        self.assertIn("aws_nat_gateway", self.terrace("graph", "vpc", "-plan=stacks/vpc/tfplan"))
+        own = self.directory / "stacks/own"
+        (own / "part").mkdir(parents=True)
+        (own / "part/main.tf").write_text('resource "terraform_data" "a" {}\n')
+        (own / "main.tf").write_text('module "part" {\n  source = "./part"\n  count  = 0\n}\n')
+        self.assertEqual(self.svg("own")[0], {"own", "no resources"})
+        (own / "later.tf").write_text('resource "terraform_data" "b" {}\n'
+                                      'resource "terraform_data" "unknown" {\n  count = terraform_data.b.output\n}\n')
+        self.assertEqual(self.svg("own")[0], {"own", "terraform_data", "b", "unknown"})
+
     def test_colours_of_a_plan(self):
         root = self.stack("vpc")
         values = ("-var-file=../../cluster.tfvars",)
@@ -103,6 +130,8 @@ class GraphTest(unittest.TestCase):
         self.refused("-plan=tfplan", words=["Cannot tell the stack of the plan", "-plan=stacks/NAME/tfplan"])
         self.refused("-plan=stacks/vpc/tfplan", words=["Failed to load plan"])
         self.refused("-plan=stacks/vpc/main.tf", words=["Not a plan file"])
+        self.refused("-stacks", "-plan=stacks/vpc/tfplan", words=["-stacks and -plan can't be combined"])
+        self.assertIn("Not a cluster directory", self.stack("vpc")("graph", "-stacks", expect=1))
         self.refused("-out=nowhere/graph.svg", words=["Cannot write the graph"])
 
 

@@ -12,6 +12,7 @@ import urllib.error
 import urllib.request
 
 import cluster
+import geometry
 import world
 from polling import until
 
@@ -87,6 +88,14 @@ class PagesTest(unittest.TestCase):
             self.assertEqual(
                 {each["data-kind"] for each in Page(path).all("details")}, {"replace", "create", "destroy"}
             )
+            page = Page(path)
+            self.check(page)
+            self.assertEqual(page.text["a"].count("terraform_data."), 2)
+            self.assertEqual([each["data-kind"] for each in page.all("details")][:2], ["replace", "destroy"])
+            main.write_text(main.read_text().replace('"c"', '"_first"'))
+            terrace("plan", "-var=t=x", "-html=plan.html")
+            self.assertEqual([each["data-kind"] for each in Page(path).all("details")], ["destroy", "create"])
+            self.assertIn('class="destroy kind">1 to destroy<', path.read_text())
             main.write_text('resource "terraform_data" "a" {\n  input = var.none\n}\n')
             terrace("plan", "-html=plan.html", expect=1)
             self.assertIn("Reference to undeclared input variable", path.read_text())
@@ -110,6 +119,46 @@ class PagesTest(unittest.TestCase):
         self.check(page)
         self.assertIn("up to date", page.text["text"])
         self.assertEqual(page.text["summary"], "1 stack not created")
+
+    def test_a_new_cluster_has_its_whole_cost_and_no_arrow_behind_a_box(self):
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        made = cluster.Cluster(moto.endpoint, cluster.EVERYTHING + cluster.HTTPS, stacks=cluster.ALL)
+        self.addCleanup(made.close)
+        cost = re.search(r"These stacks cost about (\$\d+)", made.terrace("plan", "all", "-html=plan.html"))[1]
+        text = (made.directory / "plan.html").read_text()
+        page = geometry.Picture.of_page(text)
+        self.assertEqual(page.crossings(), [])
+        stacks = geometry.Picture.of_graphviz(made.terrace("graph", "-stacks", "-format=svg"))
+        self.assertEqual(page.ends(), stacks.ends())
+        self.assertEqual(stacks.crossings(), [])
+        self.assertEqual(geometry.Picture.of_graphviz(made.terrace("graph", "-format=svg")).crossings(), [])
+        self.assertIn(f"This plan adds about {cost} a month.", text)
+
+    def test_a_plan_of_a_running_cluster(self):
+        moto = world.Moto()
+        self.addCleanup(moto.close)
+        made = cluster.Cluster(moto.endpoint)
+        self.addCleanup(made.close)
+        made.terrace("apply", "-auto-approve", "etcd")
+        node = re.search(r"i-[0-9a-f]+", made.terrace("nodes", "etcd"))[0]
+        path = made.directory / "plan.html"
+        made.set("etcd_instance_type", '"t3.large"')
+        cluster.node_file(made.directory, "etcd", "etc/<b>.conf", EVIL + "\n")
+        made.terrace("plan", "etcd", "-json", "-html=plan.html")
+        page = Page(path)
+        self.check(page)
+        self.assertRegex(page.text["p"], rf"{world.REGION}, account \d{{12}}, planned")
+        self.assertIn("This plan adds about $53 a month.", page.text["strong"])  # 730 * ($0.0832 - $0.0104)
+        self.assertIn(node, page.text["pre"])
+        self.assertIn("/etc/<b>.conf (added)", page.text["span"])
+        self.assertIn("+</pre><script>", page.text["span"])
+        self.assertNotRegex(path.read_text(), "<summary>.*checksum_crc32")
+        made.set("etcd_instance_type", '"t3.nano"')
+        made.terrace("plan", "etcd", "-only", "-replace=module.nodes.aws_autoscaling_group.this", "-html=plan.html")
+        self.assertRegex(path.read_text(), r"(?s)This plan deletes data.*Destroyed or replaced.*saves about \$3\.80 ")
+        made.terrace("plan", "etcd", "-var=cluster_name=other", "-html=plan.html", expect=1)
+        self.assertIn("cluster_name", Page(path).text["pre"] + Page(path).text["span"])
 
     def test_a_dashboard_refreshes_and_is_served_only_at_its_secret_address(self):
         moto = world.Moto()
