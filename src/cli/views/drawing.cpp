@@ -82,7 +82,7 @@ class DotWriter {
       out_ += fmt::format("  {} -> {};\n", quoted(drawing_.nodes[from].id), quoted(drawing_.nodes[to].id));
     for (const auto& [from, to] : drawing_.box_arrows)
       out_ += fmt::format(
-          "  {} -> {} [ltail = {}, lhead = {}, penwidth = 1.6, color = \"#1f3a5f\", arrowsize = 0.9];\n",
+          "  {} -> {} [ltail = {}, lhead = {}, minlen = 3, penwidth = 1.6, color = \"#1f3a5f\", arrowsize = 0.9];\n",
           quoted(left_door(from)), quoted(right_door(to)), quoted(cluster_id(from)), quoted(cluster_id(to)));
     if (drawing_.shows_plan) write_legend();
     return out_ + "}\n";

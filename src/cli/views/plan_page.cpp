@@ -105,7 +105,7 @@ class PlanPage {
 
   void add(const PagePlan& stack) {
     plan::Counts counts;
-    std::string changes = problems_of(stack.diagnostics, stack.directory);
+    std::string changes = problems_of(stack);
     const bool failed = stack.diagnostics.has_errors();
     if (stack.plan != nullptr) {
       counts = plan::count_changes(*stack.plan);
@@ -133,11 +133,10 @@ class PlanPage {
         anchor, kind, html_text(stack.name), note, changes);
   }
 
-  std::string body(const PageSummary& summary) {
+  std::string body(const PageSummary& summary) const {
     // A refusal can come before any plan.
     std::string text = graph_.empty() && summary.diagnostics.has_errors() ? "" : total();
-    if (!summary.diagnostics.empty())
-      text += "<section class=\"card problems prose\">\n" + problems_of(summary.diagnostics, "") + "</section>\n";
+    text += alerts(summary.diagnostics);
     text += dangers();
     if (!summary.nodes.empty())
       text += card("prose", "Running nodes", "<pre>" + html_text(trim(summary.nodes)) + "</pre>\n");
@@ -159,6 +158,18 @@ class PlanPage {
         "<p class=\"total\"><strong>{} to add, {} to change, </strong><strong{}>{} to destroy</strong>{}</p>\n",
         total_.create, total_.update, total_.destroy > 0 ? " class=\"destroy kind\"" : "", total_.destroy,
         failed_ == 0 ? "" : fmt::format(". {} of {} stacks could not be planned.", failed_, graph_.size()));
+  }
+
+  // Renders the diagnostics of the whole run without the terminal's frame and line breaks, so that the browser can wrap
+  // them.
+  std::string alerts(const Diagnostics& diagnostics) const {
+    if (diagnostics.empty()) return {};
+    RenderOptions plain = options_;
+    plain.color = false;
+    plain.width = 10000;
+    plain.directory.clear();
+    return card("problems prose", diagnostics.has_errors() ? "The plan is refused" : "Data loss",
+                "<pre>" + html_text(trim(render_diagnostics(diagnostics, plain))) + "</pre>\n");
   }
 
   // Lists the objects that are destroyed or replaced, with links to their changes. A long list is folded.
@@ -188,10 +199,10 @@ class PlanPage {
     return text;
   }
 
-  std::string problems_of(const Diagnostics& diagnostics, const std::string& directory) {
-    if (diagnostics.empty()) return {};
-    options_.directory = directory;
-    return fmt::format("<pre>{}</pre>\n", html_of_terminal(render_diagnostics(diagnostics, options_)));
+  std::string problems_of(const PagePlan& stack) {
+    if (stack.diagnostics.empty()) return {};
+    options_.directory = stack.directory;
+    return fmt::format("<pre>{}</pre>\n", html_of_terminal(render_diagnostics(stack.diagnostics, options_)));
   }
 
   std::string change(const std::string& stack, const char* kind, const std::string& address, const std::string& remark,

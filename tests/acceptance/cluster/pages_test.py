@@ -155,10 +155,13 @@ class PagesTest(unittest.TestCase):
         self.assertIn("+</pre><script>", page.text["span"])
         self.assertNotRegex(path.read_text(), "<summary>.*checksum_crc32")
         made.set("etcd_instance_type", '"t3.nano"')
+        objects = made.directory / "modules/node-group/bucket_objects.tf"
+        objects.write_text(objects.read_text().replace("= var.node_config", "= sensitive(var.node_config)"))
         made.terrace("plan", "etcd", "-only", "-replace=module.nodes.aws_autoscaling_group.this", "-html=plan.html")
         self.assertRegex(path.read_text(), r"(?s)This plan deletes data.*Destroyed or replaced.*saves about \$3\.80 ")
+        self.assertNotIn("alert(1)", path.read_text())  # the file's text is sensitive now
         made.terrace("plan", "etcd", "-var=cluster_name=other", "-html=plan.html", expect=1)
-        self.assertIn("cluster_name", Page(path).text["pre"] + Page(path).text["span"])
+        self.assertIn("Cannot change cluster_name", Page(path).text["pre"])
 
     def test_a_dashboard_refreshes_and_is_served_only_at_its_secret_address(self):
         moto = world.Moto()
