@@ -555,7 +555,7 @@ class CommandLine(unittest.TestCase):
 
     def test_what_is_wrong_is_said(self):
         for arguments, words in [(["fly"], "unknown command fly"), (["run", "-supervisor=cron"], "systemd or process"),
-                                 (["run", "-speed=9"], "no option -speed"), ([], "no command was given")]:
+                                 (["run", "-speed=9"], "unknown option -speed"), ([], "no command was given")]:
             result = self.run_with(*arguments)
             self.assertEqual(result.returncode, 1)
             self.assertIn(words, result.stderr)
