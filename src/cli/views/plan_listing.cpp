@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/terminal.h"
+#include "cluster/node_changes.h"
 
 namespace terrace::cli {
 
@@ -33,10 +34,18 @@ std::string sign(plan::Action action, bool color) {
   return "    ";
 }
 
+// Names the changed files of a node configuration, or the changed attributes of any other object.
+std::string update_remark(const plan::Plan& plan, const plan::ResourceChange& change) {
+  std::vector<std::string> files;
+  for (const cluster::ChangedFile& file : cluster::changed_files(plan, change))
+    files.push_back(file.name + (!file.before ? " (added)" : !file.after ? " (removed)" : ""));
+  return joined(files.empty() ? changed_attributes(change.before, change.after) : files);
+}
+
 }  // namespace
 
-std::string change_remark(const plan::ResourceChange& change) {
-  if (change.action == plan::Action::kUpdate) return joined(changed_attributes(change.before, change.after));
+std::string change_remark(const plan::Plan& plan, const plan::ResourceChange& change) {
+  if (change.action == plan::Action::kUpdate) return update_remark(plan, change);
   if (!plan::is_replace(change.action)) return {};
   std::vector<std::string> paths;
   for (const lang::Path& path : change.details->replace_paths) {
@@ -65,7 +74,7 @@ std::string plan_listing(const plan::Plan& plan, bool color) {
     text += sign(change.action, color) + plan.address_of(change);
     if (!change.deposed.empty()) text += " (deposed object " + change.deposed + ")";
     if (!change.details->importing_id.empty()) text += " (imported from " + change.details->importing_id + ")";
-    std::string more = change_remark(change);
+    std::string more = change_remark(plan, change);
     if (!more.empty()) text += "  (" + more + ")";
     text += "\n";
   }

@@ -76,13 +76,6 @@ std::string change_line(const Kind& kind, const std::string& address, const std:
                      kind.words, html_text(kind.sign), address, html_text(remark));
 }
 
-std::string files_remark(const std::vector<cluster::ChangedFile>& files) {
-  std::vector<std::string> names;
-  for (const cluster::ChangedFile& file : files)
-    names.push_back(file.name + (!file.before ? " (added)" : !file.after ? " (removed)" : ""));
-  return joined(names);
-}
-
 std::string files_diff(const std::vector<cluster::ChangedFile>& files) {
   std::string text;
   for (const auto& [name, before, after] : files)
@@ -234,9 +227,8 @@ class PlanPage {
       const ChangeView& each = *next++;
       if (!is_shown(each)) continue;
       const std::vector<cluster::ChangedFile> files = cluster::changed_files(*stack.plan, planned);
-      const std::string remark = each.action == Action::kDelete ? delete_reason(each)
-                                 : files.empty()                ? change_remark(planned)
-                                                                : files_remark(files);
+      const std::string remark =
+          each.action == Action::kDelete ? delete_reason(each) : change_remark(*stack.plan, planned);
       const char* kind = kind_of(each);
       (is_dangerous(kind) ? dangerous : text) +=
           change(stack.name, kind, each.address, remark, files_diff(files) + change_text(each, true));

@@ -154,6 +154,7 @@ class PagesTest(unittest.TestCase):
         self.assertIn("/etc/<b>.conf (added)", page.text["span"])
         self.assertIn("+</pre><script>", page.text["span"])
         self.assertNotRegex(path.read_text(), "<summary>.*checksum_crc32")
+        self.assertIn("  (/etc/<b>.conf (added))\n", made.terrace("up", "etcd", expect=1))
         made.set("etcd_instance_type", '"t3.nano"')
         objects = made.directory / "modules/node-group/bucket_objects.tf"
         objects.write_text(objects.read_text().replace("= var.node_config", "= sensitive(var.node_config)"))
