@@ -34,6 +34,7 @@ import world
 IDENTITIES = dict(line.split("\t") for line in (pathlib.Path(__file__).parents[2] / "golden/agree/identities.tsv").read_text().splitlines()[1:])
 FIXTURES = world.ROOT / "tests" / "fixtures" / "types"
 RENAMED = {f"security_group_{way}_rule": f"aws_vpc_security_group_{way}_rule" for way in ("ingress", "egress")}
+RENAMED["instance_connect_endpoint"] = "aws_ec2_instance_connect_endpoint"
 TYPES = sorted(path.name for path in FIXTURES.iterdir() if path.is_dir())
 
 

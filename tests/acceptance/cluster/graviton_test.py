@@ -129,7 +129,8 @@ class Workers(cluster.AppliedCase):
         warning = self.terrace("roll", "-auto-approve", "worker")
         self.assertEqual(re.findall(r"\w+ of shop.*", warning), ["own of shop: own"])
         self.assertEqual(self.workers(), [("t4g.small", FLATCAR_ARM)])
-        self.assertIn("Cannot roll back a change of CPU architecture", self.terrace("roll", "-auto-approve", "-back", "worker", expect=1))
+        refusal = self.terrace("roll", "-auto-approve", "-back", "worker", expect=1)
+        self.assertIn("Cannot roll back a change of CPU architecture", refusal)
 
 
 if __name__ == "__main__":

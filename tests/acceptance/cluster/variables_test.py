@@ -208,7 +208,8 @@ def pair(running: Running, seed: int, edits: dict[str, Edit]) -> str:
             results.append(did)
             expected = any(edit.back_refused if going_back else edit.refused for edit in edits.values())
             # Two valid values can exclude each other.
-            is_invalid = not going_back and re.search("Invalid value|different architectures|can't run this architecture", output)
+            exclusions = "Invalid value|different architectures|can't run this architecture"
+            is_invalid = not going_back and re.search(exclusions, output)
             assert did != REFUSED or ((expected or is_invalid) and any(name in output for name in edits)), output
         return "; ".join(results)
 
