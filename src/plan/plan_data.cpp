@@ -211,7 +211,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
     observer_->read_completed(name, lang::text_of(response.state, "id"), loop_.clock().monotonic() - start);
   values_.set(unit, type, address.module, instance.key,
               schema::mark_sensitive(type.block, lang::mark_paths(response.state, marks)));
-  if (checks) say(desired_.check_result(unit, instance, response.state), name, desired.range);
+  if (checks) check_result(unit, instance, response.state, name);
   // A sibling stack's planned outputs can be unknown: then there is nothing to store yet.
   if (desired.in_check || !response.state.is_wholly_known()) {
     read_later(desired.in_check ? ActionReason::kReadBecauseCheckNested : ActionReason::kReadBecauseConfigUnknown,

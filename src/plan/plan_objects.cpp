@@ -334,7 +334,7 @@ Task<void> Planner::plan_instance(Draft& draft) {
   change.key = instance.key;
   note_move(change, draft.name);
   choose_action(draft);
-  say(desired_.check_result(unit, instance, change.after), draft.name, draft.desired.range);
+  check_result(unit, instance, change.after, draft.name);
   values_.set(unit, type, draft.address.module, instance.key, change.after);
   changes_of_[unit].push_back(static_cast<uint32_t>(plan_.changes.size()));
   plan_.changes.push_back(std::move(change));

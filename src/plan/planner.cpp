@@ -149,6 +149,16 @@ void Planner::check_stored(uint32_t unit) {
   }
 }
 
+void Planner::check_result(uint32_t unit, const DesiredInstance& instance, const lang::Value& value,
+                           const std::string& name) {
+  Diagnostics broken = desired_.check_result(unit, instance, value);
+  if (broken.has_errors()) {
+    values_.fail(unit);
+    failed_[unit] = true;
+  }
+  say(std::move(broken), name, desired_.resources()[unit].range);
+}
+
 // Unknown while it waits for something that the apply will do.
 Task<void> Planner::open_unit(uint32_t unit, bool follows_failure) {
   failed_[unit] = follows_failure;

@@ -129,6 +129,8 @@ class Planner {
                         const state::Instance& instance);
   // In a run that only refreshes, rules that do not hold for what is there are warnings.
   void check_stored(uint32_t unit);
+  // Checks the instance's postconditions. If one fails, the unit's dependents are not evaluated.
+  void check_result(uint32_t unit, const DesiredInstance& instance, const lang::Value& value, const std::string& name);
   // Of the state's instances, all but `kept`.
   void plan_orphans(uint32_t unit, std::vector<const state::Instance*> kept);
   void plan_delete(uint32_t resource, const state::InstanceKey& key, const std::string& deposed, ActionReason reason);

@@ -126,6 +126,25 @@ TEST(DataSources, WaitForChangesOfResourcesOnly) {
       is_deferred("lifecycle {\n postcondition {\n condition = self.id != \"\"\n error_message = \"No.\"\n}\n}"));
 }
 
+TEST(Conditions, NothingThatUsesAFailedObjectIsEvaluated) {
+  for (const auto& [block, address] : {std::pair{"resource", "thing.a"}, std::pair{"data", "data.thing.a"}}) {
+    for (const char* rule : {"precondition", "postcondition"}) {
+      for (const char* user :
+           {"locals { l = USE }", "output \"o\" { value = USE }", "resource \"thing\" \"b\" { name = USE }"}) {
+        std::string text = user;
+        text.replace(text.find("USE"), 3, fmt::format("tonumber({}.name)", address));
+        text += fmt::format("\nlocals {{ no = false }}\n{} \"thing\" \"a\" {{\n name = \"a\"\n", block);
+        text += fmt::format("lifecycle {{\n{} {{\n condition = local.no\n error_message = \"No.\"\n}}\n}}\n}}\n", rule);
+        Stack stack;
+        stack.write(text);
+        const World::Run run = stack.run(false);
+        EXPECT_EQ(first_error(run), fmt::format("Resource {} failed: No.", rule)) << text;
+        EXPECT_EQ(run.diagnostics.items().size(), 1U) << text;
+      }
+    }
+  }
+}
+
 World::Run plan_import(std::string_view repetition, std::string_view import) {
   Stack stack;
   stack.write(fmt::format("resource \"terraform_data\" \"a\" {{\n{}\n}}\nimport {{\n{}\n}}\n", repetition, import));
