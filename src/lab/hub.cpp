@@ -140,18 +140,22 @@ struct Hub::Impl {
     co_return true;
   }
 
-  Task<bool> api_answers() {
+  // Polls until the emulator listens. A request gets all the remaining time: the emulator also serves abandoned ones,
+  // one at a time, so on a busy machine each retry would wait longer than the last.
+  Task<Status<std::string>> wait_for_emulator() {
     const Duration end = effects_.clock.monotonic() + kApiPatience;
-    while (effects_.clock.monotonic() < end && api_.is_alive()) {
+    for (Duration left = kApiPatience; left > Duration::zero(); left = end - effects_.clock.monotonic()) {
+      const std::string exit = co_await api_.last_exit();
+      if (!exit.empty()) co_return Failure{"the AWS emulator has exited: " + exit};
       HttpRequest request;
-      request.url = std::string(kApiUrl) + "/moto-api/data.json";
-      request.timeout = std::chrono::seconds(2);
+      request.url = std::string(kApiUrl) + "/moto-api/config";
+      request.timeout = left;
       request.use_proxy = false;
-      const HttpResult answered = co_await effects_.network.send(std::move(request));
-      if (answered.ok() && answered->status == 200) co_return true;
+      const HttpResult response = co_await effects_.network.send(std::move(request));
+      if (response.ok()) co_return Status<std::string>{};
       co_await effects_.loop.sleep(std::chrono::milliseconds(50));
     }
-    co_return false;
+    co_return Failure{std::string("timed out waiting for the AWS emulator")};
   }
 
   Task<void> begin() {
@@ -163,13 +167,9 @@ struct Hub::Impl {
     Status<std::string> done = wires_.start();
     if (done.ok()) done = api_.launch();
     if (done.ok() && options_.nodes.kind != NodeKind::kPlain) done = services_.launch();
+    if (done.ok()) done = co_await wait_for_emulator();
     if (!done.ok()) {
       give_up(done.error());
-      co_return;
-    }
-    const bool answers = co_await api_answers();
-    if (!answers) {
-      give_up("the AWS emulator does not respond");
       co_return;
     }
     aws::SessionSettings settings;

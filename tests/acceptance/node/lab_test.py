@@ -7,8 +7,10 @@ import lzma
 import os
 import pathlib
 import re
+import shlex
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -138,6 +140,28 @@ class Cases(lab.LabCase):
         one.run("exec", "terrace", "new", "north", "-region", "us-west-2", "-allow-ssh-cidr", "192.0.2.1/32")
         said = one.run("exec", "env", f"AWS_ACCESS_KEY_ID={key['AccessKeyId']}", "terrace", "-chdir=north", "plan", "vpc", expect=1)
         self.assertIn("UnauthorizedOperation", said)
+
+    def path_with_python(self, one: lab.Lab, script: str) -> str:
+        """Returns a PATH on which the lab takes this shell script for the Python of moto_server."""
+        for name in ("moto_server", "python3"):
+            (one.cwd / name).write_text(f"#!/bin/sh\n{script}\n")
+            (one.cwd / name).chmod(0o755)
+        return f"{one.cwd}:{lab.environment()['PATH']}"
+
+    def test_a_lab_waits_for_a_slow_emulator(self) -> None:
+        one = lab.Lab()
+        self.addCleanup(one.close)
+        slow = self.path_with_python(one, f'exec {shlex.quote(sys.executable)} "$@" "--control=/delay?3"')
+        one.run("up", "-empty", PATH=slow)
+        self.assertEqual(one.all_nodes(), {})
+
+    def test_a_lab_says_that_its_emulator_exited(self) -> None:
+        one = lab.Lab()
+        self.addCleanup(one.close)
+        broken = self.path_with_python(one, "echo 'No module named moto' >&2; exit 1")
+        said = " ".join(one.run("up", "-empty", expect=1, PATH=broken).split())
+        self.assertIn("No module named moto", said)
+        self.assertIn("the AWS emulator has exited", said)
 
     def test_what_is_wrong_is_said(self):
         def fails(*words, directory="/nonexistent/lab"):
