@@ -163,8 +163,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   bool wrong = evaluated.diagnostics.has_errors();
   say(std::move(evaluated.diagnostics), name, desired.range);
   if (wrong) {
-    values_.fail(unit);
-    failed_[unit] = true;
+    fail(unit);
     co_return;
   }
   auto read_later = [&](ActionReason reason, const Value& planned) {
@@ -202,8 +201,7 @@ Task<void> Planner::read_instance(uint32_t unit, uint32_t resource, DesiredInsta
   }
   say(std::move(response.diagnostics), name, desired.range);
   if (wrong) {
-    values_.fail(unit);
-    failed_[unit] = true;
+    fail(unit);
     co_return;
   }
   response.state = lang::unmark_deep(response.state, marks);

@@ -315,8 +315,7 @@ Task<void> Planner::plan_instance(Draft& draft) {
   }
   if (ok) ok = co_await plan_value(draft);
   if (!ok) {
-    values_.fail(unit);
-    failed_[unit] = true;
+    fail(unit);
     co_return;
   }
   if (draft.before && draft.before->is_unread && (draft.replace || !change.after.identical(change.before))) {

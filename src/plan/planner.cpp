@@ -149,13 +149,15 @@ void Planner::check_stored(uint32_t unit) {
   }
 }
 
+void Planner::fail(uint32_t unit) {
+  values_.fail(unit);
+  failed_[unit] = true;
+}
+
 void Planner::check_result(uint32_t unit, const DesiredInstance& instance, const lang::Value& value,
                            const std::string& name) {
   Diagnostics broken = desired_.check_result(unit, instance, value);
-  if (broken.has_errors()) {
-    values_.fail(unit);
-    failed_[unit] = true;
-  }
+  if (broken.has_errors()) fail(unit);
   say(std::move(broken), name, desired_.resources()[unit].range);
 }
 
@@ -202,8 +204,7 @@ Task<void> Planner::plan_unit(uint32_t unit) {
   }
   // From values that a failure left unknown, a plan would replace what is in order.
   if (follows_failure) {
-    values_.fail(unit);
-    failed_[unit] = true;
+    fail(unit);
     co_return;
   }
   const DesiredResource& desired = desired_.resources()[unit];
@@ -228,8 +229,7 @@ Task<void> Planner::plan_unit(uint32_t unit) {
     say(std::move(lacking), "", desired.range);
   }
   if (wrong) {
-    values_.fail(unit);
-    failed_[unit] = true;
+    fail(unit);
     co_return;
   }
   values_.begin(unit);

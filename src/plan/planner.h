@@ -129,7 +129,9 @@ class Planner {
                         const state::Instance& instance);
   // In a run that only refreshes, rules that do not hold for what is there are warnings.
   void check_stored(uint32_t unit);
-  // Checks the instance's postconditions. If one fails, the unit's dependents are not evaluated.
+  // Marks a unit as failed, so that its dependents are not evaluated.
+  void fail(uint32_t unit);
+  // Checks the instance's postconditions, and fails the unit if one does not hold.
   void check_result(uint32_t unit, const DesiredInstance& instance, const lang::Value& value, const std::string& name);
   // Of the state's instances, all but `kept`.
   void plan_orphans(uint32_t unit, std::vector<const state::Instance*> kept);
