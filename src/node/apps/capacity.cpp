@@ -24,15 +24,18 @@ bool is_worker(const Json& node) {
   return text_at(object_at(object_at(node, "Spec"), "Labels"), "role") == "worker";
 }
 
-// Returns a node like the next one that the group would launch.
-Json next_worker(const DockerView& docker) {
-  const auto found = std::find_if(docker.nodes.begin(), docker.nodes.end(), is_worker);
-  Json node = found != docker.nodes.end()
-                  ? *found
-                  : Json{{"Spec", {{"Role", "worker"}, {"Labels", {{"role", "worker"}}}}},
-                         {"Description", {{"Platform", {{"OS", "linux"}, {"Architecture", "x86_64"}}}}}};
-  node["ID"] = node["Description"]["Hostname"] = node["Spec"]["Labels"]["instance"] = "";
-  return node;
+// Returns nodes like the next one that the group would launch: without a worker to go by, one of each architecture.
+std::vector<Json> possible_workers(const DockerView& docker) {
+  std::vector<Json> nodes;
+  if (const auto found = std::ranges::find_if(docker.nodes, is_worker); found != docker.nodes.end()) {
+    nodes.push_back(*found);
+  } else {
+    for (const char* architecture : {"x86_64", "aarch64"})
+      nodes.push_back({{"Spec", {{"Role", "worker"}, {"Labels", {{"role", "worker"}}}}},
+                       {"Description", {{"Platform", {{"OS", "linux"}, {"Architecture", architecture}}}}}});
+  }
+  for (Json& node : nodes) node["ID"] = node["Description"]["Hostname"] = node["Spec"]["Labels"]["instance"] = "";
+  return nodes;
 }
 
 // Finds the service of a task.
@@ -111,8 +114,8 @@ bool has_copies(const std::map<std::string, Worker>& workers) {
 }  // namespace
 
 WorkerShortage missing_workers(const DockerView& docker, Duration now) {
-  const Json worker = next_worker(docker);
-  const Resources size = size_of(worker);
+  const std::vector<Json> workers = possible_workers(docker);
+  const Resources size = size_of(workers.front());
   WorkerShortage shortage;
   Resources left;                          // free on the last additional worker
   std::map<const Json*, uint64_t> placed;  // on that worker, by service
@@ -124,7 +127,8 @@ WorkerShortage missing_workers(const DockerView& docker, Duration now) {
     const bool is_waiting = text_at(status, "State") == "pending" && should_run(task) && !error.empty();
     // Docker rewrites the status at each scheduling attempt, so the wait counts from the task's creation.
     const Duration since = aws::parse_timestamp(text_at(task, "CreatedAt")).value_or(now);
-    if (!is_waiting || service == nullptr || now - since < kPendingGracePeriod || !allows(*service, worker)) continue;
+    if (!is_waiting || service == nullptr || now - since < kPendingGracePeriod) continue;
+    if (std::ranges::none_of(workers, [&](const Json& worker) { return allows(*service, worker); })) continue;
     if (number_at(object_at(object_at(*service, "Spec"), "Labels"), kHeldLabel) > 0) continue;  // waits for its volumes
     const Resources needed = reserved_by(*service);
     const bool is_known = size.memory > 0;

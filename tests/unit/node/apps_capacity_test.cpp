@@ -65,6 +65,16 @@ TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
   EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U);
 }
 
+TEST(AppsCapacity, GrowsFromNoWorkersForEitherArchitecture) {
+  for (const char* constraint : {"node.platform.arch != x86_64", "node.platform.arch != aarch64",
+                                 "node.platform.arch == x86_64", "node.platform.arch == aarch64"}) {
+    World world;
+    world.service("web", kGiB)["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {constraint};
+    world.waits("web");
+    EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U) << constraint;
+  }
+}
+
 TEST(AppsCapacity, DoesNotGrowWhereThatWouldNotHelp) {
   World world;
   world.worker("a");
