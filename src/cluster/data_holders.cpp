@@ -60,10 +60,10 @@ std::string_view data_holder(const std::string& stack, const std::string& type) 
   return kinds.contains(type) ? kinds.at(type) : std::string_view();
 }
 
-std::vector<DataLoss> data_losses(const Plans& plans) {
+std::vector<DataLoss> data_losses(const Plans& plans, plan::Mode mode) {
   std::vector<DataLoss> losses;
   for (const auto& [stack, plan] : plans) {
-    if (plan->mode != plan::Mode::kNormal) continue;
+    if (plan->mode != mode) continue;
     for (const plan::ResourceChange& change : plan->changes) {
       const state::ResourceAddress& resource = plan->resource_of(change).address;
       if (!removes(change) || data_holder(stack, resource.type).empty()) continue;

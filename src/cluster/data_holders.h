@@ -23,8 +23,9 @@ struct DataLoss {
   bool is_tainted = false;    // and not requested
 };
 
-// Returns the data holders that the plans delete or replace. An object whose creation failed holds nothing yet.
-std::vector<DataLoss> data_losses(const Plans& plans);
+// Returns the data holders that the plans of `mode` delete or replace. An object whose creation failed holds nothing
+// yet.
+std::vector<DataLoss> data_losses(const Plans& plans, plan::Mode mode = plan::Mode::kNormal);
 
 // Returns the names of the groups of workers and admiral nodes that the plans make smaller, replace or delete.
 std::vector<std::string> shrinking_groups(const Plans& plans);

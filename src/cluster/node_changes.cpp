@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster/uses.h"
 #include "lang/members.h"
 #include "node/boot/bootstrap.h"
 #include "node/boot/ignition.h"
@@ -33,6 +34,13 @@ std::string what_changes(const NodeChange& change) {
 const Group* running_group(const std::vector<Group>& groups, const std::string& role) {
   const auto group = std::find_if(groups.begin(), groups.end(), [&](const Group& each) { return each.role == role; });
   return group == groups.end() || group->nodes.empty() ? nullptr : &*group;
+}
+
+// Formats a group as its role and the IDs of its nodes.
+std::string group_line(const Group& group) {
+  std::vector<std::string> ids;
+  for (const Node& node : group.nodes) ids.push_back(node.id);
+  return fmt::format("  {:<8} {}", group.role, fmt::join(ids, ", "));
 }
 
 bool can_roll(const Group& group) {
@@ -100,6 +108,25 @@ std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Pla
   return found;
 }
 
+std::set<std::string> removed_groups(const std::map<std::string, const plan::Plan*>& plans) {
+  std::set<std::string> names;
+  for (const auto& [stack, plan] : plans) {
+    for (const plan::ResourceChange& change : plan->changes) {
+      if (removes(change) && plan->resource_of(change).address.type == "aws_autoscaling_group")
+        names.insert(text_of(change.before.without_marks_deep(), "id"));
+    }
+  }
+  return names;
+}
+
+std::string terminated_nodes_text(const std::set<std::string>& removed, const std::vector<Group>& groups) {
+  std::string lines;
+  for (const Group& group : groups) {
+    if (removed.contains(group.name) && !group.nodes.empty()) lines += group_line(group) + "\n";
+  }
+  return lines.empty() ? "" : "\nThese nodes are terminated with their groups:\n" + lines;
+}
+
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups) {
   std::vector<std::string> roles;
   for (const NodeChange& change : changes) {
@@ -114,9 +141,7 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
   for (const NodeChange& change : changes) {
     const Group* group = running_group(groups, change.role);
     if (group == nullptr) continue;
-    std::vector<std::string> ids;
-    for (const Node& node : group->nodes) ids.push_back(node.id);
-    lines += fmt::format("  {:<8} {} ({})\n", change.role, fmt::join(ids, ", "), what_changes(change));
+    lines += fmt::format("{} ({})\n", group_line(*group), what_changes(change));
     if (!can_roll(*group))
       commands += "  etcd is not replaced, because it has only one member. Set etcd_size = 3 first.\n";
     else if (!rolls)

@@ -39,6 +39,12 @@ std::vector<ChangedFile> changed_files(const plan::Plan& plan, const plan::Resou
 // Returns a change for each stack whose plan updates the launch template or configuration of an existing group.
 std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Plan*>& plans);
 
+// Returns the names of the autoscaling groups that the plans delete or replace.
+std::set<std::string> removed_groups(const std::map<std::string, const plan::Plan*>& plans);
+
+// Lists the nodes of the `removed` groups. Returns an empty string if they have none.
+std::string terminated_nodes_text(const std::set<std::string>& removed, const std::vector<Group>& groups);
+
 // Returns the roles in `changes` whose running nodes a roll can replace. etcd needs three members for that.
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups);
 

@@ -200,7 +200,7 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
   context.print(fmt::format("Plan of the cluster {} in {}, account {}, made at {}.\n", saved.cluster, saved.region,
                             saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s))));
   context.print(text + total_text(context, plans));
-  if (!saved.flags.destroy) context.show(data_loss_warning({cluster::data_losses(plans)}));
+  context.show(saved.flags.destroy ? destroy_warning(plans) : data_loss_warning({cluster::data_losses(plans)}));
   return 0;
 }
 

@@ -223,14 +223,17 @@ std::string ClusterRun::costs_text() const {
 }
 
 bool ClusterRun::show_node_changes() {
-  if ((flags_.json && flags_.html.empty()) || flags_.destroy || flags_.refresh_only || interrupted_) return true;
+  if ((flags_.json && flags_.html.empty()) || flags_.refresh_only || interrupted_) return true;
   const std::vector<cluster::NodeChange> changes = cluster::node_changes(plans());
-  if (changes.empty()) return true;
+  const std::set<std::string> removed = cluster::removed_groups(plans());
+  if (changes.empty() && removed.empty()) return true;
   if (!access_.connect()) return false;
-  const std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
+  std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
   if (!groups) return false;
+  node_changes_text_ = cluster::terminated_nodes_text(removed, *groups);
+  std::erase_if(*groups, [&](const cluster::Group& group) { return removed.contains(group.name); });
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
-  node_changes_text_ = cluster::node_changes_text(changes, *groups, flags_.roll);
+  node_changes_text_ += cluster::node_changes_text(changes, *groups, flags_.roll);
   if (!flags_.json) context_.print(node_changes_text_);
   return true;
 }
@@ -238,7 +241,7 @@ bool ClusterRun::show_node_changes() {
 bool ClusterRun::show_data_loss() {
   const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
   if (!losses) return false;
-  data_loss_ = data_loss_warning(*losses);
+  data_loss_ = flags_.destroy ? destroy_warning(plans()) : data_loss_warning(*losses);
   tell(first_stack(), data_loss_);
   return true;
 }

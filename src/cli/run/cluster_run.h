@@ -63,7 +63,7 @@ class ClusterRun final : public providers::SiblingOutputs {
   const Diagnostics& refusal() const { return refusal_; }
   // Shows the plans and the total. Gives the exit code: 1 when a plan failed.
   int show_plans(Listing listing);
-  // What the plans change for nodes that run, which keep what they were launched with. False after an error was shown.
+  // Prints the running nodes that the plans terminate, or leave with their old settings. Returns false after an error.
   bool show_node_changes();
   // Prints the last lines of plans that delete data. Returns false after an error.
   bool show_data_loss();

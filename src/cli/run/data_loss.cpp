@@ -14,6 +14,8 @@ namespace terrace::cli {
 
 namespace {
 
+constexpr const char* kDeletesData = "This plan deletes data";
+
 std::string loss_list(const PlannedLosses& losses) {
   std::string text;
   for (const cluster::DataLoss& loss : losses.objects) {
@@ -94,8 +96,14 @@ std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access
 
 Diagnostics data_loss_warning(const PlannedLosses& losses) {
   Diagnostics diagnostics;
-  if (!losses.empty())
-    diagnostics.warning("This plan deletes data", loss_list(losses) + "\n" + loss_advice(losses.objects));
+  if (!losses.empty()) diagnostics.warning(kDeletesData, loss_list(losses) + "\n" + loss_advice(losses.objects));
+  return diagnostics;
+}
+
+Diagnostics destroy_warning(const cluster::Plans& plans) {
+  const PlannedLosses losses{cluster::data_losses(plans, plan::Mode::kDestroy)};
+  Diagnostics diagnostics;
+  if (!losses.empty()) diagnostics.warning(kDeletesData, loss_list(losses) + "\nDeleted data cannot be recovered.");
   return diagnostics;
 }
 

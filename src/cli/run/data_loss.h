@@ -22,6 +22,8 @@ std::optional<PlannedLosses> find_losses(Context& context, ClusterAccess& access
 
 // Returns the warning that ends a plan which deletes data; nothing for other plans.
 Diagnostics data_loss_warning(const PlannedLosses& losses);
+// The same for plans with -destroy.
+Diagnostics destroy_warning(const cluster::Plans& plans);
 
 // Refuses to delete protected objects, and otherwise asks for the cluster's name if there are `losses`. With
 // -auto-approve, requires -allow-data-loss if the cluster has protect_data. Returns false if the plans must not be

@@ -161,6 +161,14 @@ class PagesTest(unittest.TestCase):
         made.terrace("plan", "etcd", "-only", "-replace=module.nodes.aws_autoscaling_group.this", "-html=plan.html")
         self.assertRegex(path.read_text(), r"(?s)This plan deletes data.*Destroyed or replaced.*saves about \$3\.80 ")
         self.assertNotIn("alert(1)", path.read_text())  # the file's text is sensitive now
+        terminated = rf"These nodes are terminated with their groups:\n  etcd +{node}"
+        self.assertRegex(Page(path).text["pre"], terminated)
+        self.assertNotIn("Running nodes keep", path.read_text())
+        printed = made.terrace("plan", "-destroy", "all", "-html=plan.html")
+        for text in (printed, Page(path).text["pre"]):
+            self.assertRegex(text, terminated)
+            self.assertRegex(text, r"(?s)This plan deletes data.*etcd's group \S+ is deleted.*the bucket \S+ is deleted")
+            self.assertNotIn("undo the edit", text)
         made.terrace("plan", "etcd", "-var=cluster_name=other", "-html=plan.html", expect=1)
         self.assertIn("Cannot change cluster_name", Page(path).text["pre"])
 
