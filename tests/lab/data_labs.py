@@ -68,7 +68,7 @@ class KeepingData(DataCase):
         self.assertEqual(self.containers("shop_db"), {})
 
         self.swarm.run("kill", "-stay", home)
-        until("it waits", lambda: f"it waits for {instance}" in self.terrace("apps", "status", "shop"), 120)
+        until("it waits", lambda: f"waiting for the node {instance}" in self.terrace("apps", "status", "shop"), 120)
         self.assertEqual(self.containers("shop_postgres"), {})
         self.swarm.run("boot", home)
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n" * 3)
