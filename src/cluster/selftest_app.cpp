@@ -74,7 +74,9 @@ std::string compose_file(const SelftestApp& app) {
 }
 
 std::string listed_compose_file(const SelftestApp& app, bool has_database) {
-  Json task = service(app, fmt::format("while true; do echo {}; sleep 2; done", kListedSelftestLine), kOnWorkers);
+  // The version with a database runs until the removal, which deletes the policy for logs. So it logs nothing.
+  const std::string log = has_database ? "" : fmt::format("echo {}; ", kListedSelftestLine);
+  Json task = service(app, fmt::format("while true; do {}sleep 2; done", log), kOnWorkers);
   task["deploy"]["endpoint_mode"] = "dnsrr";
   // Docker stores a health check's output, so this one prints no secret.
   std::string test = R"(wget -qO- "$$AWS_CONTAINER_CREDENTIALS_FULL_URI" | grep -q SecretAccessKey)";
