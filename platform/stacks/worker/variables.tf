@@ -76,7 +76,7 @@ variable "worker_spot" {
 }
 
 variable "proxy_image" {
-  description = "Image of HAProxy 2.6 or later, which each worker runs with public_https. null uses public.ecr.aws/docker/library/haproxy:3.2-alpine. A worker switches to a new image when it reboots or is replaced. Changes a running cluster: with a roll."
+  description = "Image of HAProxy 2.6.14 or later, which each worker runs with public_https. null uses public.ecr.aws/docker/library/haproxy:3.2-alpine. A worker switches to a new image when it reboots or is replaced. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
