@@ -14,6 +14,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LES
   add_compile_options(-Wno-restrict
     "$<$<CONFIG:Release>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>")
 endif()
+# The flags of dpkg-buildflags with hardening=+all, and libstdc++'s checks of bounds. GCC builds PIE by default.
+add_compile_options("$<$<CONFIG:Release>:-fstack-protector-strong;-Wformat;-Werror=format-security>")
+add_compile_definitions("$<$<CONFIG:Release>:_FORTIFY_SOURCE=2;_GLIBCXX_ASSERTIONS>")
+add_link_options("$<$<CONFIG:Release>:LINKER:-z,relro,-z,now>")
 
 find_package(CURL REQUIRED)
 find_package(fmt REQUIRED)
