@@ -516,9 +516,14 @@ Verdict judge_health(const HealthFacts& facts) {
   return Judge(facts).run();
 }
 
+bool has_recent_etcd_report(const HealthFacts& facts) {
+  const Observed observed(facts);
+  return observed.is_recent(observed.etcd_reported_s());
+}
+
 std::map<std::string, NodeStage> node_stages(const HealthFacts& facts) {
   const Observed observed(facts);
-  const bool is_recent = observed.is_recent(observed.etcd_reported_s());
+  const bool is_recent = has_recent_etcd_report(facts);
   std::map<std::string, NodeStage> stages;
   for (const Group& group : facts.groups) {
     for (const Node& node : group.nodes) {

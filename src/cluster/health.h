@@ -63,6 +63,8 @@ enum class NodeStage : uint8_t {
 };
 // Returns "launching", "in service, not registered" and so on.
 const char* to_string(NodeStage stage);
+// Returns whether etcd's report, and with it the registry, is recent.
+bool has_recent_etcd_report(const HealthFacts& facts);
 // Returns the stage of each node, by its id.
 std::map<std::string, NodeStage> node_stages(const HealthFacts& facts);
 

@@ -52,6 +52,7 @@ class FactReader {
       facts.marker = std::move(*marker);
     object = co_await read(Part::kMachines, node::kMachinesObject);
     facts.machines = parsed(Part::kMachines, object, node::parse_machines).value_or(std::vector<node::Machine>());
+    if (object) facts.machines_stored_s = stored_s(object);
     if (!facts.wants_containers) co_return;
     object = co_await read(Part::kSwarm, node::kAppsStatus);
     facts.swarm = parsed(Part::kSwarm, object, node::parse_apps_report);
@@ -177,6 +178,16 @@ Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_mem
     if (object->has_value()) conditions[instance] = node::read_condition(checked_json((*object)->body));
   }
   co_return conditions;
+}
+
+Task<HealthFacts> read_node_reports(aws::Backend& backend, const Values& values, std::string bucket,
+                                    std::vector<Group> groups) {
+  FactReader reader(backend, values.name, std::move(bucket));
+  reader.facts.wants_containers = !values.text("container_network").empty();
+  reader.facts.groups = std::move(groups);
+  co_await reader.read_reports();
+  reader.facts.now_s = aws_time_s(backend);
+  co_return std::move(reader.facts);
 }
 
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket,

@@ -77,6 +77,7 @@ struct HealthFacts {
   std::optional<node::ClusterReport> etcd;
   int64_t etcd_stored_s = 0;  // when S3 stored the report
   std::vector<node::Machine> machines;
+  std::optional<int64_t> machines_stored_s;                      // nullopt without a registry
   std::map<std::string, node::NodeCondition> member_conditions;  // from the bucket, by instance
   std::optional<node::RepairRecord> repairs;                     // nullopt unless it was read
   std::vector<std::string> snapshots;                            // keys in the bucket
@@ -123,6 +124,10 @@ enum class HealthDepth : uint8_t {
 // Returns the problems that etcd's nodes have stored in the bucket, by instance. Some of these may no longer exist.
 Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
                                                                                                std::string bucket);
+
+// Reads only the reports of etcd, the registry and the swarm. With `groups`, they give the stages of its nodes.
+Task<HealthFacts> read_node_reports(aws::Backend& backend, const Values& values, std::string bucket,
+                                    std::vector<Group> groups);
 
 // Never fails: parts that cannot be read are listed in `unreadable`. `bucket` is the cloudinit bucket.
 Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket, HealthDepth depth);

@@ -79,7 +79,8 @@ Launch launch_of(const Node& node, const std::vector<Configuration>& configurati
 }
 
 std::string roll_record_key(const std::string& role) {
-  return role + "/roll.json";
+  // etcd/roll.json is the notice for auto-repair.
+  return role + (role == "etcd" ? "/roll-record.json" : "/roll.json");
 }
 
 Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws::Backend& backend, std::string bucket,

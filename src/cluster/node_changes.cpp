@@ -43,10 +43,6 @@ std::string group_line(const Group& group) {
   return fmt::format("  {:<8} {}", group.role, fmt::join(ids, ", "));
 }
 
-bool can_roll(const Group& group) {
-  return group.role != "etcd" || group.desired >= 3;
-}
-
 using Files = std::map<std::string, std::string>;
 
 // Returns the texts of the files and units in an aws_s3_object, by name. A fetched file is described by its source.
@@ -130,9 +126,10 @@ std::string terminated_nodes_text(const std::set<std::string>& removed, const st
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups) {
   std::vector<std::string> roles;
   for (const NodeChange& change : changes) {
-    const Group* group = running_group(groups, change.role);
-    if (group != nullptr && can_roll(*group)) roles.push_back(change.role);
+    if (running_group(groups, change.role) != nullptr) roles.push_back(change.role);
   }
+  // Other nodes become ready only while etcd works.
+  std::ranges::stable_partition(roles, [](const std::string& role) { return role == "etcd"; });
   return roles;
 }
 
@@ -142,10 +139,7 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
     const Group* group = running_group(groups, change.role);
     if (group == nullptr) continue;
     lines += fmt::format("{} ({})\n", group_line(*group), what_changes(change));
-    if (!can_roll(*group))
-      commands += "  etcd is not replaced, because it has only one member. Set etcd_size = 3 first.\n";
-    else if (!rolls)
-      commands += fmt::format("  terrace roll {}\n", change.role);
+    if (!rolls) commands += fmt::format("  terrace roll {}\n", change.role);
   }
   if (lines.empty()) return {};
   if (rolls) return "\nThese nodes are replaced after the apply, one at a time:\n" + lines + commands;

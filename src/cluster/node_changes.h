@@ -45,7 +45,7 @@ std::set<std::string> removed_groups(const std::map<std::string, const plan::Pla
 // Lists the nodes of the `removed` groups. Returns an empty string if they have none.
 std::string terminated_nodes_text(const std::set<std::string>& removed, const std::vector<Group>& groups);
 
-// Returns the roles in `changes` whose running nodes a roll can replace. etcd needs three members for that.
+// Returns the roles in `changes` that have running nodes, in the order in which to roll them.
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups);
 
 // Returns the instances that report this configuration as applied and in effect. They need no roll to get it.

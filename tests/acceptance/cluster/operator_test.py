@@ -140,7 +140,7 @@ class RollTest(Operator):
         self.terrace("config", "push", "-auto-approve", role)
 
     def test_workers_one_after_the_other(self):
-        self.assertIn("are up to date and ready", self.terrace("roll", "worker"))
+        self.assertIn("are up to date", self.terrace("roll", "worker"))
         before = self.nodes("worker")
         self.make_outdated("worker", "first")
         dry = self.terrace("roll", "-dry-run", "worker")
@@ -152,7 +152,7 @@ class RollTest(Operator):
         events = [json.loads(line) for line in self.terrace("roll", "-auto-approve", "-json", "worker").splitlines()]
         self.assertEqual([e["instance"] for e in events if e["type"] == "replace"], events[0]["outdated"])
         self.assertEqual(set(events[0]["outdated"]), set(before))
-        self.assertEqual(events[-1], {"type": "done", "replaced": 3})
+        self.assertEqual(events[-1], {"type": "done", "replaced": 3, "verified": False})
         after = self.nodes("worker")
         self.assertEqual((len(after), set(after) & set(before), len(set(after.values()))), (3, set(), 1))
 
@@ -195,6 +195,8 @@ class RollTest(Operator):
                 report = {"time": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"), "cluster_id": "1", "leader": "1",
                           "members": [{"id": f"{n + 1:x}", "name": i, "address": f"10.10.1.{n + 10}", "healthy": True, "learner": i not in voters}
                                       for n, i in enumerate(now)], "alarms": [], "newest_snapshot": ""}
+                machines = [{"id": i, "address": "10.10.1.9"} for i in voters]
+                self.s3.put_object(Bucket=BUCKET, Key="etcd/machines.json", Body=json.dumps({"machines": machines}))
                 self.s3.put_object(Bucket=BUCKET, Key="etcd/status.json", Body=json.dumps(report))
                 if len(voters) == 3:
                     whole.set()
@@ -202,6 +204,9 @@ class RollTest(Operator):
 
         self.make_outdated("etcd", "third")
         before = set(self.nodes("etcd"))
+        self.s3.put_object(Bucket=BUCKET, Key="etcd/cluster.json", Body="{}")
+        for name in "cluster", "machines", "status":
+            self.addCleanup(self.s3.delete_object, Bucket=BUCKET, Key=f"etcd/{name}.json")
         silent = self.terrace("roll", "-auto-approve", "-timeout=1s", "etcd", expect=1)
         self.assertIn("0 of 3 nodes are ready: the etcd nodes have not reported yet", silent)
         self.assertEqual(set(self.nodes("etcd")), before)

@@ -48,6 +48,8 @@ class Roll(cluster.AppliedCase):
     def register(self, *nodes):
         machines = [{"id": node, "address": "10.10.5.9", "metadata": {"role": "worker"}} for node in nodes]
         self.s3.put_object(Bucket=BUCKET, Key="etcd/machines.json", Body=json.dumps({"machines": machines}))
+        report = {"time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "cluster_id": "1", "leader": "1"}
+        self.s3.put_object(Bucket=BUCKET, Key="etcd/status.json", Body=json.dumps(report))
 
     def test_the_new_node_comes_first_and_all_can_be_taken_back(self):
         before = self.configuration()
@@ -102,8 +104,8 @@ class Roll(cluster.AppliedCase):
         self.assertIn("tasks of shop have not started again", output)
 
     def test_it_waits_while_a_node_that_goes_still_has_its_tasks(self):
-        """The swarm leader drains the node some seconds later. A stale report means that no leader runs, so the roll
-        does not wait."""
+        """The swarm leader drains the node some seconds later. Without any report of etcd, the roll ignores a stale
+        report of the swarm."""
         for age, expect in (0, 1), (600, 0):
             report = {
                 "time": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age)),

@@ -33,14 +33,12 @@ TEST(NodeChanges, NameTheNodesAndTheCommandThatReplacesThem) {
   EXPECT_THAT(text, HasSubstr("  terrace roll etcd\n  terrace roll worker\n"));
 }
 
-TEST(NodeChanges, ASingleMemberOfEtcdIsNeverReplaced) {
-  const std::vector<Group> groups = {group("etcd", 1), group("worker", 1)};
-  EXPECT_THAT(roles_to_roll(kChanges, groups), ElementsAre("worker"));
-  for (const bool rolls : {false, true}) {
-    const std::string text = node_changes_text(kChanges, groups, rolls);
-    EXPECT_THAT(text, HasSubstr("Set etcd_size = 3 first."));
-    EXPECT_THAT(text, Not(HasSubstr("terrace roll etcd")));
-  }
+TEST(NodeChanges, EtcdIsRolledFirstAlsoWithOneMember) {
+  const std::vector<Group> groups = {group("admiral", 1), group("etcd", 1), group("worker", 1)};
+  std::vector<NodeChange> changes = kChanges;
+  changes.insert(changes.begin(), {"admiral", "", "", false, true});
+  EXPECT_THAT(roles_to_roll(changes, groups), ElementsAre("etcd", "admiral", "worker"));
+  EXPECT_THAT(node_changes_text(changes, groups, false), HasSubstr("terrace roll etcd"));
 }
 
 TEST(NodeChanges, WithoutNodesTheTextIsEmpty) {

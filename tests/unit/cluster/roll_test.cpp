@@ -28,6 +28,7 @@ RollView view(std::vector<Node> nodes) {
   made.group.desired = static_cast<int64_t>(nodes.size());
   made.group.template_version = "2";
   made.group.nodes = std::move(nodes);
+  made.expects_reports = false;  // roll_readiness_test.cpp has the reports
   return made;
 }
 
@@ -100,7 +101,10 @@ TEST(Roll, OfEtcdOnlyVotersAreReadyWhateverMayBeMissing) {
   seen.max_unavailable = 3;
   seen.voters = {"i-1", "i-2", "i-3"};
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
-  seen.voters = {"i-2", "i-3"};  // the first is a learner, or away
+  seen.members = *seen.voters;
+  seen.voters = {"i-1", "i-3"};
+  EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-2"));
+  seen.voters = {"i-3"};
   EXPECT_EQ(next_roll_step(seen).kind, Kind::kWait);
   seen.voters = std::vector<std::string>();
   EXPECT_EQ(next_roll_step(seen).kind, Kind::kWait);
@@ -115,16 +119,6 @@ TEST(Roll, WaitsWhileEtcdCountsAMemberThatIsGone) {
   EXPECT_THAT(step.why, HasSubstr("etcd still lists i-0"));
   seen.members = {"i-1", "i-2", "i-3"};
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
-}
-
-TEST(Roll, RefusesAnEtcdThatWouldNotSurviveIt) {
-  RollView seen = view({node("i-1", "1")});
-  seen.voters = {"i-1"};
-  const RollStep step = next_roll_step(seen);
-  EXPECT_EQ(step.kind, Kind::kRefuse);
-  EXPECT_THAT(step.why, HasSubstr("etcd has 1 member: replacing one would lose the quorum"));
-  seen.group.nodes[0].template_version = "2";
-  EXPECT_EQ(next_roll_step(seen).kind, Kind::kDone);
 }
 
 TEST(Roll, RefusesAGroupThatWouldNotReplaceANode) {
@@ -181,11 +175,12 @@ TEST(Roll, NoNodeGoesWhileTheOneBeforeStillRunsTasks) {
 TEST(Roll, WaitsForTheAgentOfANewNodeAlone) {
   RollView seen = growing({node("i-1", "1"), node("i-2", "2")}, 1);
   seen.size = 1;
-  seen.registered = std::vector<std::string>();  // of old nodes the registry may be out of date
+  seen.expects_reports = true;
+  seen.stages = {{"i-1", NodeStage::kReady}, {"i-2", NodeStage::kUnregistered}};
   EXPECT_EQ(next_roll_step(seen).kind, Kind::kWait);
   EXPECT_THAT(new_nodes(seen, false), ElementsAre("i-2"));
   EXPECT_THAT(new_nodes(seen, true), IsEmpty());
-  seen.registered = {"i-2"};
+  seen.stages["i-2"] = NodeStage::kReady;
   EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
 }
 
@@ -197,7 +192,7 @@ TEST(Roll, AGroupThatStayedLargerAfterAnInterruptionGetsItsSizeAgain) {
   EXPECT_EQ(step.desired, 1);
 }
 
-TEST(Roll, EtcdNeverGrows) {
+TEST(Roll, EtcdWithThreeMembersNeverGrows) {
   RollView seen = growing({node("i-1", "1"), node("i-2", "1"), node("i-3", "1")}, 2);
   seen.voters = {"i-1", "i-2", "i-3"};
   const RollStep step = next_roll_step(seen);

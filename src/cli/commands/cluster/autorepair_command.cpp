@@ -14,6 +14,7 @@
 #include "cli/run/own_process.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
+#include "cluster/etcd_data.h"
 #include "cluster/health_nodes.h"
 
 namespace terrace::cli {
@@ -89,6 +90,15 @@ class RepairAccess {
     return std::ranges::none_of(verdict.problems, [](const cluster::Problem& each) {
       return each.level == cluster::Problem::Level::kCritical || each.level == cluster::Problem::Level::kUnknown;
     });
+  }
+
+  // Returns whether an etcd node is known to have no data, or nullopt after an error.
+  std::optional<bool> has_no_data(const std::string& id) {
+    const Result<cluster::EtcdData, aws::ApiError> data =
+        context_.loop.run(cluster::read_etcd_data(access_.aws(), access_.bucket("cloudinit"), facts));
+    if (data) return data->empty_nodes.contains(id);
+    access_.fail("Reading the reports of the etcd nodes", data.error());
+    return std::nullopt;
   }
 
   cluster::HealthFacts facts;  // `repairs` is set after open()
@@ -239,7 +249,8 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "autorepair replace [options] ID",
       "Terminates a failed node that auto-repair has not replaced, so that its group launches a new one. This deletes "
-      "the node's disks. An etcd node is not terminated while it is a voting member, or while etcd has no quorum.");
+      "the node's disks. An etcd node that may have data is not terminated while it is a voting member, or while etcd "
+      "has no quorum.");
   flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
@@ -254,6 +265,9 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
     if (node->lifecycle.starts_with("Terminat"))
       return context.refuse(id + " is already terminating", "Its group launches the new node by itself.");
     if (node->role != "etcd") return true;
+    const std::optional<bool> has_no_data = access.has_no_data(id);
+    if (!has_no_data) return false;
+    if (*has_no_data) return true;
     if (!access.etcd_works())
       return context.refuse("etcd may need the data of " + id,
                             "No recent report shows a quorum. Nothing was changed. Run \"terrace etcd status\".");

@@ -11,6 +11,7 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/own_process.h"
+#include "cli/run/roll_lock.h"
 #include "cli/run/signals.h"
 #include "cli/run/wake_nodes.h"
 #include "cli/views/table.h"
@@ -37,7 +38,8 @@ struct EtcdUpgradeOptions {
 
 class EtcdUpgrade {
  public:
-  EtcdUpgrade(Context& context, EtcdUpgradeOptions options) : context_(context), access_(context), options_(options) {}
+  EtcdUpgrade(Context& context, EtcdUpgradeOptions options)
+      : context_(context), access_(context), options_(options), roll_lock_(context, access_, "etcd") {}
 
   int run() {
     if (!access_.connect()) return 1;
@@ -45,7 +47,7 @@ class EtcdUpgrade {
     if (!access_.was_created("etcd")) return access_.never_created("etcd");
     bucket_ = access_.bucket("cloudinit");
     store_.emplace(access_.aws().client(), bucket_);
-    if (!options_.dry_run && !lock_directory()) return 1;
+    if (!options_.dry_run && !roll_lock_.lock_directory()) return 1;
     if (!prepare()) return 1;
     if (is_complete()) {
       print_plan();
@@ -56,7 +58,8 @@ class EtcdUpgrade {
     if (options_.dry_run) return 0;
     if (!options_.approved && !is_approved()) return 1;
     if (!lock_cluster()) return 1;
-    const bool is_upgraded = upgrade();
+    const bool is_upgraded = roll_lock_.acquire() && upgrade();
+    roll_lock_.release();
     if (!unlock_cluster() || !is_upgraded) return 1;
     return print_done();
   }
@@ -76,17 +79,6 @@ class EtcdUpgrade {
 
   void print_event(const Json& event, const std::string& text) const {
     context_.print(options_.json ? event.dump() + "\n" : text + "\n");
-  }
-
-  // `terrace roll etcd` takes the same lock.
-  bool lock_directory() {
-    auto lock = context_.files.try_lock(access_.stacks().at("etcd").directory + "/.terraform.roll.lock");
-    if (!lock) return context_.refuse("Cannot lock the stack etcd", lock.error().message);
-    if (!lock->has_value())
-      return context_.refuse("Another run is upgrading etcd or replacing its nodes",
-                             "Nothing was changed. Wait until it is done, or interrupt it.");
-    directory_lock_ = std::move(**lock);
-    return true;
   }
 
   // A lock that this user took with `terrace session lock` stays theirs. That of an upgrade in this directory is taken
@@ -296,6 +288,7 @@ class EtcdUpgrade {
     Duration progress = context_.clock.monotonic();
     std::string last_reason;
     while (!signals.interrupt.requested) {
+      if (!roll_lock_.renew()) return false;
       std::string reason = refresh_report();
       if (reason.empty() && !is_waiting_for_member()) {
         if (!request_.member.empty()) {
@@ -379,7 +372,7 @@ class EtcdUpgrade {
   EtcdUpgradeOptions options_;
   std::string bucket_;
   std::optional<node::BucketStore> store_;
-  std::unique_ptr<FileLock> directory_lock_;
+  RollLock roll_lock_;
   std::string session_lock_;  // its id, if this command must release it
   cluster::StoredEtcdVersion stored_;
   std::string file_image_;      // before the upgrade

@@ -16,6 +16,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/node_volumes.h"
 #include "cli/run/nodes.h"
+#include "cli/run/roll_lock.h"
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
 #include "cluster/activities.h"
@@ -61,7 +62,8 @@ class Roll {
         access_(context),
         role_(std::move(role)),
         options_(options),
-        observer_(context, access_, role_) {}
+        observer_(context, access_, role_),
+        lock_(context, access_, role_) {}
 
   int run() {
     if (options_.max_unavailable && *options_.max_unavailable < 1)
@@ -73,6 +75,13 @@ class Roll {
     view_.max_unavailable = options_.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
     if (!access_.connect()) return 1;
     if (!options_.dry_run && (!access_.may_change() || !take_lock())) return 1;
+    const int code = roll();
+    lock_.release();
+    return code;
+  }
+
+ private:
+  int roll() {
     if (!refresh() || !succeeded(observer_.read_record(record_))) return 1;
     read_size();
     // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
@@ -82,7 +91,7 @@ class Roll {
     if (options_.back && (!record_.before || *record_.before == observer_.launch(view_))) return nothing_to_roll_back();
     if (options_.back && !can_restore(*record_.before)) return refuse_other_architecture();
     const std::vector<cluster::Node> outdated = cluster::outdated_nodes(view_);
-    cluster::RollStep step = cluster::next_roll_step(view_);
+    const cluster::RollStep step = cluster::next_roll_step(view_);
     if (step.kind == Kind::kRefuse) return reject(step);
     if (!check_architecture_change(context_, access_, view_.group)) return 1;
     const std::optional<node::NodeVolumes> volumes =
@@ -100,16 +109,12 @@ class Roll {
       context_.print("Roll cancelled. Nothing was changed.\n");
       return 1;
     }
-    if (options_.back) {
-      if (!restore_launch(*record_.before)) return 1;
-      step = cluster::next_roll_step(view_);
-    } else if (!record_old_launch(outdated)) {
-      return 1;
-    }
-    return replace_nodes(std::move(step));
+    // The question may have been open for long.
+    if (!lock_.renew() || (!options_.approved && !refresh())) return 1;
+    if (options_.back ? !restore_launch(*record_.before) : !record_old_launch(outdated)) return 1;
+    return replace_nodes(cluster::next_roll_step(view_));
   }
 
- private:
   // Prints the diagnostics, and returns false if there is an error among them.
   bool succeeded(const Diagnostics& diagnostics) const {
     context_.show(diagnostics);
@@ -126,17 +131,11 @@ class Roll {
   bool save_record() { return succeeded(observer_.write_record(record_)); }
 
   bool take_lock() {
-    const auto& stacks = access_.stacks().stacks();
-    const auto found = stacks.find(role_);
-    if (found == stacks.end()) return true;  // a role without a stack has no folder to lock
-    Result<std::optional<std::unique_ptr<FileLock>>, FileError> lock =
-        context_.files.try_lock(found->second.directory + "/.terraform.roll.lock");
-    if (!lock) return context_.refuse("Cannot lock the node group", lock.error().message);
-    if (!lock->has_value())
-      return context_.refuse("Another run is replacing these nodes",
-                             "Nothing was changed. Wait until it is done, or interrupt it.");
-    lock_ = std::move(**lock);
-    return true;
+    if (!lock_.lock_directory()) return false;
+    // A role without a group may have no bucket for the lock.
+    const std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, role_);
+    if (groups && groups->empty()) no_nodes(context_, access_, role_);
+    return groups && !groups->empty() && lock_.acquire();
   }
 
   // Determines the group's size after the roll. An interrupted roll may have left it larger than that.
@@ -154,13 +153,17 @@ class Roll {
       return approve(context_, "Do you really want to replace these nodes, and delete their volumes?",
                      fmt::format("  Enter the cluster's name, {}, to confirm.", cluster), cluster);
     if (options_.is_planned) return true;
-    const bool adds = view_.max_surge > 0 && !view_.voters;
     return approve(
         context_,
         fmt::format("Do you want to replace {} of {} nodes of {}?", count, view_.group.nodes.size(), view_.group.name),
-        fmt::format("  {} Only 'yes' will be accepted to approve.",
-                    adds ? "A new node is started first. An old one is terminated when the new one is ready."
-                         : "One at a time, each after the previous replacement is ready."));
+        fmt::format("  {} Only 'yes' will be accepted to approve.", pace_text()));
+  }
+
+  const char* pace_text() const {
+    if (!view_.without_data.empty()) return "Nodes without data are replaced at once, and the others one at a time.";
+    return cluster::surge_of(view_) > 0
+               ? "A new node is started first. An old one is terminated when the new one is ready."
+               : "One at a time, each after the previous replacement is ready.";
   }
 
   int reject(const cluster::RollStep& step) {
@@ -225,7 +228,8 @@ class Roll {
     if (outdated.empty()) return true;
     const cluster::Launch before = cluster::launch_of(outdated.back(), observer_.configurations());
     if (before == observer_.launch(view_)) return true;
-    if (can_restore(before)) before_ = before;
+    // A failed roll does not return by itself to settings with which no node worked.
+    if (can_restore(before) && !cluster::is_down(view_, outdated.back())) before_ = before;
     if (record_.before == before) return true;
     record_.before = before;
     return save_record();
@@ -310,6 +314,15 @@ class Roll {
                                     "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
                                     role_)
                       : ""));
+    if (!view_.expects_reports) {
+      print_event({{"type", "done"}, {"replaced", replaced_}, {"verified", false}},
+                  fmt::format("{} Their health is unknown: no node has reported, and the instances of an emulator "
+                              "usually don't boot.",
+                              replaced_ == 0 ? fmt::format("All nodes of {} are up to date.", view_.group.name)
+                                             : fmt::format("Done: {} node{} of {} replaced.", replaced_,
+                                                           replaced_ == 1 ? "" : "s", view_.group.name)));
+      return 0;
+    }
     print_event({{"type", "done"}, {"replaced", replaced_}},
                 replaced_ == 0 ? fmt::format("All nodes of {} are up to date and ready.", view_.group.name)
                                : fmt::format("Done: {} node{} of {} replaced, all are ready.", replaced_,
@@ -344,13 +357,32 @@ class Roll {
       if (!save_record()) return 1;
     }
     const std::string advice = aws::launch_advice(launch_failure_);
-    return context_.fail(
-        fmt::format("{} could not launch a new node within {}", view_.group.name, time_text(waited)),
-        fmt::format("{}\n\n{}{}", launch_failure_, advice.empty() ? "" : advice + "\n\n",
-                    was_grown ? fmt::format("The group has its usual size again. If the account has no room for an "
-                                            "extra node, terminate each old node first: terrace roll -max-surge=0 {}{}",
-                                            options_.all ? "-all " : "", role_)
-                              : "The group keeps trying. Run the same command again when it has its nodes."));
+    std::string next = "The group keeps trying. Run the same command again when it has its nodes.";
+    if (was_grown && view_.voters)
+      next =
+          "The group has its usual size again. The only member needs a second node to copy its data to. Run the same "
+          "command again when the account has room for one.";
+    else if (was_grown)
+      next = fmt::format(
+          "The group has its usual size again. If the account has no room for an extra node, terminate each old node "
+          "first: terrace roll -max-surge=0 {}{}",
+          options_.all ? "-all " : "", role_);
+    return context_.fail(fmt::format("{} could not launch a new node within {}", view_.group.name, time_text(waited)),
+                         fmt::format("{}\n\n{}{}", launch_failure_, advice.empty() ? "" : advice + "\n\n", next));
+  }
+
+  // Returns whether these new nodes are known to have failed, and to have no data that the cluster needs.
+  bool may_discard(const std::vector<std::string>& ids) {
+    if (!view_.unknown.empty() || !cluster::keeps_quorum_without(view_, ids)) return false;
+    if (view_.voters) return true;
+    std::vector<cluster::Node> nodes = view_.group.nodes;
+    std::erase_if(nodes, [&](const cluster::Node& node) { return std::ranges::count(ids, node.id) == 0; });
+    const auto is_unreported = [&](const cluster::Node& node) {
+      return view_.stages.at(node.id) == cluster::NodeStage::kUnreported;
+    };
+    if (std::ranges::any_of(nodes, is_unreported)) return false;
+    const std::optional<node::NodeVolumes> volumes = volumes_on(context_, access_, nodes);
+    return volumes && volumes->empty();
   }
 
   // Handles a timeout. Returns nullopt if the roll continues as a rollback, otherwise the exit code.
@@ -358,9 +390,7 @@ class Roll {
     const std::vector<std::string> waiting = cluster::new_nodes(view_, false);
     if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch(waited);
     const bool none_works = !waiting.empty() && cluster::new_nodes(view_, true).empty();
-    // Without a quorum of voters, terminating a member could remove the one that etcd needs.
-    const bool is_safe = !view_.voters || static_cast<int64_t>(view_.voters->size()) > *view_.size / 2;
-    if (!none_works || !is_safe || !failed_.empty() || (!before_ && !record_.grown))
+    if (!none_works || !failed_.empty() || (!before_ && !record_.grown) || !may_discard(waiting))
       return context_.fail(
           "The nodes did not become ready",
           fmt::format(
@@ -399,12 +429,12 @@ class Roll {
     Duration interval = kMinPollInterval;
     std::string last_reason;
     while (true) {
+      if (!lock_.renew()) return 1;
       if (step.kind == Kind::kDone) return done();
       if (step.kind == Kind::kRefuse) return reject(step);
       if (!hold_auto_repair()) return 1;
       if (step.kind == Kind::kWait) {
-        const std::string& unreachable = observer_.etcd_problem();
-        const std::string why = unreachable.empty() ? step.why : step.why + ": " + unreachable;
+        const std::string& why = step.why;
         if (why != last_reason) {
           print_event({{"type", "wait"}, {"why", why}}, "  waiting: " + why);
           last_reason = why;
@@ -463,7 +493,7 @@ class Roll {
   std::string role_;
   RollOptions options_;
   RollObserver observer_;
-  std::unique_ptr<FileLock> lock_;
+  RollLock lock_;
   cluster::RollView view_;
   cluster::RollRecord record_;
   std::optional<cluster::Launch> before_;  // of the old nodes, if it differs from the new
@@ -491,9 +521,10 @@ int roll_command(Context& context, const Arguments& arguments) {
   Duration timeout{-1};
   Flags flags("roll [options] ROLE",
               "Replaces the nodes of a role that have an old launch template or configuration. A new node is started "
-              "first, and an old one is terminated when the new one is ready. etcd's nodes are replaced one at a time, "
-              "never below the quorum. If the first new node does not become ready, the role is rolled back to the "
-              "previous image and configuration. After an interruption, run the same command again to continue.");
+              "first, and an old one is terminated when the new one is ready. Nodes that don't work are replaced "
+              "first. etcd's members are replaced one at a time, never below the quorum. If the first new node does "
+              "not become ready, the role is rolled back to the previous image and configuration. After an "
+              "interruption, run the same command again to continue.");
   flags.boolean("json", &options.json, "Print each step as a line of JSON.");
   flags.boolean("dry-run", &options.dry_run, "Show which nodes would be replaced, and do nothing.");
   flags.boolean("all", &options.all,
@@ -505,10 +536,11 @@ int roll_command(Context& context, const Arguments& arguments) {
   flags.boolean("allow-data-loss", &options.allow_data_loss,
                 "In a cluster with protect_data, let -auto-approve replace nodes with volumes of applications.");
   flags.integer("max-surge", &max_surge, "N",
-                "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. Always 0 for etcd.");
+                "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. For etcd, always 1 "
+                "with a single member and otherwise 0.");
   flags.integer("max-unavailable", &max_unavailable, "N",
-                "The number of nodes that may be missing at a time. Defaults to 0, or to 1 with -max-surge=0. Always 1 "
-                "for etcd.");
+                "The number of nodes that may be missing at a time. Defaults to 0, or to 1 with -max-surge=0. Has no "
+                "effect for etcd.");
   flags.duration("timeout", &timeout, "DURATION",
                  "How long to wait while nothing changes. Defaults to 10m for the first new node, then to 30m.");
   Arguments rest;

@@ -18,8 +18,8 @@ class RollObserver {
   RollObserver(Context& context, ClusterAccess& access, std::string role)
       : context_(context), access_(access), role_(std::move(role)) {}
 
-  // Reads the group, etcd's voters and the registered machines into `view`. If the role has no group, the group in
-  // `view` has no name. Prints nothing; the command shows errors.
+  // Reads the group and the reports on its nodes into `view`. A report that cannot be read is an error. If the role has
+  // no group, the group in `view` has no name. Prints nothing; the command shows errors.
   Diagnostics refresh(cluster::RollView& view);
   // Leaves `record` unchanged if the bucket has none.
   Diagnostics read_record(cluster::RollRecord& record);
@@ -28,17 +28,15 @@ class RollObserver {
   // Returns the launch settings of the group's next node.
   cluster::Launch launch(const cluster::RollView& view) const;
   const std::vector<cluster::Configuration>& configurations() const { return configurations_; }
-  // Returns why etcd's voters are unknown, or an empty string if its report is recent.
-  const std::string& etcd_problem() const { return etcd_problem_; }
   std::string bucket() const { return access_.bucket("cloudinit"); }
 
  private:
   using Object = Result<std::optional<aws::StoredObject>, aws::ApiError>;
 
   Object read(const std::string& key);
-  Diagnostics read_configured(cluster::RollView& view);
-  Diagnostics read_etcd(cluster::RollView& view);
-  Diagnostics read_registry(cluster::RollView& view);
+  Diagnostics read_group(const std::string& role, std::vector<cluster::Group>& groups);
+  Diagnostics read_stages(cluster::RollView& view, std::vector<cluster::Group> groups);
+  Diagnostics read_configured(cluster::RollView& view, const cluster::HealthFacts& facts);
   Diagnostics read_targets(cluster::RollView& view);
   Diagnostics read_applications(cluster::RollView& view);
 
@@ -46,7 +44,7 @@ class RollObserver {
   ClusterAccess& access_;
   std::string role_;
   std::vector<cluster::Configuration> configurations_;
-  std::string etcd_problem_;
+  bool has_seen_report_ = false;
   std::map<std::string, uint64_t> tasks_before_;  // each application's running tasks at the first poll
 };
 
