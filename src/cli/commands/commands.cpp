@@ -6,6 +6,7 @@
 #include "cli/commands/root_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/each_stack.h"
+#include "cli/run/stack_folder.h"
 #include "cluster/values.h"
 #include "hcl/scanner.h"
 
@@ -260,8 +261,21 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
   return true;
 }
 
+// Checks a command that runs in a stack's folder. In the cluster directory, ClusterAccess does.
+bool may_open_state(Context& context, const Command& command, const Arguments& arguments) {
+  constexpr std::array<std::string_view, 9> kWithoutState = {"fmt", "get",  "lab",      "metadata", "modules",
+                                                             "new", "test", "validate", "version"};
+  if (std::ranges::count(kWithoutState, command.name) > 0 || std::ranges::any_of(arguments, is_help)) return true;
+  // It leaves the recorded state where it is.
+  if (command.name == "init" && std::ranges::count(arguments, "-reconfigure") > 0) return true;
+  if (command.name == "init" && !require_own_states(context)) return false;
+  // `state rm` splits a copied state.
+  return require_own_state(
+      context, command.name == "state" ? stacks::StateCheck::kLocations : stacks::StateCheck::kLocationsAndCopies);
+}
+
 int run_command(Context& context, const Command& command, const Arguments& arguments) {
-  if (!enter_cluster(context, command, arguments)) return 1;
+  if (!enter_cluster(context, command, arguments) || !may_open_state(context, command, arguments)) return 1;
   const bool is_for_programs = std::any_of(arguments.begin(), arguments.end(), [](std::string_view argument) {
     if (argument.starts_with("--")) argument.remove_prefix(1);
     return argument == "-json" || argument == "-json=1" || argument.starts_with("-json=t") ||

@@ -18,6 +18,7 @@
 #include "cluster/values.h"
 #include "diag/render.h"
 #include "plan/offline.h"
+#include "stacks/own_states.h"
 
 namespace terrace::cli {
 
@@ -47,6 +48,7 @@ class Validation {
     const std::map<std::string, std::string>& environment = context_.environment.all();
     Checked<stacks::StackGraph> graph =
         stacks::find_stacks(context_.files, providers.backends(), environment, run.variables);
+    graph.diagnostics.append(stacks::check_own_states(context_.files, providers.backends(), graph.value));
     if (!report(std::move(graph.diagnostics), "")) return false;
     const std::vector<std::string> selected = graph.value.select(names, false, false).value;
     Checked<cluster::Values> values = cluster::read_values(context_.files, graph.value, environment, run.variables);

@@ -12,6 +12,7 @@
 #include "cli/run/session_check.h"
 #include "cli/run/signals.h"
 #include "cli/views/state_view.h"
+#include "stacks/own_states.h"
 
 namespace terrace::cli {
 
@@ -36,6 +37,8 @@ bool ClusterAccess::read(const std::vector<config::VariableOption>& options) {
   }
   Checked<stacks::StackGraph> found =
       stacks::find_stacks(context_.files, aws_.backends, context_.environment.all(), options);
+  if (!found.diagnostics.has_errors())
+    found.diagnostics.append(stacks::check_own_states(context_.files, aws_.backends, found.value));
   context_.show(found.diagnostics);
   if (found.diagnostics.has_errors()) return false;
   stacks_ = std::move(found.value);
