@@ -21,7 +21,7 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 
-from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, shared_network, strict, terminations, tuning
+from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, public_addresses, shared_network, strict, terminations, tuning
 from .account import Account
 from .controls import Controls
 from .request import Request
@@ -171,6 +171,7 @@ def main():
     moto_more.add_placement_groups()
     connect_endpoints.install()
     log_events.install()
+    public_addresses.install()
     moto_more.fix_dhcp_options()
     moto_more.add_backup_policies()
     moto_more.add_operations()

@@ -6,12 +6,14 @@
 #include <cstring>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/process_setup.h"
+#include "base/stream.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -98,6 +100,19 @@ std::optional<std::string> tunnel_command(Context& context, ClusterAccess& acces
   return std::nullopt;
 }
 
+// Only a lab's QEMU machines with a real image run sshd. Prints the error and returns false for any other node.
+bool accepts_ssh_in_lab(Context& context, const cluster::Node& node, const Arguments& command) {
+  constexpr int kSshPort = 22;
+  const SocketAddress to{node.private_address, kSshPort};
+  if (context.loop.run(connect_stream(context.network, to, std::chrono::seconds(3))).ok()) return true;
+  std::string line = command.empty() ? "sh" : fmt::format("{}", fmt::join(command, " "));
+  if (line.starts_with("sudo ")) line.erase(0, line.find(' ') + 1);
+  return context.refuse(
+      fmt::format("The lab's node {} does not accept ssh", node.id),
+      fmt::format("The nodes of a lab run no sshd. Run this outside of the lab instead:\nterrace lab exec -node={} {}",
+                  node.id, line));
+}
+
 }  // namespace
 
 int nodes_command(Context& context, const Arguments& arguments) {
@@ -180,9 +195,12 @@ int ssh_command(Context& context, const Arguments& arguments) {
     return context.fail(is_role ? "No node of " + rest[0] + " is running" : "There is no node " + rest[0],
                         fmt::format("To list all nodes, run \"terrace nodes\". The roles are: {}.", roles_of(*groups)));
   }
-  std::string address = node->public_address.empty() ? node->private_address : node->public_address;
+  // Nothing listens at the public addresses of a lab.
+  const bool is_in_lab = !context.environment.get("TERRACE_IN_LAB").empty();
+  std::string address = is_in_lab || node->public_address.empty() ? node->private_address : node->public_address;
   if (address.empty())
     return context.fail("The node has no address", node->id + " is " + node->state + ". Wait until it is running.");
+  if (is_in_lab && !accepts_ssh_in_lab(context, *node, Arguments(rest.begin() + 1, rest.end()))) return 1;
   if (identity.empty() && context.files.exists(key_path(access.values().name)))
     identity = key_path(access.values().name);
   if (identity.empty() && context.files.exists(key_path(access.values().name) + ".pub"))

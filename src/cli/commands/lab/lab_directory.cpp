@@ -61,6 +61,7 @@ std::vector<std::string> lab_environment(Context& context) {
   variables["AWS_CONFIG_FILE"] = variables["AWS_SHARED_CREDENTIALS_FILE"] = "/dev/null";
   variables["AWS_EC2_METADATA_DISABLED"] = "true";
   variables["NO_PROXY"] = "*";
+  variables["TERRACE_IN_LAB"] = "1";
   std::vector<std::string> out;
   for (const auto& [name, value] : variables) out.push_back(name + "=" + value);
   return out;
