@@ -6,7 +6,7 @@ from typing import Any
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.rds.models import DBInstance, rds_backends
 
-from .postgres_server import PostgresServer, debian_programs
+from .postgres_server import PostgresServer, postgres_programs
 
 
 class Databases:
@@ -32,4 +32,4 @@ class Databases:
             self.instance = instances[0]
             password = json.loads(self.instance.master_user_secret.secret.secret_string)["password"]
             port, user = self.instance.port, self.instance.master_username
-            self.server = PostgresServer(self.address, port, user, password, debian_programs(), "/run")  # the lab's own
+            self.server = PostgresServer(self.address, port, user, password, postgres_programs(), "/run")  # the lab's own

@@ -14,8 +14,10 @@ from .lab_certificates import Authority
 TIMEOUT = 60
 
 
-def debian_programs() -> pathlib.Path:
-    """Returns the folder of the newest server that Debian has installed. /usr/bin/psql is only a wrapper."""
+def postgres_programs() -> pathlib.Path:
+    """Returns the folder of the server on PATH, or else of Debian's newest. /usr/bin/psql is only a wrapper."""
+    if on_path := shutil.which("postgres"):
+        return pathlib.Path(on_path).resolve().parent
     found = pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres")
     return max((each.parent for each in found), key=lambda each: float(each.parent.name))
 

@@ -152,7 +152,7 @@ struct Hub::Impl {
       request.timeout = left;
       request.use_proxy = false;
       const HttpResult response = co_await effects_.network.send(std::move(request));
-      if (response.ok()) co_return Status<std::string>{};
+      if (response.ok() && response->status / 100 == 2) co_return Status<std::string>{};
       co_await effects_.loop.sleep(std::chrono::milliseconds(50));
     }
     co_return Failure{std::string("timed out waiting for the AWS emulator")};

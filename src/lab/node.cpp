@@ -13,9 +13,11 @@ namespace terrace::lab {
 namespace {
 
 // What systemd does on a machine: the first stage, and the agent for as long as the machine is up.
-constexpr const char* kInit = R"(
+constexpr const char* kBootstrap = R"(
 trap 'exit 0' TERM
 until "$TERRACED" bootstrap -root="$ROOT" -supervisor=process; do sleep 1; done
+)";
+constexpr const char* kAgent = R"(
 while :; do
   "$TERRACED" run -root="$ROOT" -supervisor=process &
   wait $!
@@ -26,7 +28,7 @@ done
 // A Docker Engine that finds nothing of the machine's: /run is the node's own, and no name is looked up anywhere, for
 // engines ask an image's registry before each task. What an engine of an earlier boot left in /run is gone, as after a
 // power cut. As on a real node, containers can mount the agent's /var/lib/terrace, and / with propagation.
-constexpr const char* kDocker = R"(
+constexpr const char* kDockerMounts = R"(
 mkdir -p "$ROOT/run" "$ROOT/var/lib/docker"
 rm -rf "$ROOT/run/docker" "$ROOT/run/docker.pid" "$ROOT/run/docker.sock"
 names=$(readlink -m /etc/resolv.conf)
@@ -45,10 +47,16 @@ if [ -n "$REGISTRY" ]; then
   printf '127.0.0.1 localhost\n%s %s\n' "$HUB" "$REGISTRY" > /run/hosts && mount --bind /run/hosts /etc/hosts
 fi
 mount --make-rshared /
+)";
+
+// The first stage has written the platform's daemon.json by now.
+constexpr const char* kDocker = R"(
+settings=$ROOT/etc/docker/daemon.json
+[ -s "$settings" ] || { settings=/run/daemon.json && echo '{}' > $settings; }
 while :; do
   dockerd --host=unix:///run/docker.sock --data-root="$ROOT/var/lib/docker" --exec-root=/run/docker \
     --pidfile=/run/docker.pid --cgroup-parent="$CGROUP" ${REGISTRY:+"--insecure-registry=$REGISTRY"} \
-    >> docker.log 2>&1
+    --config-file="$settings" >> docker.log 2>&1
   sleep 1
 done &
 )";
@@ -115,7 +123,8 @@ Status<std::string> Node::prepare_boot(Contained* process) {
   const std::string terraced = ahead_ == Duration(0) ? options_.terraced : tools + "/terraced";
   process->arguments = {
       "/bin/sh", "-c",
-      fmt::format("{}{}{}", options_.containers ? kDocker : "", options_.preload.empty() ? "" : kPreload, kInit)};
+      fmt::format("{}{}{}{}{}", options_.containers ? kDockerMounts : "", kBootstrap,
+                  options_.containers ? kDocker : "", options_.preload.empty() ? "" : kPreload, kAgent)};
   process->environment = {"PATH=" + tools + ":" + options_.path,
                           "TERRACED=" + terraced,
                           "ROOT=" + disk(),

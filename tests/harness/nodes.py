@@ -27,7 +27,9 @@ def etcd_of_nodes():
     return f"{folder}:{os.environ['PATH']}" if folder else os.environ["PATH"]
 
 
-os.environ["PATH"] = etcd_of_nodes()
+# The Docker, HAProxy and PostgreSQL of tools/test-programs.
+PROGRAMS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace/programs/bin")
+os.environ["PATH"] = f"{PROGRAMS}:{etcd_of_nodes()}"
 
 
 def install_busybox(folder):

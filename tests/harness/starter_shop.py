@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import world
-from emulator.postgres_server import debian_programs
+from emulator.postgres_server import postgres_programs
 from swarm import Swarm
 
 REGISTRY = f"{world.ACCOUNT}.dkr.ecr.{world.REGION}.amazonaws.com"
@@ -34,17 +34,17 @@ def as_ci(swarm: Swarm, *command: str, node: str = "", expect: int | None = 0) -
 
 def write_root(root: pathlib.Path, app: pathlib.Path) -> None:
     """Writes what the Dockerfile would, with Debian's BusyBox and psql: the lab reaches no registry."""
-    psql = debian_programs() / "psql"
+    psql = postgres_programs() / "psql"
     shutil.copytree(app / "bin", root / "app/bin")
     (root / "tmp").mkdir()
     (root / "bin").mkdir()
     shutil.copy("/bin/busybox", root / "bin")
-    shutil.copy(psql, root / "bin")
+    (root / "bin/psql").symlink_to(psql)  # it may find its libraries from its own path
     for name in subprocess.check_output(["/bin/busybox", "--list"], text=True).split():
         if name != "busybox":
             (root / "bin" / name).symlink_to("busybox")
     libraries = [each for each in subprocess.check_output(["ldd", psql], text=True).split() if each.startswith("/")]
-    subprocess.run(["cp", "--parents", "--dereference", "-t", root, *libraries], check=True)
+    subprocess.run(["cp", "--parents", "--dereference", "-t", root, psql, *libraries], check=True)
 
 
 def push(swarm: Swarm, tag: str, migration: str = "") -> None:

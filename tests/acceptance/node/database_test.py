@@ -15,7 +15,7 @@ import apps_engine
 import cluster
 import nodes
 import world
-from emulator.postgres_server import PostgresServer, debian_programs
+from emulator.postgres_server import PostgresServer, postgres_programs
 from polling import until
 
 ADMINISTRATOR = "postgresadmin"
@@ -45,7 +45,7 @@ sys.exit(done.returncode)
 
 
 class Databases(unittest.TestCase):
-    programs = debian_programs()
+    programs = postgres_programs()
 
     def setUp(self):
         self.moto = world.Moto()

@@ -14,6 +14,7 @@
 #include "base/json_fields.h"
 #include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
+#include "cli/commands/lab/lab_programs.h"
 #include "cli/commands/lab/lab_status.h"
 #include "cli/run/own_process.h"
 #include "lab/control_groups.h"
@@ -50,15 +51,6 @@ std::string python_with_moto(Context& context) {
   const std::string sibling =
       (std::filesystem::canonical(find_program(context, "moto_server"), error).parent_path() / "python3").string();
   return !error && ::access(sibling.c_str(), X_OK) == 0 ? sibling : "python3";
-}
-
-// Returns the psql next to a server of Debian's, or an empty string. The one on PATH is a script.
-std::string debian_psql() {
-  std::error_code error;
-  for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql", error)) {
-    if (std::filesystem::exists(version.path() / "bin/postgres", error)) return version.path() / "bin/psql";
-  }
-  return {};
 }
 
 struct LabUpOptions {
@@ -146,8 +138,9 @@ class Up {
   int make() {
     if (!check()) return 1;
     if (!make_directory()) return 1;
+    print_versions();
     if (options_.https && !add_image(node::kDefaultProxyImage, find_program(context_, "haproxy"))) return 1;
-    if (options_.emulator.applications && !add_image(node::kDefaultPsqlImage, debian_psql())) return 1;
+    if (options_.emulator.applications && !add_image(node::kDefaultPsqlImage, find_psql(context_))) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
     if (interrupts_.noted() || !start_hub()) return 1;
@@ -160,6 +153,16 @@ class Up {
     }
     if (!make_cluster()) return 1;
     return await_nodes();
+  }
+
+  // Nodes that boot have etcd and Docker in their images.
+  void print_versions() {
+    std::vector<std::string> programs;
+    if (!options_.boots()) programs.emplace_back("etcd");
+    if (!options_.boots() && options_.containers) programs.emplace_back("dockerd");
+    if (options_.https) programs.emplace_back("haproxy");
+    if (options_.emulator.applications) programs.emplace_back("psql");
+    if (!programs.empty()) context_.print("The lab runs " + program_versions(context_, programs) + ".\n");
   }
 
   bool has_tools(const std::vector<std::string>& tools, const std::string& advice) {
@@ -192,7 +195,7 @@ class Up {
       return false;
     constexpr const char* kForApplications =
         "With -applications the lab runs ECR and PostgreSQL. Install Debian's packages docker-registry and postgresql.";
-    if (options_.emulator.applications && debian_psql().empty()) {
+    if (options_.emulator.applications && find_psql(context_).empty()) {
       keep_ = true;
       return context_.refuse("PostgreSQL is not installed", kForApplications);
     }

@@ -1,0 +1,93 @@
+"""The versions of Docker, HAProxy and PostgreSQL that real nodes use, for the lab and the tests. They are unpacked, not
+installed. BIN has a link to each, and goes first on PATH: without a link, Debian 12's program runs."""
+
+import contextlib
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+from collections.abc import Iterator
+
+import referee
+
+FOLDER = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "programs")
+BIN = FOLDER / "bin"
+SUITE = "forky"  # Debian's next release. It moves, so the lab prints the versions.
+# These run with Debian 12's libraries, runc and iptables.
+DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "dockerd")
+POSTGRESQL = "17"
+
+
+@contextlib.contextmanager
+def locked() -> Iterator[None]:
+    BIN.mkdir(parents=True, exist_ok=True)
+    with open(FOLDER / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def error_of(*command: str | pathlib.Path) -> str:
+    """Runs a command. Returns the last line of its errors if it fails, and else an empty string."""
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+    except OSError as error:
+        return str(error)
+    lines = done.stderr.strip().splitlines() or [f"{command[0]} exited with {done.returncode}"]
+    return lines[-1].rstrip(".") if done.returncode != 0 else ""
+
+
+def link(*programs: pathlib.Path) -> None:
+    for program in programs:
+        (BIN / program.name).unlink(missing_ok=True)
+        (BIN / program.name).symlink_to(program)
+
+
+def find(root: pathlib.Path, name: str) -> pathlib.Path:
+    """Returns a program under `root`, or a path that does not exist."""
+    found = (each for each in sorted((root / "usr").rglob(name)) if each.is_file() and os.access(each, os.X_OK))
+    return next(found, root / "usr/bin" / name)
+
+
+def use_own_libraries(root: pathlib.Path, program: pathlib.Path) -> str:
+    loader = next((root / "usr/lib").glob("*/ld-linux-*.so.*"), None)
+    if loader is None:
+        return f"{SUITE} has no dynamic loader"
+    return error_of("patchelf", "--set-interpreter", loader, "--force-rpath", "--set-rpath", loader.parent, program)
+
+
+def install_docker() -> str:
+    """Installs Docker and HAProxy. Returns the reason for a failure, or an empty string."""
+    with locked():
+        if (BIN / DOCKER[-1]).exists():  # the last link
+            return ""
+        root = FOLDER / SUITE
+        print(f"Unpacking Docker and HAProxy of Debian {SUITE} into {root}", flush=True)
+        shutil.rmtree(root, ignore_errors=True)
+        architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+        unpack = pathlib.Path(__file__).with_name("debian-root")
+        if error := error_of(unpack, "-suite", SUITE, architecture, root, "docker.io", "docker-cli", "haproxy"):
+            return error
+        haproxy, docker = find(root, "haproxy"), [find(root, name) for name in DOCKER]
+        errors = [use_own_libraries(root, haproxy), error_of(haproxy, "-v")]
+        errors += [error_of(each, "-v" if "shim" in each.name else "--version") for each in docker]
+        if any(errors):
+            return next(filter(None, errors))
+        link(haproxy, *docker)
+        return ""
+
+
+def install_postgresql() -> str:
+    """Returns the reason for a failure, or an empty string."""
+    with locked():
+        if (BIN / "postgres").exists():
+            return ""
+        if shutil.which("micromamba") is None:
+            return "micromamba, which installs it, is not on PATH"
+        # Root runs the server as nobody, who can't enter root's home.
+        prefix = (pathlib.Path("/var/cache/terrace") if os.geteuid() == 0 else FOLDER) / f"postgresql-{POSTGRESQL}"
+        print(f"Installing PostgreSQL {POSTGRESQL} into {prefix}", flush=True)
+        if not referee.install_packages(prefix, f"postgresql={POSTGRESQL}"):
+            return "micromamba could not install it"
+        link(prefix / "bin/postgres")
+        return ""
