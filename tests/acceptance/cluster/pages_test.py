@@ -167,7 +167,9 @@ class PagesTest(unittest.TestCase):
         printed = made.terrace("plan", "-destroy", "all", "-html=plan.html")
         for text in (printed, Page(path).text["pre"]):
             self.assertRegex(text, terminated)
-            self.assertRegex(text, r"(?s)This plan deletes data.*etcd's group \S+ is deleted.*the bucket ")
+            self.assertRegex(
+                text, r"(?s)This plan deletes data.*etcd's group \S+ is deleted.*the bucket \S+ is deleted"
+            )
             self.assertNotIn("undo the edit", text)
         made.terrace("plan", "etcd", "-var=cluster_name=other", "-html=plan.html", expect=1)
         self.assertIn("Cannot change cluster_name", Page(path).text["pre"])

@@ -42,6 +42,7 @@ TEST(Https, ARollWaitsUntilTheNewWorkerGetsRequests) {
     node.id = id;
     node.lifecycle = "InService";
     node.healthy = true;
+    view.stages[id] = NodeStage::kReady;
   }
   view.to_go = {"i-old"};
   view.routed = {{"i-old"s}};
