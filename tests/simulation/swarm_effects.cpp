@@ -57,6 +57,14 @@ Task<Status<std::string>> SwarmEffects::remove(std::string entry) {
   return call_docker([this, entry = std::move(entry)] { return world_.remove(machine_, entry); });
 }
 
+Task<Status<std::string>> SwarmEffects::set_heartbeat(Duration period) {
+  return call_docker([this, period]() -> Status<std::string> {
+    if (world_.leader_for(machine_) == nullptr) return Failure{std::string("The swarm does not have a leader.")};
+    machine_.data->raft->heartbeat = period;
+    return {};
+  });
+}
+
 Status<std::string> SwarmEffects::write_record(const node::SwarmRecord& record) {
   if (machine_.incarnation == incarnation_) machine_.record = record;
   return {};

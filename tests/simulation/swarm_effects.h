@@ -20,6 +20,7 @@ class SwarmEffects final : public node::SwarmEngine,
   Task<Status<std::string>> leave() override;
   Task<Status<std::string>> change(node::SwarmEntry entry) override;
   Task<Status<std::string>> remove(std::string entry) override;
+  Task<Status<std::string>> set_heartbeat(Duration period) override;
   Result<std::optional<node::SwarmRecord>, std::string> record() override { return machine_.record; }
   Status<std::string> write_record(const node::SwarmRecord& record) override;
 

@@ -88,6 +88,7 @@ Engine SwarmWorld::poll(SwarmMachine& machine) {
   engine.state = Engine::State::kActive;
   engine.swarm = raft.swarm;
   engine.token = token_of(raft);
+  engine.heartbeat = raft.heartbeat;
   machine.reachable.clear();
   for (const auto& [id, entry] : raft.entries) {
     SwarmEntry shown = entry;

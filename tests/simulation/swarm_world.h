@@ -30,6 +30,7 @@ struct Raft {
   std::string leader;                               // an instance
   Duration elected{0};                              // when the leader starts to respond
   uint64_t version = 0;
+  Duration heartbeat = std::chrono::seconds(5);
   std::map<std::string, SimulatedService> services;  // only in swarm_volumes.h
 };
 

@@ -67,7 +67,8 @@ bool is_number(const std::string& within, const std::string& key) {
   if (is_one_of(key, kNumbers) || within == "ulimits") return true;
   if (within == "configs" || within == "secrets") return key == "mode";
   if (within == "ports") return key == "target" || key == "published";
-  return (within == "tmpfs" && key == "size") || (within == "discrete_resource_spec" && key == "value");
+  return (within == "tmpfs" && (key == "size" || key == "mode")) ||
+         (within == "discrete_resource_spec" && key == "value");
 }
 
 // Parses a number; a leading 0 means octal. Invalid text is left for Docker to reject.

@@ -6,7 +6,8 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
-#include "node/apps/selinux.h"
+#include "node/apps/api_settings.h"
+#include "node/compose/security_option.h"
 #include "node/compose/stack.h"
 
 namespace terrace::node {
@@ -61,8 +62,11 @@ std::string forbidden_port(const Json& service) {
 
 std::string forbidden_in_service(const Json& service, const ListedApp& listed) {
   if (!list_at(service, "cap_add").empty()) return "cap_add";
-  if (service.contains("security_opt") || object_at(object_at(service, "deploy"), "labels").contains(kSelinuxLabel))
-    return "security_opt";
+  if (object_at(object_at(service, "deploy"), "labels").contains(kSelinuxLabel)) return "security_opt";
+  for (const Json& option : list_at(service, "security_opt")) {
+    if (!compose::privileges_of(option).value_or(Json()).contains("NoNewPrivileges"))
+      return "security_opt " + json_text(option);
+  }
   if (service.contains("credential_spec")) return "credential_spec";
   // Docker's own process would send the lines, with the node's network and role.
   if (const std::string driver = text_at(object_at(service, "logging"), "driver");

@@ -7,16 +7,18 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "node/apps/api_settings.h"
 #include "node/apps/changes.h"
 #include "node/apps/confinement.h"
 #include "node/apps/ecr_login.h"
 #include "node/apps/image_fit.h"
 #include "node/apps/images.h"
+#include "node/apps/lock_ports.h"
 #include "node/apps/migrations.h"
 #include "node/apps/parameters.h"
 #include "node/apps/placement.h"
 #include "node/apps/public_services.h"
-#include "node/apps/selinux.h"
+#include "node/apps/volume_lock.h"
 #include "node/repair/volume_watch.h"
 
 namespace terrace::node {
@@ -294,9 +296,10 @@ std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& ap
   return tasks;
 }
 
-// Does what `docker stack deploy` cannot: turns SELinux labels off, starts an abandoned task that has not changed, and
-// frees the host ports that new tasks wait for.
+// Does what `docker stack deploy` cannot: adds the settings that it drops, starts an abandoned task that has not
+// changed, and frees the host ports that new tasks wait for.
 Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, std::vector<std::string> services,
+                                                             std::map<std::string, Json> settings,
                                                              std::map<std::string, Json> abandoned) {
   std::string path = stack_path("/services", app);
   const DockerEngine::Response all = co_await parts_.docker.get(path);
@@ -309,7 +312,7 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
       continue;
     }
     ports.merge(host_ports(service));
-    Json spec = unlabeled_spec(service).value_or(object_at(service, "Spec"));
+    Json spec = with_api_settings(object_at(service, "Spec"), settings[name_in_stack(service)]);
     if (spec["TaskTemplate"] == abandoned[name_in_stack(service)]) force_update(spec);
     if (spec == object_at(service, "Spec")) continue;
     path = update_path(service);
@@ -342,26 +345,37 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering r
   std::filesystem::remove_all(folder, error);
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
   if (!done.ok()) co_return done;
-  co_return co_await adjust_services(app, services, std::move(abandoned));
+  co_return co_await adjust_services(app, services, std::move(rendering.api_settings), std::move(abandoned));
 }
 
 ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
   const Json& document = loaded.composition.document;
   const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
+  const DockerView& docker = parts_.observed.docker();
   ServiceAdditions all;
+  std::map<std::string, std::set<std::string>> locked;
   for (const auto& [name, service] : object_at(document, "services").items()) {
     ServiceAddition& addition = all[name];
     if (images.contains(name)) addition.image = images.at(name);
     const std::string login = login_for(loaded.logins, text_at(service, "image")).id;
     if (!login.empty()) addition.labels[kLoginLabel] = login;
     const Json& deploy = object_at(service, "deploy");
-    if (text_at(deploy, "mode").starts_with("global")) continue;
     const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
-    addition.constraints = holds_for(
-        {app, name, data_mounts_in(app, document, service), scales.contains(name) ? scales.at(name) : replicas,
-         list_at(object_at(deploy, "placement"), "constraints")},
-        parts_.volumes, parts_.observed.docker().nodes);
+    const DataService data{app, name, data_mounts_in(app, document, service),
+                           scales.contains(name) ? scales.at(name) : replicas,
+                           list_at(object_at(deploy, "placement"), "constraints")};
+    if (data.volumes.empty()) continue;
+    if (!text_at(deploy, "mode").starts_with("global"))
+      addition.constraints = holds_for(data, parts_.volumes, docker.nodes);
     if (!addition.constraints.empty()) addition.labels[kHeldLabel] = std::to_string(addition.constraints.size());
+    if (is_idle(service)) continue;
+    addition.labels[kLockLabel] = "0";
+    if (can_lock(service, data.replicas, count_nodes_for(data, parts_.volumes, docker.nodes)))
+      locked[name] = data.volumes;
+  }
+  for (const auto& [name, port] : lock_ports(app, document, locked, docker.services)) {
+    all[name].lock = port;
+    all[name].labels[kLockLabel] = std::to_string(port);
   }
   return all;
 }

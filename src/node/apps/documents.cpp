@@ -99,6 +99,7 @@ std::string to_text(const AppRecord& record) {
                 {"deploy", record.deploy},   {"services", record.services},      {"secrets", record.secrets},
                 {"since", record.since},     {"good", to_json(record.good)}};
   if (!record.failed.empty()) document["failed"] = Json{{"version", record.failed}, {"why", record.why}};
+  if (!record.failed.empty() && !record.failed_task.empty()) document["failed"]["task"] = record.failed_task;
   if (!record.listing.empty()) document["listing"] = record.listing;
   if (!record.credentials_id.empty()) document["credentials_id"] = record.credentials_id;
   if (record.stage != AppStage::kWhole) {
@@ -123,6 +124,7 @@ Result<AppRecord, std::string> parse_app_record(const std::string& text) {
     record.good = target_in(object_at(document, "good"));
     record.failed = text_at(object_at(document, "failed"), "version");
     record.why = text_at(object_at(document, "failed"), "why");
+    record.failed_task = text_at(object_at(document, "failed"), "task");
     record.listing = text_at(document, "listing");
     record.credentials_id = text_at(document, "credentials_id");
     if (const Json& preparing = object_at(document, "preparing"); !preparing.empty()) {

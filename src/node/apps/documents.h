@@ -97,6 +97,7 @@ struct AppRecord {
   std::vector<std::string> migrations = {};  // of the target, in their order
   std::string listing = {};         // ListedApp::revision() at the last deploy; empty if the application was not listed
   std::string credentials_id = {};  // with which its tasks get their role
+  std::string failed_task = {};     // whose output may explain `why`
   bool operator==(const AppRecord&) const = default;
 };
 std::string to_text(const AppRecord& record);

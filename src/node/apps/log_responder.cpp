@@ -26,6 +26,15 @@ std::map<std::string, std::string> task_names(const Json& tasks, const std::stri
   return names;
 }
 
+// Returns the path of a service's task in Docker's API, or an empty string if the service has no task of that name.
+std::string task_path(const Json& tasks, const std::string& service_id, const std::string& name) {
+  for (const Json& task : tasks) {
+    const std::string id = text_at(task, "ID");
+    if (text_at(task, "ServiceID") == service_id && name.ends_with("." + id)) return "/tasks/" + id;
+  }
+  return {};
+}
+
 // Converts a timestamp to Docker's format: seconds since 1970, with a fraction.
 std::string since_text(const std::string& time) {
   const Duration since = aws::parse_timestamp(time).value_or(Duration{0});
@@ -90,7 +99,9 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
     if (request.service.empty() ? !name.starts_with(selector) : name != selector) continue;
     is_found = true;
     const std::string id = text_at(service, "ID");
-    std::string path = fmt::format("/services/{}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={}", id,
+    const std::string source = request.task.empty() ? "/services/" + id : task_path(tasks, id, request.task);
+    if (source.empty()) co_return LogResponse{{}, "Docker no longer has the task " + request.task};
+    std::string path = fmt::format("{}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={}", source,
                                    std::min(request.tail, kMaxLines));
     if (!request.since.empty()) path += "&since=" + since_text(request.since);
     const Result<std::string, DockerError> read = co_await docker_.read(path, kMaxServiceBytes);

@@ -58,15 +58,16 @@ LogLine line_of(std::string_view text, const std::string& service, const std::ma
 }  // namespace
 
 std::string to_text(const LogRequest& request) {
-  return json_text(
-      Json{{"app", request.app}, {"service", request.service}, {"tail", request.tail}, {"since", request.since}});
+  Json document{{"app", request.app}, {"service", request.service}, {"tail", request.tail}, {"since", request.since}};
+  if (!request.task.empty()) document["task"] = request.task;
+  return json_text(document);
 }
 
 Result<LogRequest, std::string> parse_log_request(const std::string& text) {
   try {
     const Json document = need_object(text);
     return LogRequest{need_text(document, "app"), text_at(document, "service"), number_at(document, "tail"),
-                      text_at(document, "since")};
+                      text_at(document, "since"), text_at(document, "task")};
   } catch (const std::exception& error) {
     return Failure{std::string("the request for logs can't be read: ") + error.what()};
   }

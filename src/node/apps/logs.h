@@ -12,9 +12,10 @@ namespace terrace::node {
 
 struct LogRequest {
   std::string app;
-  std::string service;  // empty for all services
-  uint64_t tail = 100;  // lines of each task
-  std::string since;    // RFC 3339 with nanoseconds: only later lines; empty for all
+  std::string service;    // empty for all services
+  uint64_t tail = 100;    // lines of each task
+  std::string since;      // RFC 3339 with nanoseconds: only later lines; empty for all
+  std::string task = {};  // one task of `service`, as in ServiceView::failed_task; empty for all
 };
 std::string to_text(const LogRequest& request);
 Result<LogRequest, std::string> parse_log_request(const std::string& text);

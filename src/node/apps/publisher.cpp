@@ -7,6 +7,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
+#include "node/apps/volume_lock.h"
 
 namespace terrace::node {
 
@@ -61,6 +62,13 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
     for (const ServiceView& service : added.services) {
       if (!service.volume_loss.empty()) report.problems.push_back(service.volume_loss);
     }
+  }
+  for (const nlohmann::json& service : observed.docker().services) {
+    if (!lacks_lock(service)) continue;
+    report.problems.push_back(fmt::format(
+        "An older agent has deployed {0} of {1}, so two tasks can have its volume after a network failure. Deploy {1} "
+        "again, which restarts {0}.",
+        name_in_stack(service), text_at(spec_labels(service), kStackLabel)));
   }
   return report;
 }

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/apps/selinux.h"
+#include "node/apps/api_settings.h"
 #include "node/compose/cron.h"
 
 namespace terrace::node {
@@ -62,8 +62,7 @@ void scale(const std::string& app, Json& services, const Scales& scales) {
 }
 
 void make_idle(Json& service) {
-  const Json& labels = object_at(object_at(service, "deploy"), "labels");
-  if (!labels.contains(compose::kMigrationLabel) && !labels.contains(compose::kScheduleLabel)) return;
+  if (!is_idle(service)) return;
   service["deploy"]["replicas"] = 0;
   service["deploy"]["labels"][kIdleLabel] = "true";
 }
@@ -75,6 +74,9 @@ void add_to_services(Json& services, const ServiceAdditions& additions) {
     if (!addition.image.empty()) service["image"] = addition.image;
     for (const std::string& each : addition.constraints) service["deploy"]["placement"]["constraints"].push_back(each);
     for (const auto& [label, value] : addition.labels) service["deploy"]["labels"][label] = value;
+    if (addition.lock != 0)
+      service["ports"].push_back(
+          {{"target", addition.lock}, {"published", addition.lock}, {"protocol", "udp"}, {"mode", "host"}});
   }
 }
 
@@ -89,11 +91,11 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   Json& services = document["services"];
   scale(app, services, scales);
   add_to_services(services, additions);
-  for (Json& service : services) {
-    mark_unlabeled(service);
+  for (auto& [name, service] : services.items()) {
+    rendering.services.push_back(name);
+    rendering.api_settings[name] = take_api_settings(service);
     make_idle(service);
   }
-  for (const auto& [name, service] : services.items()) rendering.services.push_back(name);
   for (const auto& [key, text] : composition.configs) {
     const std::string name = name_in_docker(app, key, text);
     document["configs"][key]["name"] = name;
@@ -120,6 +122,11 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
 }
 
 }  // namespace
+
+bool is_idle(const Json& service) {
+  const Json& labels = object_at(object_at(service, "deploy"), "labels");
+  return labels.contains(compose::kMigrationLabel) || labels.contains(compose::kScheduleLabel);
+}
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
                                      const Scales& scales, const SecretVersions& secret_versions,

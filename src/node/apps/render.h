@@ -35,6 +35,7 @@ struct ServiceAddition {
   std::string image;  // with its digest; empty keeps the file's
   std::vector<std::string> constraints;
   std::map<std::string, std::string> labels;
+  int lock = 0;  // a port (node/apps/volume_lock.h)
 };
 using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
 
@@ -44,7 +45,11 @@ struct Rendering {
   std::vector<NewSecret> secrets;  // created before the deployment
   std::string deploy;              // id of this rendering; every service has it in kDeployLabel
   std::vector<std::string> services;
+  std::map<std::string, nlohmann::json> api_settings;  // by service; added after the deployment
 };
+
+// Returns whether a Compose service is a migration or a scheduled service.
+bool is_idle(const nlohmann::json& service);
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
                                      const Scales& scales, const SecretVersions& secret_versions,

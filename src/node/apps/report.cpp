@@ -31,6 +31,7 @@ Json to_json(const ServiceView& service) {
                 {"state", to_string(service.phase)},
                 {"faults", service.errors}};
   if (!service.why.empty()) document["why"] = service.why;
+  if (!service.failed_task.empty()) document["failed_task"] = service.failed_task;
   if (!service.hosts.empty()) document["hosts"] = service.hosts;
   if (!service.schedule.empty()) document["schedule"] = service.schedule;
   if (!service.containers.empty()) document["containers"] = service.containers;
@@ -54,6 +55,7 @@ ServiceView service_in(const Json& document) {
   }
   service.errors = list_at(document, "faults").get<std::vector<std::string>>();
   service.why = text_at(document, "why");
+  service.failed_task = text_at(document, "failed_task");
   if (document.contains("digest")) service.digest = text_at(document, "digest");
   service.schedule = text_at(document, "schedule");
   service.containers = object_at(document, "containers").get<std::map<std::string, std::string>>();
@@ -76,6 +78,7 @@ Json to_json(const AppReport& app) {
                 {"request", app.request},
                 {"ended", app.is_ended}};
   if (!app.failed.empty()) document["failed"] = Json{{"version", app.failed}, {"why", app.why}};
+  if (!app.failed.empty() && !app.failed_task.empty()) document["failed"]["task"] = app.failed_task;
   if (app.runs) document["runs"] = Json::array();
   for (const Run& each : app.runs.value_or(std::vector<Run>())) document["runs"].push_back(run_summary(each));
   return document;
@@ -92,6 +95,7 @@ AppReport app_in(const Json& document) {
   app.scales = object_at(document, "scales").get<Scales>();
   app.failed = text_at(object_at(document, "failed"), "version");
   app.why = text_at(object_at(document, "failed"), "why");
+  app.failed_task = text_at(object_at(document, "failed"), "task");
   app.is_ended = flag_at(document, "ended");
   for (const Json& each : list_at(document, "services")) app.services.push_back(service_in(each));
   if (document.contains("runs")) app.runs.emplace();
@@ -139,6 +143,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.since = record.since;
   report.failed = record.failed;
   report.why = record.why;
+  report.failed_task = record.failed_task;
   report.scales = record.target.scales;
   report.services = std::move(services);
   // Services of the previous version stay until this one runs.
@@ -150,6 +155,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
     if (!is_in_progress || each.deploy == record.deploy) continue;
     each.phase = ServicePhase::kStarting;
     each.why.clear();
+    each.failed_task.clear();
   }
   report.state = state_of(report, record.phase);
   report.is_ended = has_ended(record.phase);

@@ -27,6 +27,7 @@ struct AppReport {
   bool is_ended = false;  // the request has reached a final state
   std::vector<ServiceView> services;
   std::optional<std::vector<Run>> runs = {};  // the oldest first; nullopt in the reports of older agents
+  std::string failed_task = {};               // whose output may explain `why`
 
   uint64_t running() const;
   uint64_t desired() const;

@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
+#include "node/compose/security_option.h"
 
 namespace terrace::node {
 
@@ -31,7 +32,6 @@ constexpr std::array kIgnored = {"blkio_config",
                                  "device_cgroup_rules",
                                  "external_links",
                                  "gpus",
-                                 "group_add",
                                  "ipc",
                                  "mac_address",
                                  "mem_swappiness",
@@ -171,7 +171,7 @@ void adapt_service(const std::string& name, Json& service, const ServiceReading&
   adapt_ports(service);
   if (text_at(service, "network_mode") == "host") service["networks"] = Json::array({"host"});
   for (const Json& each : take(service, "security_opt")) {
-    if (each == "label=disable" || each == "label:disable") service["security_opt"] = Json::array({each});
+    if (compose::privileges_of(each)) service["security_opt"].push_back(each);
   }
   for (const char* key : kIgnored) service.erase(key);
   for (const char* key : kElsewhere) service.erase(key);

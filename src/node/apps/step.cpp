@@ -53,6 +53,7 @@ AppStep succeeded(AppRecord record, int64_t now) {
     record.good = record.target;
     record.failed.clear();
     record.why.clear();
+    record.failed_task.clear();
   }
   return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
 }
@@ -64,18 +65,20 @@ AppStep watch(const AppView& view) {
     return step_after_failure(record, fmt::format("the alarm {} was triggered", view.alarm), view.now);
   std::string waiting =
       is_in_docker(record, view.services) ? "" : "one of its services was changed or removed outside of terrace";
+  std::string task;
   bool is_watched = false;
   for (const ServiceView& each : view.services) {
     if (!is_rendered(record, each)) continue;
     if (each.phase == ServicePhase::kFailed)
-      return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now);
+      return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now, each.failed_task);
     if (!each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch) is_watched = true;
-    if (!runs(each))
-      waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
-                            each.why.empty() ? "" : ": " + each.why);
+    if (runs(each)) continue;
+    waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
+                          each.why.empty() ? "" : ": " + each.why);
+    task = each.failed_task;
   }
   if (!waiting.empty())
-    return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now);
+    return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now, task);
   if (record.stage == AppStage::kDependencies) {
     AppRecord next = record;
     next.stage = AppStage::kMigrations;
@@ -118,13 +121,14 @@ bool runs_after_all(const AppView& view) {
 
 }  // namespace
 
-AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now) {
+AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task) {
   AppRecord failed = record;
   const bool is_partial = std::exchange(failed.stage, AppStage::kWhole) != AppStage::kWhole;
   if (is_partial) failed.deploy.clear();
   if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
     failed.why = why;
+    failed.failed_task = task;
     if (!record.good.version.empty() && (record.good != record.target || is_partial))
       return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
   } else {
@@ -152,6 +156,7 @@ AppStep next_step(const AppView& view) {
     record.request = desired.request;
     record.failed.clear();
     record.why.clear();
+    record.failed_task.clear();
     record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
     return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
   }

@@ -44,6 +44,7 @@ struct AppStep {
 AppStep next_step(const AppView& view);
 
 // Returns the step after the target of `record` has failed: a rollback to the last good version, or the phase kFailed.
-AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now);
+// `task` is the one that has failed, if there is one.
+AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task = "");
 
 }  // namespace terrace::node

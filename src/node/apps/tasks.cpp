@@ -12,6 +12,8 @@
 #include "base/text.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/apps/slots.h"
+#include "node/apps/volume_lock.h"
 #include "node/compose/cron.h"
 #include "node/compose/https_label.h"
 
@@ -67,47 +69,49 @@ struct TaskIndex {
           instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     }
   }
-  std::map<std::string, std::vector<const Json*>> by_service;
+  std::map<std::string, TaskList> by_service;
   std::map<std::string, std::string> node_names;  // by id
 };
+
+std::string state_of(const Json& task) {
+  return text_at(object_at(task, "Status"), "State");
+}
+
+bool has_exited(const Json& task) {
+  return state_of(task) == "failed" || state_of(task) == "complete";
+}
 
 // The tasks of one service, the newest first.
 class Tasks {
  public:
   Tasks(const Json& service, const TaskIndex& index, Duration now)
-      : is_global_(is_global(service)), now_(now), nodes_(index.node_names) {
+      : service_(service), now_(now), nodes_(index.node_names) {
     const auto found = index.by_service.find(text_at(service, "ID"));
-    if (found != index.by_service.end()) tasks_ = found->second;
+    if (found != index.by_service.end()) tasks_ = newest_first(found->second);
     // Each update of a job is a new iteration.
     const uint64_t iteration = number_at(object_at(object_at(service, "JobStatus"), "JobIteration"), "Index");
     std::erase_if(tasks_,
                   [&](const Json* task) { return number_at(object_at(*task, "JobIteration"), "Index") != iteration; });
-    std::sort(tasks_.begin(), tasks_.end(),
-              [](const Json* a, const Json* b) { return text_at(*a, "CreatedAt") > text_at(*b, "CreatedAt"); });
+    slots_ = slots_of(tasks_, is_global(service));
   }
 
-  // Returns the newest task of each replica slot, or of each node for a global service.
-  std::vector<const Json*> newest() const {
-    std::map<std::string, const Json*> places;
-    for (const Json* each : tasks_) places.emplace(place(*each), each);
-    std::vector<const Json*> found;
-    for (const auto& [name, task] : places) found.push_back(task);
-    return found;
-  }
-  static bool is_running(const Json& task) {
-    return should_run(task) && text_at(object_at(task, "Status"), "State") == "running";
-  }
-  static bool is_complete(const Json& task) { return text_at(object_at(task, "Status"), "State") == "complete"; }
+  const std::vector<Slot>& slots() const { return slots_; }
 
   uint64_t failures() const {
-    return static_cast<uint64_t>(std::ranges::count_if(
-        tasks_, [](const Json* task) { return text_at(object_at(*task, "Status"), "State") == "failed"; }));
+    return static_cast<uint64_t>(
+        std::ranges::count_if(tasks_, [](const Json* task) { return state_of(*task) == "failed"; }));
+  }
+
+  // Returns whether the service's last update, or Docker's rollback of it, has created the task.
+  bool is_of_update(const Json& task) const {
+    const Json& update = object_at(service_, "UpdateStatus");
+    return update.contains("StartedAt") && timestamp_at(task, "CreatedAt") >= timestamp_at(update, "StartedAt");
   }
 
   std::vector<std::string> errors(const std::string& service) const {
     std::vector<std::string> found;
     for (const Json* each : tasks_) {
-      const std::string error = task_error(*each, now_);
+      const std::string error = error_of(*each);
       if (error.empty() || found.size() == kMaxErrors) continue;
       const uint64_t slot = number_at(*each, "Slot");
       const auto node = nodes_.find(text_at(*each, "NodeID"));
@@ -118,45 +122,68 @@ class Tasks {
     }
     return found;
   }
-  // Skips the tasks of earlier versions, which stay in Docker's history.
-  std::string newest_error(const Json& spec) const {
+
+  std::string newest_error() const {
     for (const Json* each : tasks_) {
-      if (!is_of(*each, spec)) continue;
-      const std::string error = task_error(*each, now_);
+      std::string error = is_current(*each) ? error_of(*each) : "";
       if (!error.empty()) return error;
     }
     return {};
   }
 
- private:
-  std::string place(const Json& task) const {
-    const uint64_t slot = number_at(task, "Slot");
-    return is_global_ ? text_at(task, "NodeID") : fmt::format("{:08}", slot);
+  // Returns the name of the newest task that has exited, or an empty string.
+  std::string newest_exited() const {
+    for (const Json* each : tasks_) {
+      if (!has_exited(*each) || !is_current(*each)) continue;
+      const uint64_t slot = number_at(*each, "Slot");
+      return fmt::format("{}.{}.{}", name_in_stack(service_),
+                         slot == 0 ? text_at(*each, "NodeID") : std::to_string(slot), text_at(*each, "ID"));
+    }
+    return {};
   }
-  bool is_global_;
+
+ private:
+  // The tasks of earlier versions stay in Docker's history.
+  bool is_current(const Json& task) const {
+    return is_of(task, object_at(object_at(service_, "Spec"), "TaskTemplate")) || is_of_update(task);
+  }
+  std::string error_of(const Json& task) const { return explain_lock(service_, task_error(task, now_)); }
+
+  const Json& service_;
   Duration now_;
-  std::vector<const Json*> tasks_;
+  TaskList tasks_;
+  std::vector<Slot> slots_;
   const std::map<std::string, std::string>& nodes_;  // names by id
 };
 
-// The newest tasks of a service, counted by their states.
+// The slots of a service, counted by their states.
 struct TaskCounts {
   uint64_t live = 0;    // running or about to
-  uint64_t steady = 0;  // running for the monitor's time
+  uint64_t steady = 0;  // running for the monitor's time, and not being replaced
   uint64_t done = 0;
-  uint64_t failed = 0;  // without a successor
+  uint64_t failed = 0;    // without a successor
+  uint64_t outdated = 0;  // the old task still runs, because its successor has ended
 };
 
 TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
+  const auto is_starting = [](const Json* task) { return should_run(*task); };
+  const auto has_ended = [&](const Json* task) {
+    return tasks.is_of_update(*task) && (has_exited(*task) || state_of(*task) == "rejected");
+  };
   TaskCounts counts;
-  for (const Json* each : tasks.newest()) {
-    const Json& status = object_at(*each, "Status");
-    const std::string state = text_at(status, "State");
-    counts.live += should_run(*each) ? 1 : 0;
-    counts.steady += Tasks::is_running(*each) && timestamp_at(status, "Timestamp") <= running_since ? 1 : 0;
-    if (should_run(*each)) continue;
+  for (const Slot& slot : tasks.slots()) {
+    const Json& task = *slot.task;
+    const std::string state = state_of(task);
+    if (should_run(task)) {
+      ++counts.live;
+      if (!is_running(task)) continue;
+      const bool is_steady = timestamp_at(object_at(task, "Status"), "Timestamp") <= running_since;
+      counts.steady += is_steady && std::ranges::none_of(slot.newer, is_starting) ? 1 : 0;
+      counts.outdated += std::ranges::any_of(slot.newer, has_ended) ? 1 : 0;
+      continue;
+    }
     counts.done += state == "complete" ? 1 : 0;
-    counts.failed += text_at(*each, "DesiredState") == "shutdown" && (state == "failed" || state == "rejected") ? 1 : 0;
+    counts.failed += text_at(task, "DesiredState") == "shutdown" && (state == "failed" || state == "rejected") ? 1 : 0;
   }
   return counts;
 }
@@ -178,7 +205,7 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   if (is_job && counts.done < view.desired && tasks.failures() > number_at(policy, "MaxAttempts") * view.desired)
     ++counts.failed;
   view.has_ended_tasks = is_job || counts.done > 0 || (restart == "none" && counts.live < view.desired);
-  const std::string error = tasks.newest_error(object_at(spec, "TaskTemplate"));
+  const std::string error = tasks.newest_error();
   // Docker starts an update shortly after accepting it.
   const Duration age = now - timestamp_at(service, "UpdatedAt");
   const bool is_settled = state != "updating" && age >= monitor;
@@ -187,6 +214,8 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
     view.why = error.empty() ? otherwise : error;
   };
   if (state == "paused" || state.starts_with("rollback")) return fail(text_at(update, "Message"));
+  // With failure_action: continue, Docker calls such an update completed.
+  if (is_settled && counts.outdated > 0) return fail("its new task ended");
   if (is_settled && counts.failed > 0 && (restart == "none" || number_at(policy, "MaxAttempts") > 0))
     return fail("its task failed");
   if (restart == "none" && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
@@ -194,7 +223,7 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
     return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
   if (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired) {
     view.phase = counts.done > 0 && counts.done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
-  } else if (view.is_global && tasks.newest().empty() && is_settled) {
+  } else if (view.is_global && tasks.slots().empty() && is_settled) {
     view.why = "no node meets its constraints";
   } else {
     view.why = error;
@@ -212,7 +241,9 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   const size_t at = std::min(image.find('@'), image.size());
   view.image = image.substr(0, at);
   view.digest = image.substr(std::min(at + 1, image.size()));
-  for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) view.ports.push_back(ports_text(port));
+  for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) {
+    if (!is_lock(service, port)) view.ports.push_back(ports_text(port));
+  }
   for (const std::string& entry : split(text_at(labels, compose::kHttpsLabel), ',')) {
     if (!entry.empty()) view.hosts.push_back(entry.substr(0, entry.find(':')));
   }
@@ -227,20 +258,23 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   view.is_global = is_global(service);
   view.desired = number_at(object_at(mode, "Replicated"), "Replicas") +
                  number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
-  for (const Json* each : tasks.newest()) {
+  for (const Slot& slot : tasks.slots()) {
+    const Json* each = slot.task;
     const auto node = index.node_names.find(text_at(*each, "NodeID"));
     const std::string container = text_at(object_at(object_at(*each, "Status"), "ContainerStatus"), "ContainerID");
-    if (Tasks::is_running(*each) && node != index.node_names.end() && !container.empty())
+    if (is_running(*each) && node != index.node_names.end() && !container.empty())
       view.containers.emplace(node->second, container.substr(0, kShortIdLength));
-    view.running += Tasks::is_running(*each) ? 1 : 0;
-    const bool counts = should_run(*each) || Tasks::is_complete(*each) ||
-                        (mode.contains("GlobalJob") && text_at(object_at(*each, "Status"), "State") == "failed");
+    view.running += is_running(*each) ? 1 : 0;
+    const bool counts = should_run(*each) || state_of(*each) == "complete" ||
+                        (mode.contains("GlobalJob") && state_of(*each) == "failed");
     if (view.is_global && counts) ++view.desired;
   }
   if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);
   view.errors = tasks.errors(view.name);
   view.phase = labels.contains(kIdleLabel) ? ServicePhase::kIdle : ServicePhase::kStarting;
   if (view.phase != ServicePhase::kIdle) set_phase(view, service, tasks, now);
+  if (view.phase == ServicePhase::kStarting || view.phase == ServicePhase::kFailed)
+    view.failed_task = tasks.newest_exited();
   return view;
 }
 
@@ -269,7 +303,7 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
 std::vector<std::string> instances_with_tasks(const DockerView& docker) {
   std::set<std::string> busy;
   for (const Json& task : docker.tasks) {
-    if (Tasks::is_running(task)) busy.insert(text_at(task, "NodeID"));
+    if (is_running(task)) busy.insert(text_at(task, "NodeID"));
   }
   std::set<std::string> instances;
   for (const Json& node : docker.nodes) {

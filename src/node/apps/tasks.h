@@ -22,6 +22,12 @@ enum class ServicePhase : uint8_t {
 };
 std::string to_string(ServicePhase phase);
 
+// A task is named as its container is, but without the application: SERVICE.SLOT.ID, or SERVICE.NODE.ID if it is
+// global.
+inline std::string service_of_task(const std::string& name) {
+  return name.substr(0, name.find('.'));
+}
+
 struct ServiceView {
   std::string name;  // as in the Compose file
   std::string image;
@@ -42,6 +48,7 @@ struct ServiceView {
   ServicePhase phase = ServicePhase::kStarting;
   std::string why;                  // Docker's reason why it is not running
   std::vector<std::string> errors;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
+  std::string failed_task;          // the newest of this version that has exited, while the service does not run
   std::string volume_loss;          // a sentence, if a task runs without the data that it had
   bool operator==(const ServiceView&) const = default;
 };

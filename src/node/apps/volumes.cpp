@@ -11,6 +11,7 @@
 #include "node/apps/changes.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/apps/slots.h"
 #include "node/repair/volume_watch.h"
 
 namespace terrace::node {
@@ -60,17 +61,13 @@ const VolumeHome* home_of(const DataService& service, const VolumeLedger& ledger
   return best == ledger.end() || rank(*best) == 0 ? nullptr : &*best;
 }
 
-// Returns the instances of a service's tasks, once the newest task of every replica runs or has completed.
-std::optional<Names> settled_instances(const DataService& service, const std::vector<const Json*>& tasks,
+// Returns the instances of a service's tasks, once the task of every replica runs or has completed.
+std::optional<Names> settled_instances(const DataService& service, const TaskList& tasks,
                                        const std::map<std::string, std::string>& instances) {
-  std::map<uint64_t, const Json*> newest;  // by slot
-  for (const Json* task : tasks) {
-    const Json*& known = newest[number_at(*task, "Slot")];
-    if (known == nullptr || text_at(*known, "CreatedAt") < text_at(*task, "CreatedAt")) known = task;
-  }
   Names found;
   uint64_t count = 0;
-  for (const auto& [slot, task] : newest) {
+  for (const Slot& slot : slots_of(tasks, false)) {
+    const Json* task = slot.task;
     const std::string state = text_at(object_at(*task, "Status"), "State");
     const bool has_run = state == "running" ? should_run(*task) : state == "complete";
     const auto instance = instances.find(text_at(*task, "NodeID"));
@@ -246,6 +243,14 @@ std::vector<std::string> holds_for(const DataService& service, const VolumeLedge
   std::vector<std::string> holds;
   for (const std::string& instance : others) holds.push_back("node.labels.instance != " + instance);
   return holds;
+}
+
+uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
+  const VolumeHome* home = home_of(service, ledger);
+  if (home != nullptr && home->gone.empty() && !home->instances.empty() && service.replicas <= home->tasks)
+    return home->instances.size();
+  return static_cast<uint64_t>(std::ranges::count_if(
+      nodes, [&](const Json& node) { return is_schedulable(node) && satisfies(node, service.constraints); }));
 }
 
 std::optional<Json> held_spec(const VolumePolicy& policy, const Json& service, const VolumeLedger& ledger,

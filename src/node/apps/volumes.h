@@ -77,6 +77,9 @@ struct DataService {
 // nodes: one of its instances is gone, it grows, or its own constraints exclude an instance.
 std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const nlohmann::json& nodes);
 
+// Returns the number of nodes that a service may run on: those with its volumes, unless it needs new ones.
+uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const nlohmann::json& nodes);
+
 // Returns the spec of a service in Docker with the holds that it needs now, or nullopt if it has them.
 std::optional<nlohmann::json> held_spec(const VolumePolicy& policy, const nlohmann::json& service,
                                         const VolumeLedger& ledger, const nlohmann::json& nodes);

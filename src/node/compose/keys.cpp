@@ -21,7 +21,7 @@ models any refused: Nodes have no Docker Model Runner. Run the model as a servic
 services named
   annotations,attach,blkio_config,cgroup,cgroup_parent,cgroupns_mode,credential_spec any ignored
   cpu_count,cpu_percent,cpu_period,cpu_quota,cpu_rt_period,cpu_rt_runtime,cpu_shares,cpuset any ignored
-  develop,device_cgroup_rules,devices,dns_opt,domainname,external_links,gpus,group_add,ipc,mac_address any ignored
+  develop,device_cgroup_rules,devices,domainname,external_links,gpus,ipc,mac_address any ignored
   mem_swappiness,memswap_limit,pid,platform,post_start,pre_start,pre_stop,pull_policy,pull_refresh_after any ignored
   runtime,storage_opt,userns_mode,uts,volume_driver any ignored
   oom_kill_disable,privileged flag ignored
@@ -33,7 +33,7 @@ services named
   container_name,hostname,image,network_mode,restart,stop_signal,user,working_dir text
   isolation text one_of=default|process|hyperv
   init,read_only,stdin_open,tty flag
-  cap_add,cap_drop,dns,dns_search,expose,links,profiles,security_opt,tmpfs texts
+  cap_add,cap_drop,dns,dns_opt,dns_search,expose,group_add,links,profiles,security_opt,tmpfs texts
   command,entrypoint command
   environment,labels,sysctls pairs
   mem_limit,mem_reservation,shm_size bytes
@@ -118,14 +118,15 @@ services named
     bind mapping
       propagation text one_of=private|rprivate|shared|rshared|slave|rslave
       create_host_path flag ignored
-      recursive,selinux any ignored
+      recursive text one_of=enabled|disabled|writable|readonly
+      selinux any ignored
     tmpfs mapping
       size bytes
-      mode any ignored
+      mode mode
     volume mapping
       nocopy flag
       labels any ignored
-      subpath any refused: The task would get the whole volume. Use a volume of its own.
+      subpath text
 networks named
   driver,name text
   attachable,external,internal flag

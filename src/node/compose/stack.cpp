@@ -66,7 +66,7 @@ void drop_unsupported_keys(Project& project) {
       std::set<std::string> ignored;
       drop_unsupported(key, entry, owner, "", ignored);
       if (!ignored.empty())
-        project.warnings.push_back(fmt::format("{} {} without {}, which Docker's swarm mode does not support.", owner,
+        project.warnings.push_back(fmt::format("{} {} without {}, which terrace does not support.", owner,
                                                is_service ? "runs" : "is created", fmt::join(ignored, ", ")));
     }
   }

@@ -1,5 +1,5 @@
-// Translates a Compose project into a stack that `docker stack deploy` accepts. What swarm mode lacks is translated,
-// dropped with a warning, or refused.
+// Translates a Compose project into a stack that `docker stack deploy` accepts. What it lacks is translated, left
+// to node/apps/api_settings.h, dropped with a warning, or refused.
 #pragma once
 
 #include <set>
@@ -28,6 +28,9 @@ void translate_networks(Project& project);
 
 // Returns whether the nodes' own programs use a port.
 bool is_node_port(int port, std::string_view protocol);
+
+// The label that carries a service's dns_opt, separated by spaces. Older agents would fail at the key itself.
+inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
 // A shared volume is a folder on the cluster's file system.
 inline constexpr const char* kSharedLabel = "terrace.shared";

@@ -77,7 +77,7 @@ void keep_available(Project& project, const std::string& name, Json& service) {
   if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
     warn("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
   if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
-    warn("has one replica, so it is down for up to a minute if its node fails");
+    warn("has one replica, so it is down for up to two minutes if its node fails");
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ class MountTranslator {
     }
     if (!mounts.empty()) service["volumes"] = std::move(mounts);
     if (!dropped_.empty())
-      warn(fmt::format("{} mounts its volumes without {}, which Docker's swarm mode does not support.", name,
+      warn(fmt::format("{} mounts its volumes without {}, which terrace does not support.", name,
                        fmt::join(dropped_, ", ")));
   }
 
@@ -58,6 +58,7 @@ class MountTranslator {
 
   // Converts PATH[:OPTIONS].
   Json tmpfs_mount(const std::string& entry) {
+    static const RE2 kMode("mode=([0-7]{1,5})");
     const size_t colon = entry.find(':');
     Json mount{{"type", "tmpfs"}, {"target", entry.substr(0, colon)}};
     if (colon == std::string::npos) return mount;
@@ -65,6 +66,10 @@ class MountTranslator {
       budget_.spend(Budget::kValueBytes);
       if (option.starts_with("size=") && parse_bytes(option.substr(5))) {
         mount["tmpfs"]["size"] = option.substr(5);
+      } else if (int mode = 0; RE2::FullMatch(option, kMode, RE2::Octal(&mode))) {
+        mount["tmpfs"]["mode"] = mode;
+      } else if (option == "exec") {
+        mount["tmpfs"]["exec"] = "true";
       } else if (option == "ro") {
         mount["read_only"] = true;
       } else if (option != "rw" && option != "noexec" && option != "nosuid" && option != "nodev" && !option.empty()) {
@@ -72,6 +77,17 @@ class MountTranslator {
       }
     }
     return mount;
+  }
+
+  void check_subpath(const Json& mount) const {
+    const std::string subpath = text_at(object_at(mount, "volume"), "subpath");
+    if (subpath.empty()) return;
+    if (text_at(mount, "source").empty())
+      throw AppProblem{fmt::format("{} has a subpath in a volume without a name", name_),
+                       "Such a volume is empty. Set \"source\"."};
+    if (subpath.starts_with('/') || (clean_path(subpath) + "/").starts_with("../"))
+      throw AppProblem{fmt::format("{} has the invalid subpath \"{}\"", name_, subpath),
+                       "Write a relative path inside the volume."};
   }
 
   void check_mount(Json& mount) {
@@ -92,7 +108,15 @@ class MountTranslator {
       if (other != type && !take_member(mount, other.c_str()).is_null())
         dropped_.insert(fmt::format("the {} options at {}", other, target));
     }
-    if (mount.contains("tmpfs")) mount["tmpfs"]["size"] = *parse_bytes(text_at(mount["tmpfs"], "size"));
+    // Docker's API accepts these for a service, and forgets them.
+    if (const std::string recursive = text_at(object_at(mount, "bind"), "recursive");
+        recursive == "writable" || recursive == "readonly") {
+      mount["bind"].erase("recursive");
+      dropped_.insert(fmt::format("recursive: {} at {}", recursive, target));
+    }
+    check_subpath(mount);
+    if (object_at(mount, "tmpfs").contains("size"))
+      mount["tmpfs"]["size"] = *parse_bytes(text_at(mount["tmpfs"], "size"));
     if (type == "volume" && source.empty()) volumes_.insert(fmt::format("{} of {}", target, name_));
     if (type == "volume" && !source.empty() && is_local_volume(definition_of(project_, "volumes", source, name_)))
       volumes_.insert(source);

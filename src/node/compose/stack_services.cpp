@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/compose/merge.h"
+#include "node/compose/security_option.h"
 #include "node/compose/stack.h"
 #include "node/compose/syntax.h"
 
@@ -48,6 +49,7 @@ class ServiceTranslator {
     translate_environment();
     translate_health_check();
     translate_security_options();
+    translate_dns_options();
     warn_of_other_services(migrations);
     translate_restart(is_awaited);
     translate_limits();
@@ -143,19 +145,24 @@ class ServiceTranslator {
     if (flag_at(check, "disable")) check.erase("test");  // Docker rejects the two together
   }
 
-  // The swarm leader applies label=disable itself.
   void translate_security_options() {
     std::vector<std::string> dropped;
     for (const Json& each : take_member(service_, "security_opt")) {
-      if (each == "label=disable" || each == "label:disable") {
-        service_["security_opt"] = Json::array({"label=disable"});
+      if (privileges_of(each)) {
+        service_["security_opt"].push_back(each);
       } else {
         dropped.push_back(each.get<std::string>());
       }
     }
     if (!dropped.empty())
-      warn(
-          fmt::format("runs without the security_opt {}, which Docker's swarm mode does not support", joined(dropped)));
+      warn(fmt::format("runs without the security_opt {}, which terrace does not support", joined(dropped)));
+  }
+
+  void translate_dns_options() {
+    std::string options;
+    for (const Json& each : take_member(service_, "dns_opt"))
+      options += (options.empty() ? "" : " ") + each.get<std::string>();
+    if (!options.empty()) service_["deploy"]["labels"][kDnsOptionsLabel] = options;
   }
 
   void warn_of_other_services(const std::set<std::string>& migrations) {

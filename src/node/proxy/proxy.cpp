@@ -204,7 +204,8 @@ Task<Status<std::string>> Proxy::docker(Words arguments) {
 
 Words Proxy::haproxy_command(Words options, const std::string& file) const {
   options.insert(options.begin(), "run");
-  options.insert(options.end(), {"--user=65534:65534", "--cap-drop=ALL", "--read-only", "--entrypoint=haproxy",
+  options.insert(options.end(), {"--ulimit=nofile=16384:16384",  // two for each of HAProxy's 8,000 connections
+                                 "--user=65534:65534", "--cap-drop=ALL", "--read-only", "--entrypoint=haproxy",
                                  "--volume=" + parts_.folder + ":/etc/terrace:ro,z", "--", parts_.image, "-f",
                                  "/etc/terrace/" + file});
   return options;

@@ -86,6 +86,8 @@ Task<Status<std::string>> DockerSwarm::read_swarm(Engine* engine) {
   if (!swarm.ok()) co_return Failure{swarm.error().message};
   engine->entries = entries_of(*nodes);
   engine->token = text_at(object_at(*swarm, "JoinTokens"), "Worker");
+  const Json& dispatcher = object_at(object_at(*swarm, "Spec"), "Dispatcher");
+  engine->heartbeat = std::chrono::nanoseconds(number_at(dispatcher, "HeartbeatPeriod"));
   co_return Status<std::string>();
 }
 
@@ -176,6 +178,16 @@ Task<Status<std::string>> DockerSwarm::remove(std::string entry) {
   const DockerEngine::Response removed = co_await docker_.erase(path);
   if (!removed.ok()) co_return Failure{removed.error().message};
   co_return Status<std::string>();
+}
+
+Task<Status<std::string>> DockerSwarm::set_heartbeat(Duration period) {
+  const std::string path = "/swarm";
+  const DockerEngine::Response swarm = co_await docker_.get(path);
+  if (!swarm.ok()) co_return Failure{swarm.error().message};
+  Json spec = object_at(*swarm, "Spec");  // an update replaces all of it
+  spec["Dispatcher"]["HeartbeatPeriod"] = std::chrono::nanoseconds(period).count();
+  const std::string version = std::to_string(number_at(object_at(*swarm, "Version"), "Index"));
+  co_return co_await post(path + "/update?version=" + version, std::move(spec));
 }
 
 Result<std::optional<SwarmRecord>, std::string> DockerSwarm::record() {

@@ -28,6 +28,7 @@ class DockerSwarm final : public SwarmEngine {
   Task<Status<std::string>> leave() override;
   Task<Status<std::string>> change(SwarmEntry entry) override;
   Task<Status<std::string>> remove(std::string entry) override;
+  Task<Status<std::string>> set_heartbeat(Duration period) override;
   Result<std::optional<SwarmRecord>, std::string> record() override;
   Status<std::string> write_record(const SwarmRecord& record) override;
 

@@ -142,7 +142,9 @@ bool is_lost(const SwarmView& view) {
 
 // Returns how long an entry that is not ready is kept, or nullopt if its node may still use it.
 std::optional<Duration> removal_delay(const SwarmPolicy& policy, const SwarmIndex& index, const SwarmEntry& entry) {
-  if (entry.ready || index.owner(entry) != nullptr) return std::nullopt;
+  // Raft notices a lost manager long before its heartbeats are overdue.
+  const bool is_up = entry.ready && (!entry.manager || entry.reachable);
+  if (is_up || index.owner(entry) != nullptr) return std::nullopt;
   if (!policy.wait_for_owners) return Duration{0};
   const SwarmPeer* peer = index.labeled(entry);
   if (peer == nullptr) return policy.grace_period;

@@ -99,6 +99,7 @@ struct Engine {
   bool has_leader = false;
   std::string swarm;
   std::string token;
+  Duration heartbeat{0};  // the period of the nodes' heartbeats
   std::vector<SwarmEntry> entries;
   bool in_swarm() const { return state != State::kNone; }
   bool leads() const;
@@ -117,6 +118,9 @@ struct SwarmPolicy {
   Duration handover_timeout = std::chrono::minutes(2);  // half of it for a spot interruption
   Duration spot_timeout = std::chrono::seconds(90);
   Duration reboot_timeout = std::chrono::minutes(2);
+  // Docker replaces the tasks of a node that has been silent for three periods. An outage may begin just before a
+  // heartbeat is due, and the node needs up to 15 seconds to reconnect. So an outage of 45 seconds restarts nothing.
+  Duration heartbeat = std::chrono::seconds(30);
 
   bool raise_generation_first = true;
   bool wait_for_managers = true;

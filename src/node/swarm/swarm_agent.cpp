@@ -62,6 +62,13 @@ Task<void> SwarmAgent::report() {
   if (reported.ok()) reported_ = current;
 }
 
+// Needs neither etcd nor AWS. An operator may have chosen a longer period.
+Task<void> SwarmAgent::raise_heartbeat(const Engine& engine) {
+  if (!engine.leads() || engine.heartbeat >= policy_.heartbeat) co_return;
+  const Status<std::string> raised = co_await parts_.engine.set_heartbeat(policy_.heartbeat);
+  warnings_.check("setting the period of the swarm's heartbeats", raised);
+}
+
 Task<SwarmView> SwarmAgent::observe_node() {
   SwarmView view;
   view.me = instance_;
@@ -101,6 +108,7 @@ Task<SwarmStep> SwarmAgent::step() {
   error_.clear();
   // Polls the engine first: that can take many seconds, and the rest must be fresh.
   const SwarmView node = co_await observe_node();
+  co_await raise_heartbeat(node.engine);
   co_await report();
   view_ = co_await observe_cluster(node, false);
   step_ = decide(policy_, view_);

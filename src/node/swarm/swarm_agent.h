@@ -28,9 +28,10 @@ class SwarmEngine {
   virtual Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) = 0;
   // Leaves the current swarm and deletes the record. The node's tasks stop.
   virtual Task<Status<std::string>> leave() = 0;
-  // Only the leader calls these two.
+  // Only the leader calls these three.
   virtual Task<Status<std::string>> change(SwarmEntry entry) = 0;
   virtual Task<Status<std::string>> remove(std::string entry) = 0;
+  virtual Task<Status<std::string>> set_heartbeat(Duration period) = 0;
 
   virtual Result<std::optional<SwarmRecord>, std::string> record() = 0;
   virtual Status<std::string> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
@@ -73,6 +74,7 @@ class SwarmAgent {
   Task<SwarmView> observe_node();
   Task<SwarmView> observe_cluster(SwarmView view, bool confirm);
   Task<void> report();
+  Task<void> raise_heartbeat(const Engine& engine);
   Task<void> change_workers(SwarmStep step);
   Task<void> reconcile_applications();
   Task<void> perform(SwarmStep step);

@@ -45,6 +45,9 @@ TEST(ListedApps, AConfinedApplicationCannotReachItsNodeOrAnother) {
       {R"({"network_mode": "host"})", "{}", "the host network"},
       {R"({"cap_add": ["SYS_ADMIN"]})", "{}", "cap_add"},
       {R"({"security_opt": ["label=disable"]})", "{}", "security_opt"},
+      {R"({"security_opt": ["no-new-privileges", "label=type:spc_t"]})", "{}", "security_opt"},
+      {R"({"security_opt": ["seccomp=unconfined"]})", "{}", "security_opt"},
+      {R"({"security_opt": ["apparmor:unconfined"]})", "{}", "security_opt"},
       {R"({"deploy": {"labels": ["terrace.selinux=disable"]}})", "{}", "security_opt"},
       {R"({"volumes": [{"type": "bind", "source": "/", "target": "/a", "read_only": true}]})", "{}", "bind mount /"},
       {R"({"volumes": ["/var/run/docker.sock:/a"]})", "{}", "bind mount"},
@@ -82,6 +85,7 @@ TEST(ListedApps, AConfinedApplicationCannotReachItsNodeOrAnother) {
 TEST(ListedApps, AnOrdinaryApplicationIsAccepted) {
   const auto package = packaged(files_with(
       R"({"image": "1.dkr.ecr.eu-west-1.amazonaws.com/harbor/shop:1", "cap_drop": ["ALL"], "tmpfs": ["/t"],
+          "security_opt": ["no-new-privileges:true"],
           "ports": ["80:80", "53:53/udp", "81", {"target": 1, "published": 82, "mode": "host"}], "configs": ["c"],
           "volumes": ["/cache", "d:/d", "s:/s"], "logging": {"driver": "local"}, "networks": ["back"],
           "deploy": {"labels": {"terrace.https": "example.com:80"}}})",

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/apps/selinux.h"
 #include "node/boot/disks.h"
 #include "node/boot/file_units.h"
 #include "node/runtime/node_condition.h"
@@ -78,17 +77,6 @@ TEST(UnusedImages, AreThoseThatCanBePulledAgainOldestFirst) {
   for (const UnusedImage& each : unused_images(images, containers, "etcd")) ids.push_back(each.id);
   EXPECT_THAT(ids, testing::ElementsAre("old", "untagged", "new"));
   EXPECT_TRUE(unused_images(images, nullptr, "etcd").empty()) << "the containers are unknown";
-}
-
-TEST(Selinux, LabelsAreDisabledOnlyWhereAServiceAsks) {
-  nlohmann::json service{{"security_opt", {"label:disable"}}};
-  mark_unlabeled(service);
-  EXPECT_FALSE(service.contains("security_opt"));
-  const std::optional<nlohmann::json> spec = unlabeled_spec({{"Spec", {{"Labels", service["deploy"]["labels"]}}}});
-  ASSERT_TRUE(spec);
-  EXPECT_EQ((*spec)["TaskTemplate"]["ContainerSpec"]["Privileges"]["SELinuxContext"]["Disable"], true);
-  EXPECT_FALSE(unlabeled_spec({{"Spec", *spec}}));
-  EXPECT_FALSE(unlabeled_spec({{"Spec", {{"Name", "web"}}}}));
 }
 
 }  // namespace

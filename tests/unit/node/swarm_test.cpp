@@ -69,7 +69,7 @@ SwarmView worker() {
   view.address = "10.0.0.4";
   view.is_etcd = false;
   view.peers.clear();
-  view.engine = Engine{Engine::State::kActive, "n4", false, {"10.0.0.1"}, false, "", "", {}};
+  view.engine = Engine{Engine::State::kActive, "n4", false, {"10.0.0.1"}, false, "", "", {}, {}};
   return view;
 }
 

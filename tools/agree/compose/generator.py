@@ -140,6 +140,8 @@ class Generator:
             "extra_hosts": lambda: one(some("a:10.0.0.1", "b=10.0.0.2", "c=[::1]"), {"a": "10.0.0.3"}),
             "tmpfs": lambda: one("/t1", some("/t1", "/t2:size=1m")),
             "shm_size": lambda: one("64m", 1048576),
+            "group_add": lambda: some("mail", "1001"),
+            "security_opt": lambda: some("no-new-privileges:true", "label=disable", "seccomp=unconfined"),
             "volumes": self.volumes,
             "configs": lambda: self.grants("page", "inline"),
             "secrets": lambda: self.grants("token", "key"),

@@ -14,6 +14,7 @@ PLAIN = "image user hostname working_dir stop_signal init read_only tty stdin_op
 DURATIONS = {"stop_grace_period", "interval", "timeout", "start_period", "start_interval", "delay", "window", "monitor"}
 SECONDS = {"h": 3600, "m": 60, "s": 1, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}
 CONDITIONS = {"no": "none", "always": "any", "unless-stopped": "any"}
+OWN_LABELS = {"terrace.migration", "terrace.needs", "terrace.dns_opt"}
 MOVED = {
     "scale": ["replicas"],
     "cpus": ["resources", "limits", "cpus"],
@@ -66,6 +67,7 @@ def mounts(service: Document) -> Document:
             "source": posixpath.normpath(mount["source"]) if mount.get("source") else None,
             "read_only": mount.get("read_only"),
             "nocopy": mount.get("volume", {}).get("nocopy"),
+            "subpath": mount.get("volume", {}).get("subpath"),
             "propagation": mount.get("bind", {}).get("propagation"),
             "size": mount.get("tmpfs", {}).get("size"),
         }
@@ -83,7 +85,7 @@ def grants(service: Document, part: str, folder: str) -> Document:
 
 def deployment(service: Document, is_awaited: bool) -> Document:
     labels = (service.get("deploy") or {}).get("labels", {})
-    own = {name: value for name, value in labels.items() if name not in ("terrace.migration", "terrace.needs")}
+    own = {name: value for name, value in labels.items() if name not in OWN_LABELS}
     deploy = dict(settings(service.get("deploy") or {}), labels=own)
     for key, path in MOVED.items():
         if key in service:
@@ -133,6 +135,7 @@ def service_meaning(service: Document, is_awaited: bool) -> Document:
         "ulimits": {name: v if isinstance(v, dict) else {"soft": v, "hard": v} for name, v in limits.items()},
         "deploy": deployment(service, is_awaited),
     }
+    found |= {key: sorted(set(service.get(key, []))) for key in ("group_add", "security_opt")}
     return found | {key: service.get(key, []) for key in ("cap_add", "cap_drop", "dns", "dns_search")}
 
 

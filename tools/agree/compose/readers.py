@@ -76,5 +76,7 @@ def docker_complaint(stack: Document, folder: pathlib.Path) -> str:
             config["file"] = "config"
     for secret in document.get("secrets", {}).values():
         secret.pop("template_driver", None)
+    for service in document.get("services", {}).values():
+        service.pop("group_add", None)  # the swarm leader gives it to Docker's API instead
     done = run([shutil.which("docker") or "docker", "stack", "config", "-c", "-"], folder, json.dumps(document))
     return done.stderr.strip() if done.returncode != 0 else ""

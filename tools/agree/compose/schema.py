@@ -53,6 +53,7 @@ VALUES: Document = {
     "[].type": "cluster",
     "services.*.tmpfs": "/x",
     "propagation": "rslave",
+    "tmpfs.mode": 448,
     "extra_hosts": ["a=10.0.0.1"],
     "restart": "always",
     "isolation": "default",

@@ -20,6 +20,7 @@ constexpr Duration kOverlap = std::chrono::seconds(5);
 constexpr Duration kGroupPollInterval = std::chrono::seconds(2);
 constexpr Duration kLastLinesDelay = std::chrono::seconds(6);  // until CloudWatch shows what Docker sent at the end
 constexpr Duration kClockTolerance = std::chrono::minutes(1);
+constexpr Duration kTaskOutputAge = std::chrono::hours(1);
 
 struct LogOptions {
   int tail = 100;
@@ -159,6 +160,15 @@ LogReader run_output(AppsAccess& access, const LogSources& sources, const node::
   request.since = rfc3339(std::chrono::seconds(run.started) - kClockTolerance);
   LogReader reader(access, request, signals);
   reader.use_group(sources.group, {{request.service, 1}});
+  return reader;
+}
+
+LogReader task_output(AppsAccess& access, const LogSources& sources, const std::string& app, const std::string& task,
+                      uint64_t lines, const Signals& signals) {
+  const node::LogRequest request{app, node::service_of_task(task), lines, rfc3339(access.aws_time() - kTaskOutputAge),
+                                 task};
+  LogReader reader(access, request, signals);
+  if (sources.is_in_group(request.service)) reader.use_group(sources.group, {{request.service, 1}});
   return reader;
 }
 

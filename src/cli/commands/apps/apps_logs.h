@@ -58,4 +58,8 @@ class LogReader {
 LogReader run_output(AppsAccess& access, const LogSources& sources, const node::Run& run, uint64_t lines,
                      const Signals& signals);
 
+// The same for a task that has exited lately. `task` is a name as in ServiceView::failed_task.
+LogReader task_output(AppsAccess& access, const LogSources& sources, const std::string& app, const std::string& task,
+                      uint64_t lines, const Signals& signals);
+
 }  // namespace terrace::cli

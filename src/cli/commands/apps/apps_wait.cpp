@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration kPollInterval = std::chrono::seconds(1);
 constexpr int kStillRunning = 2;
-constexpr uint64_t kMigrationLinesShown = 20;
+constexpr uint64_t kLinesShown = 20;
+constexpr size_t kErrorsOfCrashLoop = 3;  // a task may fail once or twice while it waits for another service
 
 class Wait {
  public:
@@ -47,6 +48,7 @@ class Wait {
     const bool exists = found != report.applications.end();
     if (exists && found->request == request_) {
       show_services(*found);
+      show_failed_tasks(*found);
       if (found->is_ended) return ended(*found);
       return is_unresponsive(report) ? std::optional<int>(access_.fail_unresponsive(report, kStillRunning))
                                      : std::nullopt;
@@ -133,11 +135,35 @@ class Wait {
   void show_output(const node::Run& run) {
     LogSources sources;
     if (!find_log_sources(access_, app_, run.version, &sources)) return;
-    const std::optional<node::LogResponse> output =
-        run_output(access_, sources, run, kMigrationLinesShown, signals_).last(run.ended);
-    if (!output || output->lines.empty()) return;
-    context_.print(fmt::format("\nThe last lines of {}:\n", run.service));
+    print_output(run.service, run_output(access_, sources, run, kLinesShown, signals_).last(run.ended));
+  }
+
+  // Does not wait for the end of the rollback, which removes a new service and its output.
+  void show_failed_tasks(const node::AppReport& app) {
+    if (!app.failed.empty()) return show_output_once(app.failed_task, app.failed);
+    for (const node::ServiceView& each : app.services) {
+      if (!app.is_ended && each.errors.size() >= kErrorsOfCrashLoop) show_output_once(each.failed_task, app.version);
+    }
+  }
+
+  void show_output_once(const std::string& task, const std::string& version) {
+    const std::string service = node::service_of_task(task);
+    if (options_.json || task.empty() || !printed_.insert("output of " + service).second) return;
+    clear();
+    LogSources sources;
+    if (!find_log_sources(access_, app_, version, &sources)) return;
+    LogReader reader = task_output(access_, sources, app_, task, kLinesShown, signals_);
+    if (print_output(service, reader.last(whole_seconds(access_.aws_time())))) context_.print("\n");
+  }
+
+  // Returns whether it has printed anything.
+  bool print_output(const std::string& service, const std::optional<node::LogResponse>& output) {
+    if (!output || (output->lines.empty() && output->error.empty())) return false;
+    context_.print(output->lines.empty()
+                       ? fmt::format("\nThe last lines of {} can't be read: {}.\n", service, visible(output->error))
+                       : fmt::format("\nThe last lines of {}:\n", service));
     for (const node::LogLine& line : output->lines) context_.print("  " + visible(line.text) + "\n");
+    return true;
   }
 
   static std::string report_json(const node::AppReport& app) {
@@ -150,7 +176,8 @@ class Wait {
   void show_services(const node::AppReport& app) {
     waiting_.clear();
     if (app.state == "removing") return;
-    if (app.state == "deploying" && !app.failed.empty()) print_once("back", "Rolling back to version " + app.version);
+    if (app.state == "deploying" && !app.failed.empty())
+      print_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
     for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
       if (run.kind != node::RunKind::kMigration || run.version != app.version) continue;
       if (run.is_active()) print_once(run.id, "Running the migration " + run.service);

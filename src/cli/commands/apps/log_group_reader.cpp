@@ -62,6 +62,7 @@ Result<std::vector<node::LogLine>, aws::ApiError> LogGroupReader::next(Duration 
 }
 
 std::string LogGroupReader::prefix_of(const std::string& service) const {
+  if (!request_.task.empty()) return request_.app + "_" + request_.task;
   return request_.app + "_" + (service.empty() ? "" : service + ".");
 }
 

@@ -1,0 +1,19 @@
+// Settings of a Compose service that Docker's API has, and that `docker stack deploy` drops. The swarm leader takes
+// them out of the Compose file, and adds them to the service after each deployment.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+namespace terrace::node {
+
+// The value "disable" stands for `security_opt: [label=disable]`.
+inline constexpr const char* kSelinuxLabel = "terrace.selinux";
+
+// Removes those settings from a Compose service. Returns them as a part of a ContainerSpec, but with "Mounts" as an
+// object by target. Returns null if the service has none.
+nlohmann::json take_api_settings(nlohmann::json& service);
+
+// Returns a service's Spec with the result of take_api_settings().
+nlohmann::json with_api_settings(nlohmann::json spec, nlohmann::json settings);
+
+}  // namespace terrace::node

@@ -1,0 +1,43 @@
+#include "node/apps/slots.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "node/apps/placement.h"
+
+namespace terrace::node {
+
+using Json = nlohmann::json;
+
+bool is_running(const Json& task) {
+  return should_run(task) && text_at(object_at(task, "Status"), "State") == "running";
+}
+
+// Docker leaves out the trailing zeros of a time, so the texts don't sort.
+TaskList newest_first(const TaskList& tasks) {
+  std::multimap<Duration, const Json*, std::greater<>> by_time;
+  for (const Json* task : tasks) by_time.emplace(aws::timestamp_at(*task, "CreatedAt"), task);
+  TaskList sorted;
+  for (const auto& [time, task] : by_time) sorted.push_back(task);
+  return sorted;
+}
+
+std::vector<Slot> slots_of(const TaskList& tasks, bool is_global) {
+  std::map<std::pair<uint64_t, std::string>, TaskList> by_slot;
+  for (const Json* task : newest_first(tasks))
+    by_slot[{number_at(*task, "Slot"), is_global ? text_at(*task, "NodeID") : ""}].push_back(task);
+  const auto rank = [](const Json* task) { return is_running(*task) ? 2 : should_run(*task) ? 1 : 0; };
+  std::vector<Slot> slots;
+  for (const auto& [slot, own] : by_slot) {
+    const auto best = std::ranges::max_element(own, {}, rank);  // the first of equals
+    slots.push_back({*best, {own.begin(), best}});
+  }
+  return slots;
+}
+
+}  // namespace terrace::node

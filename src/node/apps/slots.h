@@ -1,0 +1,25 @@
+// Groups the tasks of a service by slot. A slot is one replica, or one node of a global service. It holds several
+// tasks: ended ones from Docker's history, and during a start-first update an old and a new one that both should run.
+#pragma once
+
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace terrace::node {
+
+using TaskList = std::vector<const nlohmann::json*>;
+
+struct Slot {
+  // The newest task that runs, or else the newest that should run, or else the newest.
+  const nlohmann::json* task = nullptr;
+  TaskList newer;  // attempts to replace that task
+};
+
+// Returns whether the task runs, and is not being stopped.
+bool is_running(const nlohmann::json& task);
+
+TaskList newest_first(const TaskList& tasks);
+std::vector<Slot> slots_of(const TaskList& tasks, bool is_global);
+
+}  // namespace terrace::node

@@ -1,0 +1,73 @@
+// Tests which services get a lock, and its port. tests/lab/silence_labs.py shows that Docker waits for it.
+#include "node/apps/volume_lock.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/apps/lock_ports.h"
+
+namespace terrace::node::volume_lock_test {
+
+using Json = nlohmann::json;
+
+// Returns a service of Docker's list that has the volume, and the lock unless `port` is 0.
+Json deployed(const std::string& app, const std::string& name, const std::string& volume, int port) {
+  Json spec{{"Name", app + "_" + name},
+            {"Labels", {{"com.docker.stack.namespace", app}, {"terrace.deploy", "d"}}},
+            {"TaskTemplate", {{"ContainerSpec", {{"Mounts", {{{"Type", "volume"}, {"Source", volume}}}}}}}}};
+  if (port == 0) return {{"Spec", spec}};
+  spec["Labels"][kLockLabel] = std::to_string(port);
+  spec["EndpointSpec"]["Ports"].push_back({{"Protocol", "udp"}, {"PublishedPort", port}, {"PublishMode", "host"}});
+  return {{"Spec", spec}};
+}
+
+int port_of(const std::string& name, const Json& services, const Json& own = Json::object()) {
+  return lock_ports("shop", {{"services", {{name, own}}}}, {{name, {"shop_data"}}}, services).at(name);
+}
+
+TEST(AppsVolumeLock, IsLeftOutOnlyWhereTheFileAsksForTwoTasksOnANode) {
+  const auto with_deploy = [](const char* deploy) { return Json{{"deploy", Json::parse(deploy)}}; };
+  EXPECT_TRUE(can_lock(Json::object(), 1, 0));
+  EXPECT_TRUE(can_lock(Json::object(), 3, 3));
+  EXPECT_FALSE(can_lock(Json::object(), 3, 2));
+  EXPECT_TRUE(can_lock(with_deploy(R"({"placement": {"max_replicas_per_node": 1}})"), 3, 2));
+  EXPECT_FALSE(can_lock(with_deploy(R"({"update_config": {"order": "start-first"}})"), 1, 2));
+  EXPECT_FALSE(can_lock(with_deploy(R"({"rollback_config": {"order": "start-first"}})"), 1, 2));
+}
+
+TEST(AppsVolumeLock, AServiceKeepsItsPortAndTakesNobodyElses) {
+  const int first = port_of("db", Json::array());
+  EXPECT_EQ(port_of("db", Json::array({deployed("shop", "db", "shop_data", 61999)})), 61999);
+  EXPECT_EQ(port_of("postgres", Json::array({deployed("shop", "db", "shop_data", first)})), first) << "renamed";
+  EXPECT_NE(port_of("db", Json::array({deployed("blog", "db", "blog_data", first)})), first);
+  EXPECT_NE(port_of("db", Json::array(), {{"ports", {fmt::format("{}:53/udp", first)}}}), first);
+}
+
+TEST(AppsVolumeLock, EachOfAThousandServicesGetsItsOwnPort) {
+  Json document;
+  std::map<std::string, std::set<std::string>> locked;
+  for (int number = 0; number < 1000; ++number) {
+    document["services"][std::to_string(number)] = Json::object();
+    locked[std::to_string(number)] = {fmt::format("shop_{}", number / 2)};
+  }
+  std::set<int> ports;
+  for (const auto& [name, port] : lock_ports("shop", document, locked, Json::array())) ports.insert(port);
+  EXPECT_EQ(std::tuple(ports.size(), *ports.begin(), *ports.rbegin()), std::tuple(1000U, 61000, 61999));
+}
+
+TEST(AppsVolumeLock, OnlyAServiceOfAnOlderAgentLacksIt) {
+  Json service = deployed("shop", "db", "shop_data", 0);
+  EXPECT_TRUE(lacks_lock(service));
+  service["Spec"]["Labels"][kLockLabel] = "0";
+  EXPECT_FALSE(lacks_lock(service));
+  EXPECT_FALSE(lacks_lock(deployed("shop", "db", "shop_data", 61000)));
+}
+
+TEST(AppsVolumeLock, TheSchedulersComplaintNamesTheVolume) {
+  const std::string error = "no suitable node (host-mode port already in use on 1 node)";
+  EXPECT_THAT(explain_lock(deployed("shop", "db", "shop_data", 61000), error), testing::HasSubstr("volume"));
+  EXPECT_EQ(explain_lock(deployed("shop", "db", "shop_data", 0), error), error);
+}
+
+}  // namespace terrace::node::volume_lock_test
