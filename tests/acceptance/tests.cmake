@@ -9,7 +9,7 @@ set(split_tests terraced lab containers partition apps)
 # These compute for the longest time, and start before the other computing tests.
 set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
   edits faults saved_plan variables team lost_states clone)
-# These have the label "extended". `check` leaves them to `lab-test`, to stay within a quarter of an hour.
+# These have the label "extended". `check` leaves them to `check all`.
 set(extended_tests life adopt referee stock older_providers faulty_provider large types_1 types_2 answers_1 answers_2
   arm64_agent container_image variables database_faults ci lives kill faults certs clone lost_states saved_plan
   documents application_documents recorded permissions selftest package)
@@ -46,20 +46,13 @@ function(acceptance_test test)
     ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT 1500 SKIP_RETURN_CODE 77)
 endfunction()
 
-# Adds a test for each case that is written in the script. The cases of a class with a setUpClass stay together.
 function(acceptance_cases name script)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
-  file(READ ${script} text)
-  string(REGEX MATCHALL "\n(class [A-Za-z0-9_]+|    def setUpClass|    def test_[A-Za-z0-9_]+)" definitions "${text}")
-  foreach(definition ${definitions})
-    if(definition MATCHES "class (.+)")
-      set(class ${CMAKE_MATCH_1})
-      set(together FALSE)
-    elseif(definition MATCHES "def setUpClass")
-      set(together TRUE)
-      acceptance_test(${name}/${class} ${script} ${class})
-    elseif(NOT together AND definition MATCHES "def test_(.+)")
+  python_cases(${script} cases)
+  foreach(case ${cases})
+    if(case MATCHES "\\.test_(.+)")
       acceptance_test(${name}/${CMAKE_MATCH_1} ${script} -k *.test_${CMAKE_MATCH_1})
+    else()
+      acceptance_test(${name}/${case} ${script} ${case})
     endif()
   endforeach()
 endfunction()

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+LAST = "9173c602"  # the last release
 
 
 def etcd(version: str) -> pathlib.Path:
@@ -38,15 +39,23 @@ def build(commit: str, folder: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(prefix="building-", dir=folder.parent) as work:
         source, programs = pathlib.Path(work, "source"), pathlib.Path(work, "programs")
         subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, source], check=True)
+        # With these, the compiler's cache has the sources that have not changed since.
+        environment = os.environ | {"CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
         for command in (
             ["git", "checkout", "--quiet", "--detach", commit],
             ["cmake", "--preset=dev"],
             ["cmake", "--build", "--preset=dev", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
         ):
-            done = subprocess.run(command, cwd=source, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            done = subprocess.run(
+                command, cwd=source, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+            )
             if done.returncode != 0:
                 raise RuntimeError(f"{' '.join(command)} failed:\n{done.stdout[-4000:]}")
         programs.mkdir()
         for name in ("terrace", "terraced", "terraced.tar.gz"):
             shutil.copy(source / "build/dev" / name, programs)
         programs.rename(folder)
+
+
+if __name__ == "__main__":
+    terrace(LAST)

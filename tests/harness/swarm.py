@@ -73,27 +73,22 @@ def tar_of(files: dict[str, bytes]) -> bytes:
     return content.getvalue()
 
 
-def save_image(path: pathlib.Path, tag: str, programs: list[str], files: dict[str, bytes]) -> pathlib.Path:
-    """Writes an image with these programs of BusyBox as `docker save` would, for `lab up -preload`."""
-    busybox = pathlib.Path("/bin/busybox").read_bytes()
-    layer = tar_of({f"bin/{name}": busybox for name in programs} | files)
-    config = {
-        "architecture": "amd64",
-        "os": "linux",
-        "config": {},
-        "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]},
+def save_layers(path: pathlib.Path, tag: str, layers: list[bytes], config: dict[str, object]) -> pathlib.Path:
+    """Writes an image as `docker save` would. Each layer is a tar archive."""
+    files = {hashlib.sha256(layer).hexdigest(): layer for layer in layers}
+    rootfs = {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest in files]}
+    documents = {
+        "config.json": {"architecture": "amd64", "os": "linux", "config": config, "rootfs": rootfs},
+        "manifest.json": [{"Config": "config.json", "RepoTags": [tag], "Layers": list(files)}],
     }
-    manifest = [{"Config": "config.json", "RepoTags": [tag], "Layers": ["layer.tar"]}]
-    path.write_bytes(
-        tar_of(
-            {
-                "layer.tar": layer,
-                "config.json": json.dumps(config).encode(),
-                "manifest.json": json.dumps(manifest).encode(),
-            }
-        )
-    )
+    path.write_bytes(tar_of(files | {name: json.dumps(each).encode() for name, each in documents.items()}))
     return path
+
+
+def save_image(path: pathlib.Path, tag: str, programs: list[str], files: dict[str, bytes]) -> pathlib.Path:
+    """Writes an image with these programs of BusyBox, for `lab up -preload`."""
+    busybox = pathlib.Path("/bin/busybox").read_bytes()
+    return save_layers(path, tag, [tar_of({f"bin/{name}": busybox for name in programs} | files)], {})
 
 
 class Swarm(lab.Lab):

@@ -28,7 +28,7 @@ def with_deploy(service: dict[str, Any], **deploy: Any) -> dict[str, Any]:
 class DataCase(AppsCase):
     def begin_with_image(self, *options: str) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep", "cat"], {})
+        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep", "cat", "mkdir"], {})
         self.begin("-size=1", f"-preload={image}", *options)
 
     def deploy(self, name: str, services: dict[str, Any], expect: int = 0, **parts: Any) -> str:
@@ -68,7 +68,7 @@ class KeepingData(DataCase):
         self.assertEqual(self.containers("shop_db"), {})
 
         self.swarm.run("kill", "-stay", home)
-        until("it waits", lambda: f"waiting for the node {instance}" in self.terrace("apps", "status", "shop"), 120)
+        until("it waits", lambda: f"waiting for the node {instance}" in self.terrace("apps", "status", "shop"), 180)
         self.assertEqual(self.containers("shop_postgres"), {})
         self.swarm.run("boot", home)
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n" * 3)

@@ -90,3 +90,7 @@ class Noticing(lab.LabCase):
         self.notices("replace -same-address worker", "node_unregistered node_not_in_swarm")
         self.notices("roll worker", "node_unregistered node_not_in_swarm")
         self.notices("scale worker 2", "node_unregistered node_not_in_swarm")
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,5 +1,5 @@
-"""All that docs/node-design.md says a cluster survives, in the lab, with real etcd and a client that never pauses. ./terrace-dev lab-test runs
-it and prints how long each recovery took; `labs.py NAME...` runs those cases alone.
+"""All that docs/node-design.md says a cluster survives, in the lab, with real etcd and a client that never pauses. Each case
+prints how long the recovery took.
 
 A time is from the fault to the first write that is acknowledged again (for cases that lose the quorum or the leader), and to the
 moment when every node is well again and etcd counts just the instances of the group."""
@@ -12,21 +12,7 @@ import subprocess
 import time
 
 import lab
-from alarm_labs import Alarming  # noqa: F401
-from boot_labs import BlankMember, Faults, ReleasedNodes  # noqa: F401
-from data_labs import KeepingData, KeepingVersions  # noqa: F401
-from document_labs import Newcomer, Operator  # noqa: F401
-from health_labs import FirstClusters, Noticing  # noqa: F401
-from https_labs import PublicDeploys, PublicFaults, PublicRolls, Tunnel  # noqa: F401
 from lab import note
-from machine_labs import CommandsWithSystemd, Machines, SharedVolumes, TheHubPlaysAws  # noqa: F401
-from repair_labs import Repairing  # noqa: F401
-from run_labs import Runs  # noqa: F401
-from selftest_labs import Selftest  # noqa: F401
-from shop_labs import Shop  # noqa: F401
-from swarm_apps import Disturbed, FollowingTheLoad, Rolling, Starters  # noqa: F401
-from swarms import Carrying, LosingAll, LosingMost  # noqa: F401 (the cases of containers, which run with these)
-from upgrade_labs import FromTheRelease, OneMember  # noqa: F401
 from polling import until
 
 

@@ -45,3 +45,7 @@ class Selftest(lab.LabCase):
             [outcomes[name] for name in ("replace-etcd", "two-workers", "restore", "databases", "remove")],
             ["left out", "left out", "passed", "passed", "passed"],
         )
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -3,6 +3,7 @@
 import json
 import sys
 
+import lab
 import starter_shop
 import world
 from https_labs import CLIENT, HttpsCase
@@ -136,3 +137,7 @@ class Shop(HttpsCase):
         results = self.swarm.run("exec", sys.executable, "-c", PUT, keys, *buckets)
         self.assertEqual(results.split(), ["200", "AccessDenied", "AccessDenied"])
         self.assertIn("403", self.in_task("wget -qO- ${AWS_CONTAINER_CREDENTIALS_FULL_URI%?}x 2>&1 || true"))
+
+
+if __name__ == "__main__":
+    lab.main()

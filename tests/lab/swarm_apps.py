@@ -1,5 +1,5 @@
 """Applications on real Docker Engines: the starter applications, deploys with faults, rolls, and a worker group that
-scales with the load. labs.py runs these cases with the others; `swarm_apps.py CLASS` runs one class.
+scales with the load.
 
 The lab reaches no registry, so images are built from Debian's packages of the same programs, and from kaniko as Go
 builds it. Debian has neither Jenkins nor Grafana. A web server replaces them, which only shows that their Compose

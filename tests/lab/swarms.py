@@ -1,6 +1,5 @@
 """The faults that the swarm survives according to docs/swarm-design.md, in the lab. The nodes run real Docker Engines,
-and a client on each worker sends requests to an application all the time. labs.py runs these cases with the others;
-`swarms.py Carrying.test_NAME` runs one.
+and a client on each worker sends requests to an application all the time. 
 
 A reported time lasts from the fault until all nodes are in one swarm again, each in its role, and the application
 responds on each worker."""
@@ -126,25 +125,31 @@ class Carrying(SwarmCase):
         self.swarm.run("boot", worker)
         self.whole("a worker sleeps while all managers are replaced in turn (since it wakes)", began, hurt=[worker])
 
-    def cut(self, case, *names, hurt=()):
-        """Cuts the nodes off. The reported time starts when their links are back."""
-        self.swarm.run("cut", *names)
+    def cut(self, case, *sides):
+        """Cuts each side off, a name or a list. No task may restart. The reported time starts with the heal."""
+        tasks = {worker: self.swarm.docker(worker, "ps", "--quiet") for worker in self.swarm.nodes("worker")}
+        for side in sides:
+            self.swarm.run("cut", *([side] if isinstance(side, str) else side))
         began = time.monotonic()
         until("forty seconds", lambda: time.monotonic() - began > 40, 50)
         began = time.monotonic()
         self.swarm.run("heal")
-        self.whole(f"{case} for 40 s (since the cable is back)", began, hurt)
+        self.whole(f"{case} for 40 s (since the cable is back)", began)
+        self.assertEqual({worker: self.swarm.docker(worker, "ps", "--quiet") for worker in tasks}, tasks)
 
     def test_the_leader_is_cut_off(self):
         self.cut("the leader is cut off", self.swarm.leader())
 
     def test_two_managers_are_cut_off(self):
+        """No side has a quorum."""
         self.cut("two managers are cut off", self.manager(0), self.manager(1))
 
+    def test_two_managers_are_cut_off_together(self):
+        """They elect a leader, which reaches no worker."""
+        self.cut("two managers are cut off together", [self.manager(0), self.manager(1)])
+
     def test_a_worker_is_cut_off(self):
-        """The swarm restarts the worker's tasks when the worker is reachable again."""
-        worker = sorted(self.swarm.nodes("worker"))[0]
-        self.cut("a worker is cut off", worker, hurt=[worker])
+        self.cut("a worker is cut off", min(self.swarm.nodes("worker")))
 
     def test_aws_is_unreachable(self):
         self.cut("AWS is away", "api")

@@ -70,11 +70,11 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
 
 
 class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
-    """A cluster that RELEASE makes on nodes that boot, with a web server on each worker."""
+    """A cluster that a release makes on nodes that boot, with a web server on each worker."""
 
-    def __init__(self) -> None:
-        self.old = str(releases.terrace(RELEASE) / "terrace")
-        for version in (OLD_ETCD, NEW_ETCD):
+    def __init__(self, release: str, etcd: str) -> None:
+        self.old = str(releases.terrace(release) / "terrace")
+        for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
         super().__init__("-empty")
 
@@ -109,18 +109,23 @@ class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
         return self.sh(node, "sha256sum /opt/terrace/terraced.tar.gz").startswith(new)
 
 
-class FromTheRelease(lab.LabCase):
-    def start(self, members: int, workers: int) -> None:
-        self.one = one = ReleasedCluster()
-        self.addCleanup(one.close)
-        one.create(members, workers)
+class UpgradeCase(lab.LabCase):
+    def create(self, release: str, etcd: str, members: int, workers: int) -> None:
+        self.one = ReleasedCluster(release, etcd)
+        self.addCleanup(self.one.close)
+        self.one.create(members, workers)
         self.members = members
-        one.ask_any()
+        self.one.ask_any()
+
+    def upgrade(self) -> str:
+        """Returns the output of `terrace upgrade`."""
+        one = self.one
         with self.nothing_lost():
-            self.assertIn(f"etcd stays at {OLD_ETCD}", one.terrace("upgrade", "-auto-approve"))
+            said = one.terrace("upgrade", "-auto-approve")
             instances = set(one.all_nodes())
             one.terrace("up", "-auto-approve", "worker")
             self.assertEqual(set(one.all_nodes()), instances)
+        return said
 
     @contextlib.contextmanager
     def nothing_lost(self, keeps_tasks: bool = True) -> Iterator[None]:
@@ -140,6 +145,47 @@ class FromTheRelease(lab.LabCase):
         self.assertIsNone(lab.not_linearizable(operations))
         one.etcdctl("del", "--prefix", "client/", node=worker)  # the next client begins with the same keys
         print(f"{len(written)} acknowledged writes are there", flush=True)
+
+
+class FromTheLastRelease(UpgradeCase):
+    def deploy_database(self, program: str, **settings: object) -> None:
+        folder = pathlib.Path(self.one.folder.name, "db")
+        folder.mkdir(exist_ok=True)
+        service = {"image": "web:1", "command": ["httpd", "-f"], "volumes": ["data:/data"], "stop_signal": "SIGKILL"}
+        service |= {"deploy": {"endpoint_mode": "dnsrr"}, **settings}
+        (folder / "compose.yaml").write_text(json.dumps({"services": {"db": service}, "volumes": {"data": {}}}))
+        self.one.run("exec", program, "apps", "deploy", str(folder))
+
+    def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
+        self.create(releases.LAST, NEW_ETCD, members=1, workers=1)
+        one = self.one
+        self.deploy_database(one.old)
+        self.upgrade()
+        # The old agent drops these settings.
+        self.deploy_database("terrace", group_add=[1], tmpfs=["/t:mode=700"], security_opt=["no-new-privileges"])
+        with self.nothing_lost():
+            one.terrace("roll", "-auto-approve", "etcd")
+        manager = max(one.nodes())
+        self.assertIn("Heartbeat Period: 30 seconds", one.docker(manager, "info"))
+        until("the missing lock is reported", lambda: "Deploy db again" in one.run("exec", "terrace", "apps"))
+        self.deploy_database("terrace")
+        self.assertNotIn("Deploy db again", one.terrace("apps"))
+        self.assertIn("/udp", one.docker(max(one.nodes("worker")), "ps", "--filter=name=db_db"))
+
+        one.terrace("apps", "remove", "-auto-approve", "db")
+        with self.nothing_lost(keeps_tasks=False):
+            one.terrace("roll", "-auto-approve", "-allow-data-loss", "worker")
+        self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
+        one.terrace("plan", "-detailed-exitcode", "worker")
+        answered, failed = one.answers()
+        self.assertEqual(failed, [], f"{answered} requests were answered")
+        self.assertGreater(answered, 100)
+
+
+class FromTheRelease(UpgradeCase):
+    def start(self, members: int, workers: int) -> None:
+        self.create(RELEASE, OLD_ETCD, members, workers)
+        self.assertIn(f"etcd stays at {OLD_ETCD}", self.upgrade())
 
     def upgrade_etcd(self) -> None:
         one = self.one

@@ -1,0 +1,62 @@
+"""The Django application of tests/fixtures/notes, in a lab with -https and -applications. The lab reaches no registry,
+so its image is made of Debian's packages."""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import swarm
+import world
+from starter_shop import REGISTRY
+
+FOLDER = world.ROOT / "tests/fixtures/notes"
+HOST = "notes.lab.localhost"
+STACKS = ("rds", "applications")
+VALUES = {"rds_engines": '["postgres"]', "applications": "{ notes = { database = true } }"}
+PACKAGES = ("busybox", "gunicorn", "python3-django", "python3-psycopg2", "tzdata")
+UNUSED = ("usr/share/doc", "usr/share/locale", "usr/share/man", "usr/lib/python3/dist-packages/django/contrib")
+
+
+def build_base(path: pathlib.Path) -> None:
+    with tempfile.TemporaryDirectory(prefix="building-", dir=path.parent) as work:
+        root, layer = pathlib.Path(work, "root"), pathlib.Path(work, "layer.tar")
+        architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+        subprocess.run([world.ROOT / "tools/debian-root", architecture, root, *PACKAGES], check=True)
+        for unused in UNUSED:
+            shutil.rmtree(root / unused, ignore_errors=True)
+        (root / "tmp").mkdir(exist_ok=True)
+        (root / "usr/bin/wget").symlink_to("busybox")
+        compile_all = ["/usr/bin/python3", "-m", "compileall", "-qq", "-s", str(root), "-p", "/"]
+        subprocess.run([*compile_all, root / "usr/lib/python3", *root.glob("usr/lib/python3.*")], check=True)
+        subprocess.run(["tar", "-cf", layer, "-C", root, "."], check=True)
+        layer.rename(path)
+
+
+def base_layer() -> bytes:
+    """Returns PACKAGES as a tar archive, which is built once into the user's cache."""
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "images")
+    cache.mkdir(parents=True, exist_ok=True)
+    path = cache / f"{'+'.join(PACKAGES)}.tar"
+    with open(cache / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not path.exists():
+            build_base(path)
+    return path.read_bytes()
+
+
+def push(lab: swarm.Swarm, tag: str, changes: dict[str, str] | None = None) -> None:
+    """Pushes a version with `changes` in place of the fixture's files. An etcd node does it, so workers must pull."""
+    files = {str(path.relative_to(FOLDER)): path.read_text() for path in FOLDER.rglob("*.py")} | (changes or {})
+    code = swarm.tar_of({f"app/{name}": text.encode() for name, text in files.items()})
+    config = {"WorkingDir": "/app", "Env": ["PATH=/usr/bin", "DJANGO_SETTINGS_MODULE=notes.settings", f"VERSION={tag}"]}
+    name, folder = f"{REGISTRY}/lab/notes:{tag}", pathlib.Path(lab.folder.name)
+    image = swarm.save_layers(folder / "notes.tar", name, [base_layer(), code], config)
+    script = f"""set -e; export DOCKER_CONFIG={folder}/docker
+        {sys.executable} -m awscli ecr get-login-password | docker login --username AWS --password-stdin {REGISTRY}
+        docker load --input={image}
+        docker push {name}"""
+    lab.run("exec", f"-node={min(lab.nodes('etcd'))}", "sh", "-c", script)

@@ -1,0 +1,138 @@
+"""Broken deploys roll back, on real Docker Engines and HAProxy."""
+
+import json
+import os
+import pathlib
+import sys
+import time
+import unittest.mock
+from typing import Any
+
+import lab
+import nodes
+import notes_app
+import public_shop
+from https_labs import CLIENT, HttpsCase
+from polling import until
+
+INDEX = """from django.db import migrations
+
+
+class Migration(migrations.Migration):
+    dependencies = [("notes", "0001_initial")]
+    operations = [migrations.RunSQL("CREATE INDEX ON notes_note (text)")]
+"""
+SERVE = "exec httpd -f -p 8080 -h /www"
+# The settings of each broken version, and what the deploy must print. Quotes keep a task's line out of its command.
+FAILURES: dict[str, tuple[dict[str, Any], str]] = {
+    "exits": ({"command": ["sh", "-c", "echo no' 'module >&2; exit 3"]}, "  no module\n"),
+    "completes": ({"command": ["sh", "-c", "echo all' 'done"]}, "  all done\n"),
+    "is unhealthy": (
+        {"command": ["sh", "-c", f"echo no' 'route; {SERVE}"], "healthcheck": {"test": "exit 1", "interval": "1s"}},
+        "  no route\n",
+    ),
+    "lacks its image": ({"image": "127.0.0.1:1/none:1"}, "none:1"),
+    "lacks its program": ({"command": ["nothing"]}, "executable file not found"),
+}
+
+
+class RollbackCase(HttpsCase):
+    def deploy_broken(self, what: str, name: str, *words: str) -> str:
+        """Deploys a version that fails, and checks that every report has the earlier one running. Returns the output."""
+        good, began = self.app(name)["version"], time.monotonic()
+        said = self.terrace("apps", "deploy", "-timeout=4m", *words, expect=1)  # a timeout has the exit code 2
+        lab.note(f"roll back a version that {what}", None, time.monotonic() - began)
+        report = self.app(name)
+        self.assertEqual((report["version"], report["running"]), (good, report["tasks"]), said)
+        health = json.loads(self.terrace("status", "-json", expect=None))["health"]
+        self.assertEqual([each["code"] for each in health["problems"]], ["app_rolled_back"], said)
+        return said
+
+
+class RealApplication(RollbackCase):
+    def about(self) -> dict[str, Any]:
+        body, _, status = self.get(f"https://{notes_app.HOST}/about").rpartition(" ")
+        return json.loads(body) if status == "200" else {}
+
+    def test_a_broken_version_is_rolled_back_and_a_good_one_follows(self) -> None:
+        self.begin("-size=1", "-workers=2", "-https", "-applications")
+        for name, value in notes_app.VALUES.items():
+            self.set_value(name, value)
+        self.terrace("up", "-auto-approve", *notes_app.STACKS)
+        notes_app.push(self.swarm, "1")
+        notes_app.push(self.swarm, "2", {"notes/wsgi.py": "import payments\n"})
+        notes_app.push(self.swarm, "3", {"notes/migrations/0002_index.py": INDEX})
+        folder = str(notes_app.FOLDER)
+        self.terrace("apps", "deploy", "-set", "TAG=1", folder)
+        self.assertEqual(
+            until("it answers", self.about), {"version": "1", "migrations": ["0001_initial"], "postgresql": 17}
+        )
+
+        self.swarm.start_asking("client", sys.executable, str(CLIENT), notes_app.HOST, "/notes", "notes")
+        said = self.deploy_broken("can't import a module", "notes", "-set", "TAG=2", folder)
+        print(said, flush=True)
+        self.assertIn("No module named 'payments'", said)
+        self.assertEqual(self.about()["version"], "1")
+        self.terrace("apps", "deploy", "-set", "TAG=3", folder)
+        self.assertEqual(self.about(), {"version": "3", "migrations": ["0001_initial", "0002_index"], "postgresql": 17})
+        answered, lost = self.swarm.answers()
+        print(f"{answered} requests, {len(lost)} lost", flush=True)
+        self.assertEqual(lost[:10], [], self.swarm.logs())
+        self.assertGreater(answered, 100)
+        self.terrace("status", "-check")
+
+
+class ShopRollbackCase(RollbackCase):
+    def write_shop(self, update: dict[str, str], version: int = 1, **settings: Any) -> str:
+        compose = public_shop.compose(version)
+        web = compose["services"]["web"]
+        web["deploy"]["update_config"] = update
+        web |= settings
+        return self.write_app("shop", compose)
+
+    def fail_with(self, failures: list[str], **update: str) -> None:
+        """With two replicas, one of them answers in either order."""
+        self.terrace("apps", "deploy", self.write_shop(update))
+        self.until_version(1)
+
+        def fail_in_turn() -> None:
+            for what in failures:
+                settings, expected = FAILURES[what]
+                with self.subTest(what, **update):
+                    said = self.deploy_broken(f"{what} {update}", "shop", self.write_shop(update, 2, **settings))
+                    self.assertIn(expected, said)
+            self.terrace("apps", "deploy", "-timeout=4m", self.write_shop(update))
+
+        self.counted(f"broken deploys with {update}", fail_in_turn)
+
+
+class BrokenDeploys(ShopRollbackCase):
+    def test_start_first(self) -> None:
+        self.begin_with_shop(2)
+        self.fail_with(list(FAILURES), order="start-first")
+
+    def test_stop_first(self) -> None:
+        self.begin_with_shop(2)
+        self.fail_with(list(FAILURES), order="stop-first")
+
+    def test_dockers_own_failure_actions(self) -> None:
+        self.begin_with_shop(2)
+        for action in "rollback", "continue":
+            self.fail_with(["exits"], order="start-first", failure_action=action)
+
+
+class DebiansVersions(ShopRollbackCase):
+    def test_a_broken_deploy_rolls_back_on_docker_20(self) -> None:
+        path = [each for each in os.environ["PATH"].split(":") if pathlib.Path(each) != nodes.PROGRAMS]
+        self.enterContext(unittest.mock.patch.dict(os.environ, PATH=":".join(path)))
+        self.begin_with_shop(1)
+        self.assertRegex(self.swarm.docker("worker-1", "version", "--format={{.Server.Version}}"), r"^20\.10\.")
+        update = {"order": "start-first"}
+        self.terrace("apps", "deploy", self.write_shop(update))
+        settings, expected = FAILURES["exits"]
+        self.assertIn(expected, self.deploy_broken("exits", "shop", self.write_shop(update, 2, **settings)))
+        self.until_version(1)
+
+
+if __name__ == "__main__":
+    lab.main()

@@ -1,0 +1,110 @@
+"""Nodes fall silent and return, on real Docker Engines. A short silence restarts nothing, and no silence gives a volume
+to two tasks."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import time
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+
+import lab
+from data_labs import DataCase, with_deploy
+from polling import until
+
+Fault = Callable[[str], AbstractContextManager[None]]
+# Like a database, it needs time to stop.
+WRITER = {
+    "image": "box:1",
+    "command": ["sh", "-c", "echo start >>/data/log; trap 'sleep 8; echo end >>/data/log' TERM; sleep 9999 & wait"],
+    "stop_grace_period": "1m",
+    "deploy": {"endpoint_mode": "dnsrr"},
+}
+WRITERS = {
+    "plain": WRITER,
+    "host": WRITER | {"network_mode": "host"},
+    "internal": WRITER | {"networks": ["inner"]},
+    "global": with_deploy(WRITER, mode="global"),
+}
+SHORT, LONG = 40, 100  # seconds of silence; a node is down after three heartbeats of 30 seconds
+
+
+class Silence(DataCase):
+    def setUp(self) -> None:
+        self.begin_with_image("-workers=1")
+        services = {name: service | {"volumes": [f"{name}:/data"]} for name, service in WRITERS.items()}
+        self.deploy("shop", services, volumes={name: {} for name in WRITERS}, networks={"inner": {"internal": True}})
+        self.until_held("shop_plain")
+
+    @contextlib.contextmanager
+    def cut(self, node: str) -> Iterator[None]:
+        self.swarm.run("cut", node)
+        yield
+        self.swarm.run("heal")
+
+    @contextlib.contextmanager
+    def frozen(self, node: str) -> Iterator[None]:
+        """Stops the node's dockerd. Its containers go on."""
+        root = f"\0--data-root={self.swarm.directory}/nodes/{self.swarm.all_nodes()[node]['id']}/".encode()
+        found = []
+        for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+            with contextlib.suppress(OSError):
+                if root in path.read_bytes():
+                    found.append(int(path.parent.name))
+        (dockerd,) = found
+        os.kill(dockerd, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(dockerd, signal.SIGCONT)
+
+    def tasks(self) -> set[str]:
+        return set(self.swarm.docker("worker-1", "ps", "-qf", "name=shop_").split())
+
+    def silence(self, fault: Fault, node: str, seconds: int) -> None:
+        with fault(node):
+            began = time.monotonic()
+            until("the silence is over", lambda: time.monotonic() - began > seconds, seconds + 10)
+
+    def restarts_nothing(self, fault: Fault, node: str) -> None:
+        def swarms_tasks() -> str:
+            return self.swarm.docker("etcd-1", "stack", "ps", "--format={{.ID}} {{.DesiredState}}", "shop")
+
+        before = self.tasks(), sorted(swarms_tasks().splitlines())
+        self.silence(fault, node, SHORT)
+        self.swarm.until_joined(1)
+        self.until_the_worker_obeys()
+        self.assertEqual((self.tasks(), sorted(swarms_tasks().splitlines())), before)
+
+    def until_the_worker_obeys(self) -> None:
+        """Runs a job. With its task, the worker gets all that the manager has decided."""
+        job = ["--name=probe", "--mode=replicated-job", "--no-resolve-image", "--quiet", "box:1", "sleep", "0"]
+        self.swarm.docker("etcd-1", "service", "create", *job)
+        self.swarm.docker("etcd-1", "service", "rm", "probe")
+
+    def restarts_in_turn(self, fault: Fault, node: str) -> None:
+        before = self.tasks()
+        self.silence(fault, node, LONG)
+        began = time.monotonic()
+        until("all tasks are new", lambda: len(self.tasks() - before) == len(WRITERS), 180, self.swarm.logs)
+        until("the shop runs", lambda: self.app("shop")["state"] == "running", 120)
+        lab.note(f"{node} was {fault.__name__} for {LONG} s", None, time.monotonic() - began)
+        for name in WRITERS:
+            self.assertRegex(self.read(f"shop_{name}", "/data/log"), r"\A(start\nend\n)+start\n\Z", name)
+
+    def test_the_manager_is_cut_off(self) -> None:
+        self.restarts_nothing(self.cut, "etcd-1")
+        self.restarts_in_turn(self.cut, "etcd-1")
+
+    def test_the_manager_is_frozen(self) -> None:
+        self.restarts_nothing(self.frozen, "etcd-1")
+        self.restarts_in_turn(self.frozen, "etcd-1")
+
+    def test_the_worker_is_cut_off_and_then_frozen(self) -> None:
+        self.restarts_in_turn(self.cut, "worker-1")
+        self.restarts_in_turn(self.frozen, "worker-1")
+
+
+if __name__ == "__main__":
+    lab.main()

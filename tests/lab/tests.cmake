@@ -1,0 +1,32 @@
+# The cases of the lab are the tests lab/CLASS[.CASE] of the release build.
+if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+  return()
+endif()
+
+# `check all` runs these classes, which have the label "ci": deploys, volumes, rolls, upgrades, and the installed program.
+set(ci_classes RealApplication BrokenDeploys DebiansVersions PublicDeploys Settings KeepingVersions Disturbed
+  Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed)
+# These take the longest, and start first.
+set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
+  Silence)
+# These emulate processors, and take three of ctest's slots.
+set(qemu_classes Machines SharedVolumes)
+
+file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*.py)
+foreach(script ${scripts})
+  python_cases(${script} cases)
+  foreach(case ${cases})
+    string(REGEX REPLACE "\\..*" "" class ${case})
+    add_test(NAME lab/${case} COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python -B ${script} ${case})
+    set_tests_properties(lab/${case} PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77
+      ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
+    if(class IN_LIST ci_classes)
+      set_tests_properties(lab/${case} PROPERTIES LABELS ci)
+    endif()
+    if(class IN_LIST long_classes)
+      set_tests_properties(lab/${case} PROPERTIES COST 10000)
+    elseif(class IN_LIST qemu_classes)
+      set_tests_properties(lab/${case} PROPERTIES PROCESSORS 3)
+    endif()
+  endforeach()
+endforeach()
