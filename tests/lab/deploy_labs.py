@@ -90,6 +90,12 @@ class ShopRollbackCase(RollbackCase):
         web |= settings
         return self.write_app("shop", compose)
 
+    def fail_once(self, **update: str) -> None:
+        self.terrace("apps", "deploy", self.write_shop(update))
+        settings, expected = FAILURES["exits"]
+        self.assertIn(expected, self.deploy_broken(f"exits {update}", "shop", self.write_shop(update, 2, **settings)))
+        self.until_version(1)
+
     def fail_with(self, failures: list[str], **update: str) -> None:
         """With two replicas, one of them answers in either order."""
         self.terrace("apps", "deploy", self.write_shop(update))
@@ -117,8 +123,9 @@ class BrokenDeploys(ShopRollbackCase):
 
     def test_dockers_own_failure_actions(self) -> None:
         self.begin_with_shop(2)
-        for action in "rollback", "continue":
-            self.fail_with(["exits"], order="start-first", failure_action=action)
+        self.fail_with(["exits"], order="start-first", failure_action="rollback")
+        # With this action Docker may stop all old tasks, so requests are lost.
+        self.fail_once(order="start-first", failure_action="continue")
 
 
 class DebiansVersions(ShopRollbackCase):
@@ -127,11 +134,9 @@ class DebiansVersions(ShopRollbackCase):
         self.enterContext(unittest.mock.patch.dict(os.environ, PATH=":".join(path)))
         self.begin_with_shop(1)
         self.assertRegex(self.swarm.docker("worker-1", "version", "--format={{.Server.Version}}"), r"^20\.10\.")
-        update = {"order": "start-first"}
-        self.terrace("apps", "deploy", self.write_shop(update))
-        settings, expected = FAILURES["exits"]
-        self.assertIn(expected, self.deploy_broken("exits", "shop", self.write_shop(update, 2, **settings)))
-        self.until_version(1)
+        self.fail_once(order="start-first")
+        limits = self.swarm.docker("worker-1", "inspect", "--format={{json .HostConfig.Ulimits}}", "terrace-proxy")
+        self.assertIn("nofile", limits, "the proxy does not depend on Docker's default")
 
 
 if __name__ == "__main__":

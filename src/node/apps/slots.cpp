@@ -35,7 +35,7 @@ std::vector<Slot> slots_of(const TaskList& tasks, bool is_global) {
   std::vector<Slot> slots;
   for (const auto& [slot, own] : by_slot) {
     const auto best = std::ranges::max_element(own, {}, rank);  // the first of equals
-    slots.push_back({*best, {own.begin(), best}});
+    slots.push_back({*best, {own.begin(), best}, own});
   }
   return slots;
 }

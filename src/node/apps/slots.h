@@ -14,6 +14,7 @@ struct Slot {
   // The newest task that runs, or else the newest that should run, or else the newest.
   const nlohmann::json* task = nullptr;
   TaskList newer;  // attempts to replace that task
+  TaskList all;
 };
 
 // Returns whether the task runs, and is not being stopped.

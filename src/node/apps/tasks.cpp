@@ -161,11 +161,12 @@ struct TaskCounts {
   uint64_t live = 0;    // running or about to
   uint64_t steady = 0;  // running for the monitor's time, and not being replaced
   uint64_t done = 0;
-  uint64_t failed = 0;    // without a successor
-  uint64_t outdated = 0;  // the old task still runs, because its successor has ended
+  uint64_t failed = 0;  // without a successor
+  uint64_t broken = 0;  // by the last update: its task has ended next to the old one, or its tasks keep ending
 };
 
 TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
+  constexpr int kEndsOfCrashLoop = 3;
   const auto is_starting = [](const Json* task) { return should_run(*task); };
   const auto has_ended = [&](const Json* task) {
     return tasks.is_of_update(*task) && (has_exited(*task) || state_of(*task) == "rejected");
@@ -176,10 +177,11 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
     const std::string state = state_of(task);
     if (should_run(task)) {
       ++counts.live;
-      if (!is_running(task)) continue;
-      const bool is_steady = timestamp_at(object_at(task, "Status"), "Timestamp") <= running_since;
+      const bool is_steady = is_running(task) && timestamp_at(object_at(task, "Status"), "Timestamp") <= running_since;
+      const bool is_outdated = is_running(task) && std::ranges::any_of(slot.newer, has_ended);
+      const bool is_looping = !is_steady && std::ranges::count_if(slot.all, has_ended) >= kEndsOfCrashLoop;
       counts.steady += is_steady && std::ranges::none_of(slot.newer, is_starting) ? 1 : 0;
-      counts.outdated += std::ranges::any_of(slot.newer, has_ended) ? 1 : 0;
+      counts.broken += is_outdated || is_looping ? 1 : 0;
       continue;
     }
     counts.done += state == "complete" ? 1 : 0;
@@ -215,7 +217,7 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   };
   if (state == "paused" || state.starts_with("rollback")) return fail(text_at(update, "Message"));
   // With failure_action: continue, Docker calls such an update completed.
-  if (is_settled && counts.outdated > 0) return fail("its new task ended");
+  if (is_settled && counts.broken > 0) return fail("its new task ended");
   if (is_settled && counts.failed > 0 && (restart == "none" || number_at(policy, "MaxAttempts") > 0))
     return fail("its task failed");
   if (restart == "none" && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&

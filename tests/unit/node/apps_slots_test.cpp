@@ -85,6 +85,21 @@ TEST(AppsSlots, AnUpdateThatKeptAnOldTaskHasFailedEvenIfDockerCallsItCompleted) 
   }
 }
 
+TEST(AppsSlots, AnUpdateWhoseTasksKeepEndingHasFailed) {
+  const Json completed{{"State", "completed"}, {"StartedAt", ago(kUpdateAge)}};
+  for (const int ends : {1, 2, 3, 4}) {
+    Service service(false);
+    service.tasks.pop_back();
+    for (int number = 1; number <= ends; ++number) service.add(2, "failed", "shutdown", kUpdateAge - number);
+    service.add(2, "ready", "ready", 50);
+    EXPECT_EQ(service.view(completed).phase, ends < 3 ? ServicePhase::kStarting : ServicePhase::kFailed) << ends;
+    EXPECT_EQ(service.view().phase, ServicePhase::kStarting) << "a new service may wait for another";
+    service.tasks.pop_back();
+    service.add(2, "running", "running", 50);
+    EXPECT_EQ(service.view(completed).phase, ServicePhase::kRunning) << ends;
+  }
+}
+
 TEST(AppsSlots, SortsByTimeAndNotByItsText) {
   const Json older{{"CreatedAt", "2026-01-01T00:00:00.5Z"}};
   const Json newer{{"CreatedAt", "2026-01-01T00:00:00.55Z"}};
