@@ -32,4 +32,5 @@ class Databases:
             self.instance = instances[0]
             password = json.loads(self.instance.master_user_secret.secret.secret_string)["password"]
             port, user = self.instance.port, self.instance.master_username
-            self.server = PostgresServer(self.address, port, user, password, postgres_programs(), "/run")  # the lab's own
+            parent = "/run"  # the lab's own
+            self.server = PostgresServer(self.address, port, user, password, postgres_programs(), parent)

@@ -16,7 +16,8 @@ def install() -> None:
         """Follows moto's random draw, so that a seed repeats. An address is used again only after all others."""
         if len(given) == len(ADDRESSES):
             given.clear()
-        start = sum(int(part) << shift for part, shift in zip(draw().split(".")[2:], (8, 0))) % len(ADDRESSES)
+        *_, third, fourth = map(int, draw().split("."))
+        start = (256 * third + fourth) % len(ADDRESSES)
         address = next(each for each in ADDRESSES[start:] + ADDRESSES if each not in given)
         given.add(address)
         return address

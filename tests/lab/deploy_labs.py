@@ -38,7 +38,7 @@ FAILURES: dict[str, tuple[dict[str, Any], str]] = {
 
 class RollbackCase(HttpsCase):
     def deploy_broken(self, what: str, name: str, *words: str) -> str:
-        """Deploys a version that fails, and checks that every report has the earlier one running. Returns the output."""
+        """Deploys a version that fails, and checks that the earlier one is reported as running. Returns the output."""
         good, began = self.app(name)["version"], time.monotonic()
         said = self.terrace("apps", "deploy", "-timeout=4m", *words, expect=1)  # a timeout has the exit code 2
         lab.note(f"roll back a version that {what}", None, time.monotonic() - began)

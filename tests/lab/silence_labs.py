@@ -37,6 +37,9 @@ class Silence(DataCase):
         self.deploy("shop", services, volumes={name: {} for name in WRITERS}, networks={"inner": {"internal": True}})
         self.until_held("shop_plain")
 
+    def folder_of(self, node: str) -> pathlib.Path:
+        return self.swarm.directory / "nodes" / self.swarm.all_nodes()[node]["id"]
+
     @contextlib.contextmanager
     def cut(self, node: str) -> Iterator[None]:
         self.swarm.run("cut", node)
@@ -46,7 +49,7 @@ class Silence(DataCase):
     @contextlib.contextmanager
     def frozen(self, node: str) -> Iterator[None]:
         """Stops the node's dockerd. Its containers go on."""
-        root = f"\0--data-root={self.swarm.directory}/nodes/{self.swarm.all_nodes()[node]['id']}/".encode()
+        root = f"\0--data-root={self.folder_of(node)}/".encode()
         found = []
         for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
             with contextlib.suppress(OSError):
@@ -83,15 +86,23 @@ class Silence(DataCase):
         self.swarm.docker("etcd-1", "service", "create", *job)
         self.swarm.docker("etcd-1", "service", "rm", "probe")
 
+    def logs(self) -> dict[str, list[str]]:
+        """Returns the log in each volume, from the worker's disk."""
+        volumes = self.folder_of("worker-1") / "disk/var/lib/docker/volumes"
+        return {name: (volumes / f"shop_{name}/_data/log").read_text().split() for name in WRITERS}
+
     def restarts_in_turn(self, fault: Fault, node: str) -> None:
-        before = self.tasks()
+        before = self.logs()
         self.silence(fault, node, LONG)
         began = time.monotonic()
-        until("all tasks are new", lambda: len(self.tasks() - before) == len(WRITERS), 180, self.swarm.logs)
+
+        def changes() -> dict[str, list[str]]:
+            return {name: log[len(before[name]) :] for name, log in self.logs().items()}
+
+        until("each task is replaced", lambda: all(len(each) >= 2 for each in changes().values()), 180, self.swarm.logs)
+        self.assertEqual(changes(), dict.fromkeys(WRITERS, ["end", "start"]))
         until("the shop runs", lambda: self.app("shop")["state"] == "running", 120)
         lab.note(f"{node} was {fault.__name__} for {LONG} s", None, time.monotonic() - began)
-        for name in WRITERS:
-            self.assertRegex(self.read(f"shop_{name}", "/data/log"), r"\A(start\nend\n)+start\n\Z", name)
 
     def test_the_manager_is_cut_off(self) -> None:
         self.restarts_nothing(self.cut, "etcd-1")
