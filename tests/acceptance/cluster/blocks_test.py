@@ -77,7 +77,7 @@ class Installation(unittest.TestCase):
     def test_try_it(self) -> None:
         demo, check = commands(README, "Try it")
         self.assertIn(f"\n  {demo} ", read("terrace-dev"))
-        self.assertIn(f"exec {check}\n", read(".ci/run"))
+        self.assertIn(f"exec {check} all\n", read(".ci/run"))
 
     def test_the_deb(self) -> None:
         (folder,) = re.findall(r"local folder=\$\{1:-(\S+)\} version", read("terrace-dev"))
