@@ -1,5 +1,6 @@
 """A lab for a test: `terrace lab` driven as an operator drives it, with a client that writes without pause, and what must hold of
 all that the client was told."""
+import atexit
 import base64
 import json
 import os
@@ -36,6 +37,7 @@ class Lab:
         self.cwd = pathlib.Path(self.folder.name)  # where `exec` runs in an empty lab
         self.client = None
         self.number = 0
+        atexit.register(self.close)  # after Ctrl-C, unittest runs no cleanups
         try:
             if options:
                 self.run("up", *options)
@@ -152,6 +154,7 @@ class Lab:
         return {int(base64.b64decode(each["key"]).decode().rsplit("/", 1)[1]) for each in answer.get("kvs", [])}
 
     def close(self):
+        atexit.unregister(self.close)
         if self.client is not None:
             os.killpg(self.client.pid, signal.SIGKILL)
             self.client.communicate()

@@ -24,9 +24,9 @@ def compose(version: int, replicas: int = 2, host: str = HOST) -> dict[str, Any]
     check = ["CMD", "wget", "-qO-", "http://127.0.0.1:8080/"]
     web = {
         "image": "shop:1",
-        "command": ["httpd", "-f", "-p", "8080", "-h", "/www"],
+        # As the manual asks, it finishes its open requests on SIGTERM. It accepts no new ones.
+        "command": ["sh", "-c", "httpd -f -p 8080 -h /www & trap 'kill $$!; sleep 2' TERM; wait"],
         "environment": {"VERSION": str(version)},
-        "stop_signal": "SIGKILL",
         "healthcheck": {"test": check, "interval": "1s", "timeout": "20s"},
         "deploy": {"endpoint_mode": "dnsrr", "replicas": replicas, "labels": {"terrace.https": f"{host}:8080"}},
     }

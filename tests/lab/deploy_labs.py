@@ -22,13 +22,16 @@ class Migration(migrations.Migration):
     dependencies = [("notes", "0001_initial")]
     operations = [migrations.RunSQL("CREATE INDEX ON notes_note (text)")]
 """
-SERVE = "exec httpd -f -p 8080 -h /www"
 # The settings of each broken version, and what the deploy must print. Quotes keep a task's line out of its command.
 FAILURES: dict[str, tuple[dict[str, Any], str]] = {
     "exits": ({"command": ["sh", "-c", "echo no' 'module >&2; exit 3"]}, "  no module\n"),
     "completes": ({"command": ["sh", "-c", "echo all' 'done"]}, "  all done\n"),
     "is unhealthy": (
-        {"command": ["sh", "-c", f"echo no' 'route; {SERVE}"], "healthcheck": {"test": "exit 1", "interval": "1s"}},
+        {
+            "command": ["sh", "-c", "echo no' 'route; exec httpd -f -p 8080 -h /www"],
+            "healthcheck": {"test": "exit 1", "interval": "1s"},
+            "stop_signal": "SIGKILL",
+        },
         "  no route\n",
     ),
     "lacks its image": ({"image": "127.0.0.1:1/none:1"}, "none:1"),

@@ -273,7 +273,7 @@ class Disturbed(AppsCase):
             self.swarm.until_joined(3, 300)
             self.swarm.load_image(version)
             command = self.in_background("apps", "deploy", self.web(version, mode="global"))
-            desired = command.stdout.readline().split()[-1]
+            desired = next(line for line in command.stdout if line.startswith("Deploying")).split()[-1]
             until(
                 "one worker has it",
                 lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")),
@@ -288,6 +288,7 @@ class Disturbed(AppsCase):
                 "terrace apps says so",
                 lambda desired=desired: self.app("web").items() >= {"state": "running", "version": desired}.items(),
                 300,
+                lambda: self.terrace("apps", "status", "web", expect=None) + self.swarm.logs(),
             )
             self.swarm.until_answers(version)
             lab.note(f"in the middle of a deploy {case}", None, time.monotonic() - began)
