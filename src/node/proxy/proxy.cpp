@@ -130,6 +130,7 @@ Task<Status<std::string>> Proxy::observe() {
   if (state(health) != state(view_.health)) changed_ = now;
   view_.health = std::move(health);
   view_.unchanged = now - changed_;
+  if (view_.reload) view_.reload->age = now - reloaded_;
 
   const std::set<std::string> wanted = proxy_networks(view_.routes.value_or(Routes()));
   std::erase_if(failed_networks_,
@@ -152,7 +153,10 @@ Task<Status<std::string>> Proxy::perform(ProxyStep step) {
     const Status<std::string> written = write_config(kLoadedFile, step.config);
     if (!written.ok()) co_return written;
     Words reload = {"kill", "--signal=USR2", kProxyContainer};
-    co_return co_await docker(std::move(reload));
+    const Status<std::string> signalled = co_await docker(std::move(reload));
+    view_.reload = ProxyReload{step.config.id()};
+    reloaded_ = parts_.loop.clock().monotonic();
+    co_return signalled;
   }
   Words change = {"network", step.kind == Kind::kConnect ? "connect" : "disconnect", step.network, kProxyContainer};
   const Status<std::string> changed = co_await docker(std::move(change));
@@ -177,6 +181,7 @@ Task<Status<std::string>> Proxy::start(ProxyConfig config) {
   }
   parts_.log.write(LogLevel::kInfo, "starting the proxy");
   failed_networks_.clear();
+  view_.reload.reset();
   Words command = haproxy_command({"--detach", fmt::format("--name={}", kProxyContainer), "--stop-signal=SIGUSR1",
                                    fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},
                                   kLoadedFile);

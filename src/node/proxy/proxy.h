@@ -70,6 +70,7 @@ class Proxy {
   bool knows_routes_ = false;
   bool may_exist_ = false;  // the container; without it, Docker is not asked while HTTPS is off
   Duration changed_{0};     // the start of ProxyView::unchanged
+  Duration reloaded_{0};    // the start of ProxyReload::age
   std::string accepted_;    // the value in etcd that view_.routes came from
   std::optional<std::pair<std::string, Attempt>> rejected_;  // a later value
   std::map<std::string, Attempt> failed_networks_;

@@ -8,10 +8,17 @@ namespace {
 
 using ProxyMove = ProxyStep::Kind;
 
+ProxyStep load(const ProxyPolicy& policy, const ProxyView& view, const ProxyConfig& config) {
+  if (!view.reload) return {ProxyMove::kLoad, config};
+  const bool has_effect = view.health && view.health->config == view.reload->config;
+  if (view.reload->age < (has_effect ? policy.reload_pause : policy.reload_timeout)) return {};
+  return {ProxyMove::kLoad, config};
+}
+
 ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view) {
   if (!view.exists) return {};
   if (!view.is_running || !policy.fail_health_check_first) return {ProxyMove::kStop};
-  if (view.health && view.health->is_ready) return {ProxyMove::kLoad, {*view.routes, false}};
+  if (view.health && view.health->is_ready) return load(policy, view, {*view.routes, false});
   return view.unchanged >= policy.balancer_delay ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
 }
 
@@ -28,11 +35,11 @@ ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
   const bool has_any = std::ranges::any_of(wanted, [&](const auto& each) { return view.networks.contains(each); });
   const ProxyConfig config{*view.routes, wanted.empty() || has_any};
   const bool is_loaded = view.health->config == config.id();
-  if (!is_loaded && !policy.connect_first) return {ProxyMove::kLoad, config};
+  if (!is_loaded && !policy.connect_first) return load(policy, view, config);
   for (const std::string& each : wanted) {
     if (!view.networks.contains(each) && !view.failed_networks.contains(each)) return {ProxyMove::kConnect, {}, each};
   }
-  if (!is_loaded) return {ProxyMove::kLoad, config};
+  if (!is_loaded) return load(policy, view, config);
   for (const std::string& each : view.networks) {
     if (!wanted.contains(each)) return {ProxyMove::kDisconnect, {}, each};
   }

@@ -16,6 +16,10 @@ struct ProxyPolicy {
   // The load balancer changes its mind about a node after two health checks, five seconds apart.
   Duration balancer_delay = std::chrono::seconds(15);
   Duration silence_timeout = std::chrono::minutes(1);
+  // HAProxy 3.2 loses requests if it gets the signal for a reload during the last one. So the next reload waits for the
+  // pause, and until the last one has taken effect or timed out.
+  Duration reload_pause = std::chrono::seconds(2);
+  Duration reload_timeout = std::chrono::seconds(15);
   bool connect_first = true;
   bool fail_health_check_first = true;
 };
@@ -24,6 +28,11 @@ struct ProxyPolicy {
 struct ProxyHealth {
   bool is_ready = false;
   std::string config;  // ProxyConfig::id()
+};
+
+struct ProxyReload {
+  std::string config;  // ProxyConfig::id()
+  Duration age{0};
 };
 
 struct ProxyView {
@@ -35,6 +44,7 @@ struct ProxyView {
   std::set<std::string> failed_networks;  // that it could not join a moment ago
   std::optional<ProxyHealth> health;      // nullopt without a response
   Duration unchanged{0};                  // since the health check last changed between ready, not ready and silent
+  std::optional<ProxyReload> reload;      // the last one
 };
 
 struct ProxyStep {

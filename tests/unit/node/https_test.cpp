@@ -130,5 +130,23 @@ TEST(Https, ABrokenNetworkDoesNotTakeTheNodeFromOtherApplications) {
   EXPECT_TRUE(next_proxy_step({}, view).config.is_ready);
 }
 
+TEST(Https, NoReloadBeginsDuringAnother) {
+  const ProxyPolicy policy;
+  for (const bool is_leaving : {false, true}) {
+    for (const std::string loaded : {"before", "last"}) {
+      ProxyView view;
+      view.routes.emplace();
+      view.is_leaving = is_leaving;
+      view.exists = view.is_running = true;
+      view.health = {true, loaded};
+      const Duration wait = loaded == "last" ? policy.reload_pause : policy.reload_timeout;
+      view.reload = {"last", wait - std::chrono::milliseconds(1)};
+      EXPECT_EQ(next_proxy_step(policy, view).kind, ProxyStep::Kind::kNothing);
+      view.reload = {"last", wait};
+      EXPECT_EQ(next_proxy_step(policy, view).kind, ProxyStep::Kind::kLoad);
+    }
+  }
+}
+
 }  // namespace https_test
 }  // namespace terrace::node
