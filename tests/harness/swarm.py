@@ -1,5 +1,6 @@
 """A lab whose nodes run Docker Engines, with a service and a client that polls it."""
 
+import contextlib
 import hashlib
 import io
 import json
@@ -89,6 +90,16 @@ def save_image(path: pathlib.Path, tag: str, programs: list[str], files: dict[st
     """Writes an image with these programs of BusyBox, for `lab up -preload`."""
     busybox = pathlib.Path("/bin/busybox").read_bytes()
     return save_layers(path, tag, [tar_of({f"bin/{name}": busybox for name in programs} | files)], {})
+
+
+def processes_with(file: str, text: str) -> list[int]:
+    """Returns the processes of this machine that have `text` in /proc/PID/`file`."""
+    found = []
+    for path in pathlib.Path("/proc").glob(f"[0-9]*/{file}"):
+        with contextlib.suppress(OSError):
+            if text.encode() in path.read_bytes():
+                found.append(int(path.parent.name))
+    return found
 
 
 class Swarm(lab.Lab):

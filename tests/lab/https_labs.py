@@ -1,12 +1,15 @@
 """Public HTTPS on real Docker Engines and HAProxy. ./terrace-dev lab-test runs these cases."""
 
 import json
+import os
 import pathlib
+import signal
 import sys
 import tempfile
 
 import lab
 import public_shop
+import swarm
 from polling import until
 from public_shop import HOST
 from swarm_apps import AppsCase
@@ -108,14 +111,18 @@ class PublicFaults(HttpsCase):
 
         self.swarm.docker("worker-1", "kill", "terrace-proxy")
         self.until_version(1)
+        self.until_proxies_serve()  # the load balancer may notice the crash only now
         self.swarm.run("kill", "-stay", "etcd-1")
-        self.counted("without a manager", lambda: self.until_proxies_serve() or self.until_version(1))
+        self.counted("without a manager", lambda: [self.until_version(1) for _ in range(40)])
         self.swarm.run("boot", "etcd-1")
         self.swarm.until_joined(1)
 
         self.terrace("apps", "scale", "shop", "web=0")
         until("it has no tasks", lambda: self.get(f"https://{HOST}/").endswith(" 503"), 30)
-        self.swarm.docker("worker-1", "pause", "terrace-proxy")
+        # The proxy hangs while Docker calls it running. A paused one would be replaced at once.
+        proxy = self.swarm.docker("worker-1", "inspect", "--format={{.Id}}", "terrace-proxy").strip()
+        for process in swarm.processes_with("cgroup", f"/{proxy}"):
+            os.kill(process, signal.SIGSTOP)
         until("status says so", lambda: "https_down" in self.codes(), 50)
         until("the proxy is replaced", lambda: "https_down" not in self.codes(), 120)
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
 import lab
+import swarm
 from data_labs import DataCase, with_deploy
 from polling import until
 
@@ -49,13 +50,7 @@ class Silence(DataCase):
     @contextlib.contextmanager
     def frozen(self, node: str) -> Iterator[None]:
         """Stops the node's dockerd. Its containers go on."""
-        root = f"\0--data-root={self.folder_of(node)}/".encode()
-        found = []
-        for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-            with contextlib.suppress(OSError):
-                if root in path.read_bytes():
-                    found.append(int(path.parent.name))
-        (dockerd,) = found
+        (dockerd,) = swarm.processes_with("cmdline", f"\0--data-root={self.folder_of(node)}/")
         os.kill(dockerd, signal.SIGSTOP)
         try:
             yield
