@@ -14,6 +14,7 @@ import tempfile
 import threading
 import urllib.request
 
+import user_cache
 import world
 
 TERRACED = os.environ.get("TERRACED") or str(pathlib.Path(os.environ.get("TERRACE", "build/dev/terrace")).with_name("terraced"))
@@ -28,7 +29,7 @@ def etcd_of_nodes():
 
 
 # The Docker, HAProxy and PostgreSQL of tools/test-programs.
-PROGRAMS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace/programs/bin")
+PROGRAMS = user_cache.FOLDER / "programs/bin"
 os.environ["PATH"] = f"{PROGRAMS}:{etcd_of_nodes()}"
 
 

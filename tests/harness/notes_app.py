@@ -1,8 +1,6 @@
 """The Django application of tests/fixtures/notes, in a lab with -https and -applications. The lab reaches no registry,
 so its image is made of Debian's packages."""
 
-import fcntl
-import os
 import pathlib
 import shutil
 import subprocess
@@ -10,6 +8,7 @@ import sys
 import tempfile
 
 import swarm
+import user_cache
 import world
 from starter_shop import REGISTRY
 
@@ -38,14 +37,7 @@ def build_base(path: pathlib.Path) -> None:
 
 def base_layer() -> bytes:
     """Returns PACKAGES as a tar archive, which is built once into the user's cache."""
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "images")
-    cache.mkdir(parents=True, exist_ok=True)
-    path = cache / f"{'+'.join(PACKAGES)}.tar"
-    with open(cache / "lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not path.exists():
-            build_base(path)
-    return path.read_bytes()
+    return user_cache.built(f"images/{'+'.join(PACKAGES)}.tar", build_base).read_bytes()
 
 
 def push(lab: swarm.Swarm, tag: str, changes: dict[str, str] | None = None) -> None:

@@ -1,12 +1,13 @@
 """Earlier programs for tests of upgrades: releases of terrace, and versions of etcd. Each is built once, into the
 user's cache."""
 
-import fcntl
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+
+import user_cache
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LAST = "9173c602"  # the last release
@@ -25,13 +26,7 @@ def terrace(commit: str) -> pathlib.Path:
     variable TERRACE_RELEASE_<commit> may name one that is built already."""
     if given := os.environ.get(f"TERRACE_RELEASE_{commit}"):
         return pathlib.Path(given).resolve()
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "releases")
-    cache.mkdir(parents=True, exist_ok=True)
-    with open(cache / "lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (cache / commit).exists():
-            build(commit, cache / commit)
-    return cache / commit
+    return user_cache.built(f"releases/{commit}", lambda folder: build(commit, folder))
 
 
 def build(commit: str, folder: pathlib.Path) -> None:
