@@ -71,8 +71,7 @@ bool is_still_open(const DockerView& docker, const std::set<std::string>& volume
   }
   return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
     return !ids.contains(text_at(task, "ServiceID")) && ids.contains(text_at(task, "NodeID")) &&
-           text_at(object_at(task, "Status"), "State") == "running" &&
-           overlap(data_mounts(object_at(task, "Spec")), volumes);
+           task_state(task) == "running" && overlap(data_mounts(object_at(task, "Spec")), volumes);
   });
 }
 

@@ -94,10 +94,14 @@ bool is_schedulable(const Json& node) {
          text_at(object_at(node, "Status"), "State") == "ready";
 }
 
+std::string task_state(const Json& task) {
+  return text_at(object_at(task, "Status"), "State");
+}
+
 bool should_run(const Json& task) {
   const std::string desired = text_at(task, "DesiredState");
   if (desired != "complete") return desired == "running" || desired == "ready";
-  const std::string state = text_at(object_at(task, "Status"), "State");  // a job's task
+  const std::string state = task_state(task);  // a job's task
   return state != "complete" && state != "failed" && state != "rejected" && state != "shutdown" && state != "orphaned";
 }
 

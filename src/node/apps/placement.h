@@ -23,6 +23,8 @@ void force_update(nlohmann::json& spec);
 // Returns whether the node is active and ready.
 bool is_schedulable(const nlohmann::json& node);
 
+// Returns the state that a task's node has last reported, such as "running".
+std::string task_state(const nlohmann::json& task);
 // Returns whether the task runs or is about to.
 bool should_run(const nlohmann::json& task);
 

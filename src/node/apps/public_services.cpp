@@ -125,7 +125,7 @@ HandoverStep next_handover_step(const DockerView& docker, const std::set<std::st
     if (!should_run(task)) continue;
     Spread& spread = spreads[text_at(task, "ServiceID")];
     const std::string node = text_at(task, "NodeID");
-    const bool is_running = text_at(object_at(task, "Status"), "State") == "running";
+    const bool is_running = task_state(task) == "running";
     if (is_running && leaving.contains(node)) spread.leaving.insert(node);
     if (staying_ids.contains(node)) (is_running ? spread.runs_elsewhere : spread.starts_elsewhere) = true;
   }

@@ -67,6 +67,12 @@ void make_idle(Json& service) {
   service["deploy"]["labels"][kIdleLabel] = "true";
 }
 
+// Without a delay, Docker can stop the next replica before it notices that the last new task has failed.
+void delay_updates(Json& service) {
+  if (text_at(service["deploy"], "mode").ends_with("-job")) return;
+  service["deploy"]["update_config"].emplace("delay", "1s");
+}
+
 void add_to_services(Json& services, const ServiceAdditions& additions) {
   for (const auto& [name, addition] : additions) {
     if (!services.contains(name)) continue;
@@ -95,6 +101,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
     rendering.services.push_back(name);
     rendering.api_settings[name] = take_api_settings(service);
     make_idle(service);
+    delay_updates(service);
   }
   for (const auto& [key, text] : composition.configs) {
     const std::string name = name_in_docker(app, key, text);

@@ -15,8 +15,7 @@ namespace {
 // A task that was told to stop still runs until its node reports the end.
 bool may_still_run(const nlohmann::json& task) {
   constexpr std::array kEnds = {"complete", "failed", "rejected", "shutdown", "orphaned"};
-  return std::ranges::count(kEnds, text_at(object_at(task, "Status"), "State")) == 0 &&
-         (should_run(task) || !text_at(task, "NodeID").empty());
+  return std::ranges::count(kEnds, task_state(task)) == 0 && (should_run(task) || !text_at(task, "NodeID").empty());
 }
 
 }  // namespace

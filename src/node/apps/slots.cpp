@@ -15,7 +15,7 @@ namespace terrace::node {
 using Json = nlohmann::json;
 
 bool is_running(const Json& task) {
-  return should_run(task) && text_at(object_at(task, "Status"), "State") == "running";
+  return should_run(task) && task_state(task) == "running";
 }
 
 // Docker leaves out the trailing zeros of a time, so the texts don't sort.

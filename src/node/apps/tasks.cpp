@@ -73,12 +73,8 @@ struct TaskIndex {
   std::map<std::string, std::string> node_names;  // by id
 };
 
-std::string state_of(const Json& task) {
-  return text_at(object_at(task, "Status"), "State");
-}
-
 bool has_exited(const Json& task) {
-  return state_of(task) == "failed" || state_of(task) == "complete";
+  return task_state(task) == "failed" || task_state(task) == "complete";
 }
 
 // The tasks of one service, the newest first.
@@ -99,7 +95,7 @@ class Tasks {
 
   uint64_t failures() const {
     return static_cast<uint64_t>(
-        std::ranges::count_if(tasks_, [](const Json* task) { return state_of(*task) == "failed"; }));
+        std::ranges::count_if(tasks_, [](const Json* task) { return task_state(*task) == "failed"; }));
   }
 
   // Returns whether the service's last update, or Docker's rollback of it, has created the task.
@@ -169,12 +165,12 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
   constexpr int kEndsOfCrashLoop = 3;
   const auto is_starting = [](const Json* task) { return should_run(*task); };
   const auto has_ended = [&](const Json* task) {
-    return tasks.is_of_update(*task) && (has_exited(*task) || state_of(*task) == "rejected");
+    return tasks.is_of_update(*task) && (has_exited(*task) || task_state(*task) == "rejected");
   };
   TaskCounts counts;
   for (const Slot& slot : tasks.slots()) {
     const Json& task = *slot.task;
-    const std::string state = state_of(task);
+    const std::string state = task_state(task);
     if (should_run(task)) {
       ++counts.live;
       const bool is_steady = is_running(task) && timestamp_at(object_at(task, "Status"), "Timestamp") <= running_since;
@@ -267,8 +263,8 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
     if (is_running(*each) && node != index.node_names.end() && !container.empty())
       view.containers.emplace(node->second, container.substr(0, kShortIdLength));
     view.running += is_running(*each) ? 1 : 0;
-    const bool counts = should_run(*each) || state_of(*each) == "complete" ||
-                        (mode.contains("GlobalJob") && state_of(*each) == "failed");
+    const bool counts = should_run(*each) || task_state(*each) == "complete" ||
+                        (mode.contains("GlobalJob") && task_state(*each) == "failed");
     if (view.is_global && counts) ++view.desired;
   }
   if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);

@@ -68,7 +68,7 @@ std::optional<Names> settled_instances(const DataService& service, const TaskLis
   uint64_t count = 0;
   for (const Slot& slot : slots_of(tasks, false)) {
     const Json* task = slot.task;
-    const std::string state = text_at(object_at(*task, "Status"), "State");
+    const std::string state = task_state(*task);
     const bool has_run = state == "running" ? should_run(*task) : state == "complete";
     const auto instance = instances.find(text_at(*task, "NodeID"));
     if (!has_run || instance == instances.end() || data_mounts(object_at(*task, "Spec")) != service.volumes) continue;

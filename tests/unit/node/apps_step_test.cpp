@@ -63,6 +63,18 @@ TEST(AppsRender, UsesTheOldestSufficientFormat) {
   EXPECT_EQ(format({{"healthcheck", {{"start_interval", "2s"}}}}), "3.12");
 }
 
+TEST(AppsRender, DelaysEachUpdateUnlessTheFileDoesOrDockerForbidsIt) {
+  const auto update = [](const Json& deploy) {
+    Composition made;
+    made.document["services"]["web"] = {{"image", "a"}, {"deploy", deploy}};
+    return Json::parse(render("shop", "v1", made, {}, {})->compose)["services"]["web"]["deploy"]["update_config"];
+  };
+  for (const char* mode : {"replicated", "global"}) EXPECT_EQ(update({{"mode", mode}}), Json({{"delay", "1s"}}));
+  EXPECT_EQ(update({{"update_config", {{"order", "stop-first"}}}}), Json({{"order", "stop-first"}, {"delay", "1s"}}));
+  EXPECT_EQ(update({{"update_config", {{"delay", "0s"}}}}), Json({{"delay", "0s"}}));
+  for (const char* mode : {"replicated-job", "global-job"}) EXPECT_TRUE(update({{"mode", mode}}).is_null());
+}
+
 TEST(AppsRender, ReportsMissingInputs) {
   const AppProblem secret = render("shop", "v1", composition(), {}, {}).error();
   EXPECT_EQ(secret.summary, "shop has no secret key");
