@@ -315,6 +315,7 @@ class ReleasedNodes(BootCase):
         self.one.until_well(1)
 
     def test_every_order_of_files_and_agents(self) -> None:
+        releases.etcd("3.5.36")  # the release's; the lab's registry gets the versions that are built at its start
         self.one = one = lab_booted.BootedLab("-empty")
         self.addCleanup(one.close)
         released = os.fspath(releases.terrace("d128274") / "terrace")

@@ -47,13 +47,14 @@ class Forming(lab.LabCase):
         one.run("scale", "3")
         one.until_well(3)
         one.run("kill", "-stay", "etcd")
-        self.forget(one)
         names = sorted(one.nodes())
-        for name in names:
+        for name in names[:stays]:  # first, because a wiped node boots, and may report before it is killed
             one.run("wipe", name)
-        for name in names[:stays]:
             one.run("kill", "-stay", name)
+        self.forget(one)
         waiting = names[stays:]
+        for name in waiting:
+            one.run("wipe", name)
         began = time.monotonic()
         one.until(
             f"{waiting} wait for the whole group",
