@@ -10,6 +10,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/health_applications.h"
 #include "cluster/health_https.h"
 #include "cluster/health_nodes.h"
 #include "cluster/health_upkeep.h"
@@ -25,7 +26,6 @@ using Part = Unreadable::Part;
 constexpr int64_t kBootTimeout_s = 5 * 60;
 // Nodes round their clocks' offsets to minutes, so a smaller limit would be noise.
 constexpr int64_t kClockLimit_s = 2 * 60;
-constexpr int64_t kSwarmMessagesShown = 5;
 
 // An index of the facts, for looking up single nodes.
 class Observed {
@@ -275,8 +275,12 @@ class Judge {
     std::erase_if(outside, [&](const std::string& id) { return is_named(id); });
     add_about(group, outside, HealthArea::kEtcd, "etcd_not_a_member", "is not a member of etcd",
               "are not members of etcd", "New nodes join one at a time.");
-    add_about(group, stages[NodeStage::kJoiningSwarm], HealthArea::kSwarm, "node_not_in_swarm", "is not in the swarm",
-              "are not in the swarm", "Docker has not joined the swarm yet, or the swarm cannot reach it.");
+    const std::vector<std::string>& absent = stages[NodeStage::kJoiningSwarm];
+    const bool is_down =
+        std::ranges::any_of(absent, [&](const std::string& id) { return observed_.is_down_in_swarm(id); });
+    add_about(
+        group, absent, HealthArea::kSwarm, "node_not_in_swarm", "is not in the swarm", "are not in the swarm",
+        is_down ? "Docker was in the swarm, and has stopped responding." : "Docker has not joined the swarm yet.");
     std::vector<std::string> restarted, skewed;
     for (const Node& node : group.nodes) {
       const node::Machine* machine = observed_.machine(node.id);
@@ -374,83 +378,13 @@ class Judge {
   }
 
   void judge_applications(const node::AppsReport& report) {
-    int64_t running = 0;
-    std::set<std::string> judged;  // of the report's problems
-    for (const node::AppReport& app : report.applications) {
-      const std::optional<Problem> problem = problem_of(app);
-      running += app.running() >= app.desired() && app.state != "failed" && app.state != "removing" ? 1 : 0;
-      if (problem) add(*problem);
-      judge_schedules(app);
-      for (const node::ServiceView& each : app.services) {
-        if (each.volume_loss.empty()) continue;
-        judged.insert(each.volume_loss);
-        add({Level::kWarning, HealthArea::kApplications, "app_volume_empty",
-             fmt::format("The application {} has started without its data", app.name),
-             each.volume_loss +
-                 " Restore it. The next deploy, rollback or scale of the application clears this warning.",
-             "terrace apps status " + app.name});
-      }
-    }
-    for (const Group& group : facts_.groups) {
-      for (const Node& node : group.nodes)
-        judged.insert({node::node_down_text(node.id, false), node::node_down_text(node.id, true)});
-    }
-    int64_t messages = 0;
-    for (const std::string& text : report.problems) {
-      if (!judged.contains(text) && ++messages <= kSwarmMessagesShown)
-        add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports a change or a problem",
-             text, "terrace apps"});
-    }
-    if (messages > kSwarmMessagesShown)
-      add({Level::kNotice, HealthArea::kApplications, "swarm_message", "The swarm reports more changes or problems",
-           fmt::format("{} of {} are shown.", kSwarmMessagesShown, messages), "terrace apps"});
+    for (Problem& each : application_problems(facts_, report)) add(std::move(each));
+    const auto running = std::ranges::count_if(report.applications, [](const node::AppReport& app) {
+      return app.running() >= app.desired() && app.state != "failed" && app.state != "removing";
+    });
     const int64_t all = std::ssize(report.applications);
     sentences_.push_back(all == 0 ? std::string("The swarm is running.")
                                   : fmt::format("{} of {} ready.", running, count_text(all, "application")));
-  }
-
-  void judge_schedules(const node::AppReport& app) {
-    std::map<std::string, node::Run> last;  // by service
-    for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
-      if (run.kind == node::RunKind::kSchedule && !run.is_active() && run.state != node::RunState::kSkipped)
-        last[run.service] = run;
-    }
-    for (const node::ServiceView& each : app.services) {
-      const auto run = last.find(each.name);
-      if (each.schedule.empty() || run == last.end() || run->second.state == node::RunState::kSucceeded) continue;
-      add({Level::kWarning, HealthArea::kApplications, "app_run_failed",
-           fmt::format("The last scheduled run of {} in {} failed", each.name, app.name), run->second.why + ".",
-           fmt::format("terrace apps logs {} {}", app.name, run->second.id)});
-    }
-  }
-
-  static std::optional<Problem> problem_of(const node::AppReport& app) {
-    std::string cause = app.why;
-    for (const node::ServiceView& each : app.services) {
-      if (cause.empty() && !each.why.empty()) cause = each.name + ": " + each.why;
-    }
-    const auto problem = [&](Level level, const char* code, const std::string& what, const char* otherwise) {
-      return Problem{level,
-                     HealthArea::kApplications,
-                     code,
-                     fmt::format("The application {} {}", app.name, what),
-                     cause.empty() ? otherwise : cause,
-                     "terrace apps status " + app.name};
-    };
-    if (app.state == "removing") return std::nullopt;
-    if (app.state == "deploying")
-      return problem(Level::kNotice, "app_deploying", "is being deployed", "Its new tasks are starting.");
-    if (app.state == "failed")
-      return problem(Level::kCritical, "app_failed", "has failed", "No version of the application has run yet.");
-    if (app.is_degraded() && app.running() >= app.desired())
-      return problem(Level::kWarning, "app_degraded", "may not be able to start new tasks",
-                     "The application's status shows the cause.");
-    if (app.is_degraded())
-      return problem(app.running() == 0 ? Level::kCritical : Level::kWarning, "app_degraded",
-                     fmt::format("runs {} of {} tasks", app.running(), app.desired()), "Tasks have stopped.");
-    if (app.state == "rolled back")
-      return problem(Level::kNotice, "app_rolled_back", "was rolled back to " + app.version, "A new version failed.");
-    return std::nullopt;
   }
 
   const HealthFacts& facts_;

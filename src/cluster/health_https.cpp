@@ -1,5 +1,7 @@
 #include "cluster/health_https.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/text.h"
@@ -9,7 +11,8 @@ namespace terrace::cluster {
 
 namespace {
 
-void judge_targets(const std::map<std::string, TargetHealth>& targets, std::vector<Problem>& problems) {
+void judge_targets(const std::map<std::string, TargetHealth>& targets, const std::vector<node::Machine>& machines,
+                   std::vector<Problem>& problems) {
   std::vector<std::string> unhealthy;
   bool has_healthy = false;
   for (const auto& [instance, health] : targets) {
@@ -26,7 +29,11 @@ void judge_targets(const std::map<std::string, TargetHealth>& targets, std::vect
                   "A worker's proxy starts within two minutes after the stack https is applied or the worker boots.",
                   "terrace nodes worker",
                   unhealthy};
-  if (!unhealthy.empty()) {
+  if (!unhealthy.empty() && std::ranges::count(machines, unhealthy[0], &node::Machine::id) == 0) {
+    problem.cause = fmt::format("{}: {}. The node is not registered, so it is down or still booting.", unhealthy[0],
+                                targets.at(unhealthy[0]).why);
+    problem.command = "terrace nodes -console " + unhealthy[0];
+  } else if (!unhealthy.empty()) {
     problem.cause = fmt::format("{}: {}. {}", unhealthy[0], targets.at(unhealthy[0]).why, problem.cause);
     problem.command = fmt::format("terrace ssh {} journalctl -u terraced", unhealthy[0]);
   }
@@ -54,7 +61,7 @@ void judge_hosts(const node::AppsReport& report, std::vector<Problem>& problems)
 
 std::vector<Problem> https_problems(const HealthFacts& facts) {
   std::vector<Problem> problems;
-  if (facts.https_targets) judge_targets(*facts.https_targets, problems);
+  if (facts.https_targets) judge_targets(*facts.https_targets, facts.machines, problems);
   if (facts.wants_https && !facts.https_targets && facts.has(Unreadable::Part::kHttps))
     problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "https_missing", "The cluster has no HTTPS",
                         "cluster.tfvars sets public_https, but the workers are not attached to a load balancer.",

@@ -19,6 +19,9 @@ std::set<std::string> recent_failures(const AppsReport& report, int64_t now) {
   for (const AppReport& app : report.applications) {
     if (app.is_ended && !app.failed.empty() && now - app.since <= kRecentFailureSeconds)
       failures.insert(app.name + " " + app.request);
+    for (const ServiceView& service : app.services) {
+      if (service.warnings.contains(warning_code::kCrashLoop)) failures.insert(app.name + " crashes: " + service.name);
+    }
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
       const bool has_failed = run.state == RunState::kFailed || run.state == RunState::kLost;
       if (has_failed && run.kind == RunKind::kSchedule && now - run.ended <= kRecentFailureSeconds)
@@ -49,7 +52,9 @@ AlarmSample sample_for_alarms(const AlarmFacts& facts, const std::set<std::strin
 
   const std::optional<Duration> reported = facts.apps ? aws::parse_timestamp(facts.apps->time) : std::nullopt;
   if (!reported || facts.now - whole_seconds(*reported) > kAppsReportTimeoutSeconds) return sample;
-  metrics["Degraded"] = std::ranges::count_if(facts.apps->applications, &AppReport::is_degraded);
+  metrics["Degraded"] = std::ranges::count_if(facts.apps->applications, [&](const AppReport& app) {
+    return app.is_degraded() || app.has_warnings() || app.is_overdue(facts.now);
+  });
   sample.failures = recent_failures(*facts.apps, facts.now);
   metrics["Failures"] = std::ranges::count_if(sample.failures, [&](const auto& each) { return !sent.contains(each); });
   return sample;

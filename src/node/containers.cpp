@@ -71,6 +71,10 @@ Task<void> Containers::run() {
     roles_.emplace(RoleEndpoint::Parts{parts_.effects.loop, parts_.effects.network, processes_, parts_.client, docker_,
                                        parts_.settings, log_});
     parts_.effects.loop.spawn(roles_->run());
+    reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
+                                            [this] { return proxy_ ? proxy_->unserved() : std::set<std::string>(); },
+                                            log_, parts_.settings.instance});
+    parts_.effects.loop.spawn(reporter_->run());
   }
   parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());

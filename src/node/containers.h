@@ -10,6 +10,7 @@
 #include "aws/client.h"
 #include "node/apps/applications.h"
 #include "node/apps/handover.h"
+#include "node/apps/worker_reporter.h"
 #include "node/exporter.h"
 #include "node/program.h"
 #include "node/proxy/proxy.h"
@@ -85,6 +86,7 @@ class Containers final : public Reporter {
   std::optional<Applications> applications_;  // only on nodes that can lead the swarm
   std::optional<Proxy> proxy_;                // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
+  std::optional<WorkerReporter> reporter_;    // the same
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;

@@ -22,19 +22,22 @@ class Migration(migrations.Migration):
     dependencies = [("notes", "0001_initial")]
     operations = [migrations.RunSQL("CREATE INDEX ON notes_note (text)")]
 """
-# The settings of each broken version, and what the deploy must print. Quotes keep a task's line out of its command.
+# The settings of each broken version, and a pattern of the deploy's output. Quotes keep a line out of its command.
 FAILURES: dict[str, tuple[dict[str, Any], str]] = {
     "exits": ({"command": ["sh", "-c", "echo no' 'module >&2; exit 3"]}, "  no module\n"),
     "completes": ({"command": ["sh", "-c", "echo all' 'done"]}, "  all done\n"),
-    "is unhealthy": (
+    "is unhealthy": (  # like gunicorn, it exits with 0 when Docker stops it
         {
-            "command": ["sh", "-c", "echo no' 'route; exec httpd -f -p 8080 -h /www"],
-            "healthcheck": {"test": "exit 1", "interval": "1s"},
-            "stop_signal": "SIGKILL",
+            "command": ["sh", "-c", "echo no' 'route; trap 'exit 0' TERM; httpd -f -p 8080 -h /www & wait"],
+            "healthcheck": {"test": "echo no' 'database; exit 1", "interval": "1s"},
         },
-        "  no route\n",
+        "(?s)  no route\n.*unhealthy: its health check printed: no database",
     ),
-    "lacks its image": ({"image": "127.0.0.1:1/none:1"}, "none:1"),
+    "runs out of memory": (
+        {"command": ["sh", "-c", "a=x; while :; do a=$$a$$a; done"], "mem_limit": "16m"},
+        "out of memory: its limit is 16 MiB",
+    ),
+    "lacks its image": ({"image": "127.0.0.1:1/none:1"}, "No such image: .*none:1.*connection refused"),
     "lacks its program": ({"command": ["nothing"]}, "executable file not found"),
 }
 
@@ -109,7 +112,7 @@ class ShopRollbackCase(RollbackCase):
                 settings, expected = FAILURES[what]
                 with self.subTest(what, **update):
                     said = self.deploy_broken(f"{what} {update}", "shop", self.write_shop(update, 2, **settings))
-                    self.assertIn(expected, said)
+                    self.assertRegex(said, expected)
             self.terrace("apps", "deploy", "-timeout=4m", self.write_shop(update))
 
         self.counted(f"broken deploys with {update}", fail_in_turn)

@@ -4,8 +4,8 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
 endif()
 
 # `check all` runs these classes, which have the label "ci": deploys, volumes, rolls, upgrades, and the installed program.
-set(ci_classes RealApplication BrokenDeploys DebiansVersions PublicDeploys Settings KeepingVersions Disturbed
-  Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed)
+set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys Settings KeepingVersions
+  Disturbed Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
   Silence)

@@ -172,16 +172,13 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
 }
 
 void VolumeWorld::rebalance(Raft& raft, const node::DockerView& docker) {
-  const std::optional<node::BalanceStep> step = node::next_balance_step(
-      docker, [](const std::string&) { return true; },
-      [&](const std::string& service, const std::string& node) {
-        return rebalanced_.contains({service, node});
-      },
-      volume_policy_);
-  if (!step) return;
-  if (step->service != "web") violated(step->service + " has a volume, and is rebalanced");
-  rebalanced_.emplace(step->service, step->node);
-  std::ranges::fill(raft.services.at(step->service).entries, "");
+  for (const node::Imbalance& imbalance : node::imbalances(docker, volume_policy_)) {
+    const std::string service = text_at(*imbalance.service, "ID");
+    if (!rebalanced_.emplace(service, imbalance.node).second) continue;
+    if (service != "web") violated(service + " has a volume, and is rebalanced");
+    std::ranges::fill(raft.services.at(service).entries, "");
+    return;
+  }
 }
 
 Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool became_leader) {

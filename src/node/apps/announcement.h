@@ -1,4 +1,4 @@
-// A key in etcd with which the swarm leader tells the workers something that they may not read themselves.
+// A key in etcd with which one node tells others something that they cannot read themselves.
 #pragma once
 
 #include <optional>

@@ -32,7 +32,7 @@ Json take_api_settings(Json& service) {
   Json settings;
   const Json labels = object_at(object_at(service, "deploy"), "labels");
   Json options = take_member(service, "security_opt");
-  if (text_at(labels, kSelinuxLabel) == "disable") options.push_back("label=disable");
+  if (text_at(labels, compose::kSelinuxLabel) == "disable") options.push_back("label=disable");
   for (const Json& option : options) {
     if (const std::optional<Json> privileges = compose::privileges_of(option))
       settings["Privileges"].merge_patch(*privileges);

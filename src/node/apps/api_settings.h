@@ -6,9 +6,6 @@
 
 namespace terrace::node {
 
-// The value "disable" stands for `security_opt: [label=disable]`.
-inline constexpr const char* kSelinuxLabel = "terrace.selinux";
-
 // Removes those settings from a Compose service. Returns them as a part of a ContainerSpec, but with "Mounts" as an
 // object by target. Returns null if the service has none.
 nlohmann::json take_api_settings(nlohmann::json& service);

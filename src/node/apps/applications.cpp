@@ -8,7 +8,8 @@
 namespace terrace::node {
 
 Applications::Applications(const Parts& parts)
-    : etcd_(parts.etcd),
+    : clock_(parts.clock),
+      etcd_(parts.etcd),
       endpoint_(client_endpoint(parts.settings.address)),
       stacks_(parts.store, parts.watch, parts.clock),
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
@@ -29,6 +30,7 @@ Applications::Applications(const Parts& parts)
                          join_path(parts.root, "run/docker.sock")}),
       databases_(parts.loop, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
+      routes_(parts.docker, observed_, parts.clock, parts.log),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
           [this] { return volumes_.read_all_volumes(); }, parts.log),
@@ -66,6 +68,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.
   co_await run_stage("reading the runs", runs_.load());
+  co_await run_stage("reading the workers' reports", observed_.read_reports(etcd_, endpoint_));
   // What Docker says during a step is outdated when that step has ended.
   const bool was_busy = deployer_.is_busy();
   const bool were_databases_busy = databases_.is_busy();
@@ -73,7 +76,8 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (!is_observed) co_return;
   if (stacks_.is_current()) co_await run_stage("announcing the routes", announce_routes());
   if (stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
-  rebalancer_.observe_nodes();
+  rebalancer_.observe();
+  routes_.observe();
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
   if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
@@ -83,6 +87,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
+    co_await run_stage("repairing routes", routes_.reconcile());
   }
   co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
   co_await run_stage("publishing the applications' state", publish());
@@ -115,6 +120,9 @@ Task<Status<std::string>> Applications::publish() {
 AppsReport Applications::report() const {
   AppsReport report = build_report(desired_, observed_, volumes_.ledger());
   logins_.add_to(report);
+  rebalancer_.add_to(report);
+  routes_.add_to(report);
+  warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().domain;
   if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);

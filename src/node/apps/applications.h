@@ -1,6 +1,6 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// announces the routes, manages databases, deploys, starts runs, keeps tasks with their volumes, rebalances, scales the
-// workers and publishes the status.
+// announces and checks the routes, manages databases, deploys, starts runs, keeps tasks with their volumes, rebalances,
+// scales the workers and publishes the status.
 #pragma once
 
 #include <functional>
@@ -13,6 +13,7 @@
 #include "node/apps/publisher.h"
 #include "node/apps/rebalancer.h"
 #include "node/apps/repository_sync.h"
+#include "node/apps/route_watch.h"
 #include "node/apps/run_keeper.h"
 #include "node/apps/volume_keeper.h"
 #include "node/apps/workers.h"
@@ -57,6 +58,7 @@ class Applications {
   Task<Status<std::string>> announce_routes();
   void reconcile_databases(bool was_deploying);
 
+  const Clock& clock_;
   EtcdClient& etcd_;
   std::string endpoint_;
   StackSettingsCache stacks_;
@@ -71,6 +73,7 @@ class Applications {
   NodeDatabases database_effects_;
   DatabaseKeeper databases_;
   Rebalancer rebalancer_;
+  RouteWatch routes_;
   WorkerGroup workers_;
   StatusPublisher publisher_;
   LogResponder logs_;

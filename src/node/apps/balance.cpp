@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "aws/timestamp.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/compose/labels.h"
 #include "node/repair/volume_watch.h"
 
 namespace terrace::node {
@@ -13,39 +16,33 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kOptOut = "terrace.rebalance";
+constexpr Duration kMoveTimeout = std::chrono::minutes(5);
+constexpr Duration kMoveSettleTime = std::chrono::seconds(5);  // for the scheduler, and for the proxies to find a task
 
-bool is_quiet(const Json& service) {
-  const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-  const Json& labels = object_at(object_at(service, "Spec"), "Labels");
-  return (update.empty() || update == "completed") && labels.contains(kDeployLabel) &&
-         text_at(labels, kOptOut) != "false" && object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
+uint64_t replicas_in_docker(const Json& service) {
+  return number_at(object_at(object_at(object_at(service, "Spec"), "Mode"), "Replicated"), "Replicas");
 }
 
-// Returns the service's spec with a forced update. New tasks start first, unless the Compose file has an
-// update_config, or a node has room for only one.
-Json rescheduled(const Json& service) {
-  Json spec = service["Spec"];
-  force_update(spec);
-  if (!spec.contains("UpdateConfig") && max_tasks_per_node(service) > 1)
-    spec["UpdateConfig"] = {{"Order", "start-first"}, {"Parallelism", 1}};
-  return spec;
+bool may_be_moved(const Json& service) {
+  const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
+  const Json& labels = spec_labels(service);
+  return (update.empty() || update == "completed") && labels.contains(kDeployLabel) &&
+         text_at(labels, compose::kRebalanceLabel) != "false" &&
+         object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
 }
 
 }  // namespace
 
-std::optional<BalanceStep> next_balance_step(
-    const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
-    const std::function<bool(const std::string& service, const std::string& node)>& was_tried,
-    const VolumePolicy& policy) {
+std::vector<Imbalance> imbalances(const DockerView& docker, const VolumePolicy& policy) {
   std::map<std::string, std::vector<std::string>> places;  // the node of each running task, by service
   for (const Json& task : docker.tasks) {
     if (text_at(task, "DesiredState") == "running")
       places[text_at(task, "ServiceID")].push_back(text_at(task, "NodeID"));
   }
+  std::vector<Imbalance> found;
   for (const Json& service : docker.services) {
     const std::string id = text_at(service, "ID");
-    if (!is_quiet(service) || places[id].size() < 2) continue;
+    if (!may_be_moved(service) || places[id].size() < 2) continue;
     if (policy.keep_on_rebalance && !data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")).empty())
       continue;
     std::map<std::string, uint64_t> load;  // tasks by node
@@ -63,15 +60,50 @@ std::optional<BalanceStep> next_balance_step(
     const auto by_load = [](const auto& a, const auto& b) { return a.second < b.second; };
     const uint64_t most = std::max_element(load.begin(), load.end(), by_load)->second;
     const bool is_crowded = most * load.size() >= tasks + 2 * load.size();  // two tasks above the mean
-    const bool is_alone = tasks >= 2 && most == tasks;                      // losing one node would stop the service
-    if (!is_crowded && !is_alone) continue;
+    const bool is_on_one_node = tasks >= 2 && most == tasks;
+    if (!is_crowded && !is_on_one_node) continue;
     for (const auto& [node, count] : load) {
-      if (count > 0 || !is_settled(node) || was_tried(id, node)) continue;
-      return BalanceStep{id, text_at(object_at(service, "Spec"), "Name"), node, update_path(service),
-                         rescheduled(service)};
+      if (count == 0) found.push_back({&service, node, is_on_one_node});
     }
   }
-  return std::nullopt;
+  return found;
+}
+
+bool is_moving(const Json& service) {
+  return spec_labels(service).contains(kMovingLabel);
+}
+
+uint64_t chosen_replicas(const Json& service) {
+  return is_moving(service) ? number_at(spec_labels(service), kMovingLabel) : replicas_in_docker(service);
+}
+
+Json begin_move(const Json& service) {
+  Json spec = object_at(service, "Spec");
+  const uint64_t replicas = replicas_in_docker(service);
+  // A task that knows its slot must get the same number again, so it stops first.
+  const bool knows_slot = json_text(object_at(spec, "TaskTemplate")).find(".Task.Slot") != std::string::npos;
+  spec["Labels"][kMovingLabel] = std::to_string(replicas);
+  spec["Mode"]["Replicated"]["Replicas"] = knows_slot ? replicas - 1 : replicas + 1;
+  return spec;
+}
+
+std::optional<Json> end_move(const Json& service, const Json& tasks, Duration now) {
+  if (!is_moving(service)) return std::nullopt;
+  uint64_t settled = 0;
+  bool lacks_room = false;
+  for (const Json& task : tasks) {
+    if (text_at(task, "ServiceID") != text_at(service, "ID") || !should_run(task)) continue;
+    if (now - aws::timestamp_at(object_at(task, "Status"), "Timestamp") < kMoveSettleTime) continue;
+    settled += task_state(task) == "running" ? 1 : 0;
+    lacks_room = lacks_room || task_state(task) == "pending";
+  }
+  const Duration age = now - aws::timestamp_at(service, "UpdatedAt");
+  const bool is_done = age >= kMoveSettleTime && (settled >= replicas_in_docker(service) || lacks_room);
+  if (!is_done && age < kMoveTimeout) return std::nullopt;
+  Json spec = object_at(service, "Spec");
+  spec["Mode"]["Replicated"]["Replicas"] = chosen_replicas(service);
+  spec["Labels"].erase(kMovingLabel);
+  return spec;
 }
 
 }  // namespace terrace::node

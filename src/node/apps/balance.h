@@ -1,29 +1,35 @@
-// Rebalancing: Docker never moves running tasks, so a node that joins later stays empty. A pure function of Docker's
-// state chooses the service to reschedule.
+// Rebalancing: Docker never moves running tasks, so a node that joins later stays empty, and a start-first update can
+// put all replicas on one node. A move adds one replica, which Docker places on a node with the fewest. It then removes
+// one, which Docker takes from the node with the most. The other tasks keep running. These are pure functions.
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/apps/volumes.h"
 
 namespace terrace::node {
 
-struct BalanceStep {
-  std::string service;  // id
-  std::string name;
-  std::string node;     // id of the empty node
-  std::string path;     // of the update request in Docker's API
-  nlohmann::json spec;  // body of that request
+// The label of a service during a move, with its number of replicas before. A deploy removes it.
+inline constexpr const char* kMovingLabel = "terrace.moving";
+
+struct Imbalance {
+  const nlohmann::json* service = nullptr;
+  std::string node;             // the id of a node that could run a task, and has none
+  bool is_on_one_node = false;  // losing that one would stop the service
 };
 
-// Returns the next service to reschedule, if any. `is_settled` returns whether a node has been schedulable for long
-// enough. `was_tried` returns whether the service was already rescheduled for that node. A service with
-// local volumes is never chosen.
-std::optional<BalanceStep> next_balance_step(
-    const DockerView& docker, const std::function<bool(const std::string& node)>& is_settled,
-    const std::function<bool(const std::string& service, const std::string& node)>& was_tried,
-    const VolumePolicy& policy = {});
+// Returns an entry for each crowded service and empty node. It skips services with local volumes.
+std::vector<Imbalance> imbalances(const DockerView& docker, const VolumePolicy& policy = {});
+
+bool is_moving(const nlohmann::json& service);
+// Returns the replicas of a replicated service, apart from a move.
+uint64_t chosen_replicas(const nlohmann::json& service);
+
+// Return the spec that begins a move, and the one that ends it once that is due. `now` is wall time.
+nlohmann::json begin_move(const nlohmann::json& service);
+std::optional<nlohmann::json> end_move(const nlohmann::json& service, const nlohmann::json& tasks, Duration now);
 
 }  // namespace terrace::node

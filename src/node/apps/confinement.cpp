@@ -6,7 +6,6 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
-#include "node/apps/api_settings.h"
 #include "node/compose/security_option.h"
 #include "node/compose/stack.h"
 
@@ -62,7 +61,7 @@ std::string forbidden_port(const Json& service) {
 
 std::string forbidden_in_service(const Json& service, const ListedApp& listed) {
   if (!list_at(service, "cap_add").empty()) return "cap_add";
-  if (object_at(object_at(service, "deploy"), "labels").contains(kSelinuxLabel)) return "security_opt";
+  if (object_at(object_at(service, "deploy"), "labels").contains(compose::kSelinuxLabel)) return "security_opt";
   for (const Json& option : list_at(service, "security_opt")) {
     if (!compose::privileges_of(option).value_or(Json()).contains("NoNewPrivileges"))
       return "security_opt " + json_text(option);

@@ -62,6 +62,13 @@ Task<void> Deployer::keep_running_images(std::string app) {
   if (kept.ok()) pinned_[app] = version;
 }
 
+Task<void> Deployer::record_good_version(std::string app, std::string version) {
+  if (version.empty() || marked_[app] == version) co_return;
+  const Status<std::string> marked = co_await mark_as_run(store_, app, version);
+  warnings_.check("recording the good version of " + app, marked);
+  if (marked.ok()) marked_[app] = version;
+}
+
 Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
   if (is_busy_) co_return Status<std::string>();
   std::vector<std::string> names;
@@ -84,6 +91,10 @@ Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
     }
     view.alarm = co_await firing_alarm(app);
     AppStep step = next_step(view);
+    // Before the record, so that a command that has seen the success also finds the mark.
+    std::string good = step.next.good.version;
+    if (good.empty() && view.record) good = view.record->good.version;
+    co_await record_good_version(app, good);
     if (step.move != AppMove::kNothing) co_return co_await start(app, std::move(step));
   }
   co_return Status<std::string>();
@@ -139,6 +150,7 @@ Task<void> Deployer::deploy(std::string app, AppRecord record) {
     warnings_.warn("deploying " + app, deployed.error().why + "; retrying");
     co_return;
   }
+  if (!deployed.ok()) record.excused.clear();  // Docker may have changed some services
   const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;
   if (deployed.ok()) desired_.set_secret_versions(app, next.secrets);
   const Status<std::string> written = co_await observed_.write_record(app, next);

@@ -35,6 +35,7 @@ class Deployer {
   Task<Status<std::string>> start(std::string app, AppStep step);
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);
+  Task<void> record_good_version(std::string app, std::string version);
   Task<void> look_up(std::string app, DesiredApp desired);
   Task<void> deploy(std::string app, AppRecord record);
   Task<void> prune(std::string app, AppRecord record);
@@ -55,6 +56,7 @@ class Deployer {
   WarnOnce warnings_{log_};
   std::map<std::string, std::string> errors_;  // of the attempts that are repeated, by application
   std::map<std::string, std::string> pinned_;  // the version that is known to have its images, by application
+  std::map<std::string, std::string> marked_;  // the version that is known to be marked as run, by application
   std::string last_app_;                       // applications take turns: the next pass starts after this one
   bool is_busy_ = false;
 };

@@ -18,6 +18,8 @@
 #include "node/apps/parameters.h"
 #include "node/apps/placement.h"
 #include "node/apps/public_services.h"
+#include "node/apps/step.h"
+#include "node/apps/task_causes.h"
 #include "node/apps/volume_lock.h"
 #include "node/repair/volume_watch.h"
 
@@ -295,10 +297,10 @@ std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& ap
   return tasks;
 }
 
-// Does what `docker stack deploy` cannot: adds the settings that it drops, starts an abandoned task that has not
-// changed, and frees the host ports that new tasks wait for.
+// Does what `docker stack deploy` cannot: adds the settings that it drops, labels the spared services, starts an
+// abandoned task that has not changed, and frees the host ports that new tasks wait for.
 Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, std::vector<std::string> services,
-                                                             std::map<std::string, Json> settings,
+                                                             Rendering rendering,
                                                              std::map<std::string, Json> abandoned) {
   std::string path = stack_path("/services", app);
   const DockerEngine::Response all = co_await parts_.docker.get(path);
@@ -311,7 +313,9 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
       continue;
     }
     ports.merge(host_ports(service));
-    Json spec = with_api_settings(object_at(service, "Spec"), settings[name_in_stack(service)]);
+    Json spec = with_api_settings(object_at(service, "Spec"), rendering.api_settings[name_in_stack(service)]);
+    if (rendering.spared.contains(name_in_stack(service)))
+      spec["Labels"].update(rendering.spared[name_in_stack(service)]);
     if (spec["TaskTemplate"] == abandoned[name_in_stack(service)]) force_update(spec);
     if (spec == object_at(service, "Spec")) continue;
     path = update_path(service);
@@ -344,7 +348,7 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering r
   std::filesystem::remove_all(folder, error);
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
   if (!done.ok()) co_return done;
-  co_return co_await adjust_services(app, services, std::move(rendering.api_settings), std::move(abandoned));
+  co_return co_await adjust_services(app, services, std::move(rendering), std::move(abandoned));
 }
 
 ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
@@ -356,6 +360,8 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
   for (const auto& [name, service] : object_at(document, "services").items()) {
     ServiceAddition& addition = all[name];
     if (images.contains(name)) addition.image = images.at(name);
+    if (const auto& errors = loaded.stored.version.registry_errors; errors.contains(name))
+      addition.labels[kRegistryErrorLabel] = errors.at(name);
     const std::string login = login_for(loaded.logins, text_at(service, "image")).id;
     if (!login.empty()) addition.labels[kLoginLabel] = login;
     const Json& deploy = object_at(service, "deploy");
@@ -375,6 +381,12 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
   for (const auto& [name, port] : lock_ports(app, document, locked, docker.services)) {
     all[name].lock = port;
     all[name].labels[kLockLabel] = std::to_string(port);
+  }
+  for (const Json& service : docker.services) {
+    const auto addition = all.find(name_in_stack(service));
+    if (addition == all.end() || text_at(spec_labels(service), kStackLabel) != app) continue;
+    if (restarts_for_login(service, docker.tasks) && lock_of(service) == addition->second.lock)
+      addition->second.spared = text_at(spec_labels(service), kFingerprintLabel);
   }
   return all;
 }
@@ -409,17 +421,16 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
       co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
   if (!current.ok()) co_return Failure{retryable(current.error())};
   if (needs_database && !current->contains(kDatabaseSecret)) co_return Failure{retryable("its database is not ready")};
+  follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
   SecretVersions secrets = version.secrets;
-  secrets.insert(current->begin(), current->end());
+  secrets.merge(record.secrets_in_use());
   const Scales& scales = record.target.scales;
   record.migrations = migrations_of(composition);
   if (record.migrations.empty()) record.stage = AppStage::kWhole;
   const Composition part = record.stage == AppStage::kWhole ? composition : only_for_migrations(composition);
   Result<Rendering, AppProblem> rendering = render(app, name, part, scales, secrets, additions(app, *loaded, scales));
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
-  record.deploy = rendering->deploy;
-  record.services = rendering->services;
-  record.secrets = std::move(*current);
+  note_rendering(record, *rendering);
   done = co_await create_secrets(app, rendering->secrets);
   if (done.ok()) done = co_await free_volumes(app, composition, rendering->services);
   if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins, service_names(composition));

@@ -65,8 +65,7 @@ class AppDeployment {
   Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins,
                                        std::vector<std::string> services);
   Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
-  Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services,
-                                                std::map<std::string, nlohmann::json> settings,
+  Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services, Rendering rendering,
                                                 std::map<std::string, nlohmann::json> abandoned);
   std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
   Task<Status<DeploymentError>> remove_service(nlohmann::json service, std::string reason);

@@ -52,6 +52,8 @@ std::string to_text(const AppVersion& version) {
   if (!version.secrets.empty()) document["secrets"] = version.secrets;
   if (version.images) document["images"] = *version.images;
   if (version.architectures) document["architectures"] = *version.architectures;
+  if (!version.registry_errors.empty()) document["registry_errors"] = version.registry_errors;
+  if (version.has_run) document["has_run"] = *version.has_run;
   return json_text(document, 2) + "\n";
 }
 
@@ -68,6 +70,8 @@ Result<AppVersion, std::string> parse_app_version(const std::string& text) {
     if (document.contains("images")) version.images = object_at(document, "images").get<PinnedImages>();
     if (document.contains("architectures"))
       version.architectures = object_at(document, "architectures").get<ImageArchitectures>();
+    version.registry_errors = object_at(document, "registry_errors").get<std::map<std::string, std::string>>();
+    if (document.contains("has_run")) version.has_run = flag_at(document, "has_run");
     return version;
   });
 }
@@ -94,6 +98,12 @@ Result<DesiredApp, std::string> parse_desired_app(const std::string& text) {
   });
 }
 
+SecretVersions AppRecord::secrets_in_use() const {
+  SecretVersions used = kept_secrets;
+  used.insert(secrets.begin(), secrets.end());
+  return used;
+}
+
 std::string to_text(const AppRecord& record) {
   Json document{{"request", record.request}, {"phase", to_string(record.phase)}, {"target", to_json(record.target)},
                 {"deploy", record.deploy},   {"services", record.services},      {"secrets", record.secrets},
@@ -102,6 +112,10 @@ std::string to_text(const AppRecord& record) {
   if (!record.failed.empty() && !record.failed_task.empty()) document["failed"]["task"] = record.failed_task;
   if (!record.listing.empty()) document["listing"] = record.listing;
   if (!record.credentials_id.empty()) document["credentials_id"] = record.credentials_id;
+  if (!record.good_secrets.empty()) document["good"]["secrets"] = record.good_secrets;
+  if (!record.kept_secrets.empty()) document["kept_secrets"] = record.kept_secrets;
+  if (!record.fingerprints.empty()) document["fingerprints"] = record.fingerprints;
+  if (!record.excused.empty()) document["excused"] = record.excused;
   if (record.stage != AppStage::kWhole) {
     document["preparing"] = {{"deploy", record.deploy},
                              {"migrations", record.migrations},
@@ -127,6 +141,10 @@ Result<AppRecord, std::string> parse_app_record(const std::string& text) {
     record.failed_task = text_at(object_at(document, "failed"), "task");
     record.listing = text_at(document, "listing");
     record.credentials_id = text_at(document, "credentials_id");
+    record.good_secrets = object_at(object_at(document, "good"), "secrets").get<SecretVersions>();
+    record.kept_secrets = object_at(document, "kept_secrets").get<SecretVersions>();
+    record.fingerprints = object_at(document, "fingerprints").get<std::map<std::string, std::string>>();
+    record.excused = list_at(document, "excused").get<std::set<std::string>>();
     if (const Json& preparing = object_at(document, "preparing"); !preparing.empty()) {
       record.stage = flag_at(preparing, "migrating") ? AppStage::kMigrations : AppStage::kDependencies;
       record.deploy = text_at(preparing, "deploy");

@@ -35,7 +35,7 @@ using PinnedImages = std::map<std::string, std::string>;
 // The architectures that each service's image is built for, as its registry names them. An unknown image has no entry.
 using ImageArchitectures = std::map<std::string, std::set<std::string>>;
 
-// One version of an application. What it holds never changes, but older programs left out the last three members.
+// One version of an application. What it deploys never changes, but older programs left out the members from `secrets`.
 struct AppVersion {
   AppFiles files;
   std::string who;
@@ -43,7 +43,9 @@ struct AppVersion {
   std::vector<std::string> sources = {};    // names of the files that an operator built it from
   SecretVersions secrets = {};              // of those that came with the deploy; the others follow their parameters
   std::optional<PinnedImages> images = {};  // nullopt until the swarm leader has looked them up
-  std::optional<ImageArchitectures> architectures = {};  // the same
+  std::optional<ImageArchitectures> architectures = {};     // the same
+  std::map<std::string, std::string> registry_errors = {};  // of the last look-up, by service
+  std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if older programs stored it
 };
 std::string to_text(const AppVersion& version);
 Result<AppVersion, std::string> parse_app_version(const std::string& text);
@@ -98,6 +100,12 @@ struct AppRecord {
   std::string listing = {};         // ListedApp::revision() at the last deploy; empty if the application was not listed
   std::string credentials_id = {};  // with which its tasks get their role
   std::string failed_task = {};     // whose output may explain `why`
+  SecretVersions good_secrets = {};  // that the tasks of `good` had
+  SecretVersions kept_secrets = {};  // earlier versions, in place of those in `secrets` with which a rollout failed
+  std::map<std::string, std::string> fingerprints = {};  // Rendering::fingerprints
+  std::set<std::string> excused = {};  // services that lacked tasks before this rollout, and that it has not changed
+
+  SecretVersions secrets_in_use() const;
   bool operator==(const AppRecord&) const = default;
 };
 std::string to_text(const AppRecord& record);

@@ -3,6 +3,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/tasks.h"
+#include "node/runtime/node_condition.h"
 
 namespace terrace::node {
 
@@ -39,6 +40,7 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
   for (const auto& [name, service] : object_at(composition.document, "services").items())
     users[pinned.contains(name) ? pinned[name] : text_at(service, "image")].push_back(name);
   version.architectures.emplace();
+  version.registry_errors.clear();
   for (const auto& [image, services] : users) {
     const bool has_digest = image.find('@') != std::string::npos;
     if (version.images && !has_digest) continue;  // its tag may no longer name what runs
@@ -47,6 +49,7 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
     const DockerEngine::Response found = co_await docker.get(path, auth);
     if (!found.ok()) {
       log.write(LogLevel::kWarn, "looking up " + image + ": " + found.error().message);
+      for (const std::string& service : services) version.registry_errors[service] = one_line(found.error().message);
       continue;
     }
     const std::string digest = text_at(object_at(*found, "Descriptor"), "digest");

@@ -5,6 +5,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/ecr_login.h"
+#include "node/apps/volumes.h"
 
 namespace terrace::node {
 
@@ -65,9 +66,17 @@ Task<Status<std::string>> LoginUpdater::update(nlohmann::json service) {
   co_return Status<std::string>();
 }
 
+// A task that is held on its node finds its image there, so its service can wait for the login until the next task.
+std::vector<const nlohmann::json*> LoginUpdater::renewable_services() const {
+  std::vector<const nlohmann::json*> services = observed_.updatable_services();
+  std::erase_if(services,
+                [&](const nlohmann::json* each) { return restarts_for_login(*each, observed_.docker().tasks); });
+  return services;
+}
+
 Task<Status<std::string>> LoginUpdater::reconcile() {
   Status<std::string> done;
-  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
+  const std::vector<const nlohmann::json*> services = renewable_services();
   for (const nlohmann::json* service : services) {
     // After an error, only tokens are tried: their retries are spaced.
     if (!done.ok() && !uses_ecr(*service)) continue;
@@ -78,7 +87,7 @@ Task<Status<std::string>> LoginUpdater::reconcile() {
 }
 
 void LoginUpdater::add_to(AppsReport& report) const {
-  for (const nlohmann::json* service : observed_.updatable_services()) {
+  for (const nlohmann::json* service : renewable_services()) {
     if (!uses_ecr(*service) || token_age(text_at(spec_labels(*service), kLoginLabel), now()) != TokenAge::kOverdue)
       continue;
     const auto app =

@@ -33,6 +33,7 @@ class LoginUpdater {
   void add_to(AppsReport& report) const;
 
  private:
+  std::vector<const nlohmann::json*> renewable_services() const;
   bool uses_ecr(const nlohmann::json& service) const;
   Task<Result<Login, std::string>> current_login(nlohmann::json service);
   Task<Status<std::string>> update(nlohmann::json service);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "node/apps/task_causes.h"
 
 namespace terrace::node {
 
@@ -29,8 +30,29 @@ Task<Status<std::string>> ObservedState::refresh() {
   const Status<std::string> read = co_await records_.refresh();
   if (!read.ok()) co_return read;
   docker_ = std::move(*docker);
+  explain_tasks(docker_, reports_, clock_.wall());
   services_ = applications_in(docker_, clock_.wall());
   co_return Status<std::string>();
+}
+
+Task<Status<std::string>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoint) {
+  const std::string prefix = kWorkerReports;
+  const Result<std::vector<KeyValue>, std::string> stored = co_await etcd.list(endpoint, prefix);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  std::set<std::string> members;
+  for (const auto& [node, instance] : instances_by_node(docker_.nodes)) members.insert(instance);
+  reports_.clear();
+  std::string stale;  // one for each pass
+  for (const KeyValue& entry : *stored) {
+    const std::string instance = entry.key.substr(prefix.size());
+    if (members.contains(instance)) {
+      reports_[instance] = parse_worker_report(entry.value);
+    } else if (!members.empty()) {
+      stale = entry.key;
+    }
+  }
+  if (stale.empty()) co_return Status<std::string>();
+  co_return co_await etcd.erase(endpoint, stale);
 }
 
 std::vector<ServiceView> ObservedState::services(const std::string& app) const {
@@ -47,7 +69,9 @@ std::vector<const nlohmann::json*> ObservedState::updatable_services() const {
     const auto view = std::ranges::find(views->second, name_in_stack(service), &ServiceView::name);
     // An update also makes Docker forget that it has given up the one before.
     const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-    if (view != views->second.end() && !view->has_ended_tasks && (update.empty() || update == "completed"))
+    if (view == views->second.end() || view->has_ended_tasks) continue;
+    // An update never ends while its task waits for a node.
+    if (update.empty() || update == "completed" || (update == "updating" && view->running == 0))
       found.push_back(&service);
   }
   return found;

@@ -1,4 +1,5 @@
-// The swarm leader's view of the running applications: Docker's services, tasks and nodes, and their records.
+// The swarm leader's view of the running applications: Docker's services, tasks and nodes, their records, and the
+// workers' reports.
 #pragma once
 
 #include <map>
@@ -7,6 +8,7 @@
 
 #include "node/apps/record_store.h"
 #include "node/apps/tasks.h"
+#include "node/apps/worker_report.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
@@ -23,10 +25,13 @@ class ObservedState {
 
   // Polls Docker, and reads the records. After an error the previous state stays.
   Task<Status<std::string>> refresh();
+  // Reads the workers' reports for the next refresh, and deletes those of nodes that have left the swarm.
+  Task<Status<std::string>> read_reports(EtcdClient& etcd, std::string endpoint);
   // Discards the cached records.
   void reset() { records_.reset(); }
 
   const DockerView& docker() const { return docker_; }
+  const WorkerReports& reports() const { return reports_; }
   std::vector<ServiceView> services(const std::string& app) const;
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
@@ -46,6 +51,7 @@ class ObservedState {
   RecordStore records_;
   const Clock& clock_;
   DockerView docker_;
+  WorkerReports reports_;
   std::map<std::string, std::vector<ServiceView>> services_;
 };
 

@@ -98,6 +98,10 @@ std::string task_state(const Json& task) {
   return text_at(object_at(task, "Status"), "State");
 }
 
+bool has_exited(const Json& task) {
+  return task_state(task) == "failed" || task_state(task) == "complete";
+}
+
 bool should_run(const Json& task) {
   const std::string desired = text_at(task, "DesiredState");
   if (desired != "complete") return desired == "running" || desired == "ready";

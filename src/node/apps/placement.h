@@ -25,6 +25,8 @@ bool is_schedulable(const nlohmann::json& node);
 
 // Returns the state that a task's node has last reported, such as "running".
 std::string task_state(const nlohmann::json& task);
+// Returns whether the task's container has ended without being told to.
+bool has_exited(const nlohmann::json& task);
 // Returns whether the task runs or is about to.
 bool should_run(const nlohmann::json& task);
 

@@ -31,11 +31,9 @@ bool is_public(const Json& service) {
 
 // Returns whether a forced update would start a task on one of the nodes that stay, before it stops one.
 bool can_move(const Json& service, const std::vector<const Json*>& staying) {
-  const Json& spec = object_at(service, "Spec");
   const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-  return object_at(spec, "Mode").contains("Replicated") && update != "paused" &&
-         text_at(object_at(spec, "UpdateConfig"), "Order") == "start-first" &&
-         data_mounts(object_at(spec, "TaskTemplate")).empty() &&
+  return object_at(object_at(service, "Spec"), "Mode").contains("Replicated") && update != "paused" &&
+         restarts_unnoticed(service) &&
          std::ranges::any_of(staying, [&](const Json* node) { return allows(service, *node); });
 }
 
@@ -47,6 +45,12 @@ struct Spread {
 };
 
 }  // namespace
+
+bool restarts_unnoticed(const Json& service) {
+  const Json& spec = object_at(service, "Spec");
+  return text_at(object_at(spec, "UpdateConfig"), "Order") == "start-first" &&
+         data_mounts(object_at(spec, "TaskTemplate")).empty();
+}
 
 Routes routes_of(const Json& services) {
   std::multimap<Duration, const Json*> by_age;

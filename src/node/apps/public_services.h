@@ -16,6 +16,9 @@ namespace terrace::node {
 // Returns the routes of Docker's services. If two applications have a host, the one with the older service keeps it.
 Routes routes_of(const nlohmann::json& services);
 
+// Returns whether a forced update of a service in Docker starts new tasks first, and leaves no data behind.
+bool restarts_unnoticed(const nlohmann::json& service);
+
 bool has_public_services(const Composition& composition);
 
 // Returns whether the certificate of the stack https is valid for a host.

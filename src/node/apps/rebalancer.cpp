@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/json_fields.h"
 #include "node/apps/balance.h"
 #include "node/apps/placement.h"
@@ -11,45 +13,91 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kNodeSettleTime = std::chrono::minutes(1);
+constexpr Duration kMoveRetryDelay = std::chrono::minutes(30);
+constexpr Duration kOneNodeLimit = std::chrono::minutes(3);  // for a new node to settle, and for a move
 
-bool has_changes_in_progress(const ObservedState& observed) {
-  const auto is_changing = [](const auto& each) { return !has_ended(each.second.phase); };
-  const auto is_updating = [](const nlohmann::json& service) {
-    return text_at(object_at(service, "UpdateStatus"), "State") == "updating";
-  };
-  const nlohmann::json& services = observed.docker().services;
-  return std::any_of(observed.records().begin(), observed.records().end(), is_changing) ||
-         std::any_of(services.begin(), services.end(), is_updating);
+std::string name_of_service(const nlohmann::json& service) {
+  return text_at(object_at(service, "Spec"), "Name");
+}
+
+std::tuple<std::string, std::string, std::string> attempt_at(const Imbalance& imbalance) {
+  return {text_at(*imbalance.service, "ID"), text_at(spec_labels(*imbalance.service), kDeployLabel), imbalance.node};
+}
+
+// Keeps the time of a key that `before` has.
+void note_since(std::map<std::string, Duration>& next, const std::map<std::string, Duration>& before,
+                const std::string& key, Duration now) {
+  next[key] = before.contains(key) ? before.at(key) : now;
 }
 
 }  // namespace
 
-void Rebalancer::observe_nodes() {
-  std::map<std::string, Duration> since;
-  for (const nlohmann::json& node : observed_.docker().nodes) {
-    if (!is_schedulable(node)) continue;
-    const std::string id = text_at(node, "ID");
-    since[id] = schedulable_since_.contains(id) ? schedulable_since_[id] : clock_.monotonic();
+void Rebalancer::observe() {
+  const DockerView& docker = observed_.docker();
+  const Duration now = clock_.monotonic();
+  std::map<std::string, Duration> schedulable;
+  for (const nlohmann::json& node : docker.nodes) {
+    if (is_schedulable(node)) note_since(schedulable, schedulable_since_, text_at(node, "ID"), now);
   }
-  schedulable_since_ = std::move(since);
+  schedulable_since_ = std::move(schedulable);
+  // The extra task of a move hides an imbalance.
+  if (std::any_of(docker.services.begin(), docker.services.end(), is_moving)) return;
+  std::map<std::string, Duration> on_one_node;
+  std::set<Attempt> open;
+  for (const Imbalance& imbalance : imbalances(docker)) {
+    open.insert(attempt_at(imbalance));
+    if (imbalance.is_on_one_node) note_since(on_one_node, on_one_node_since_, name_of_service(*imbalance.service), now);
+  }
+  on_one_node_since_ = std::move(on_one_node);
+  std::erase_if(tried_,
+                [&](const auto& each) { return !open.contains(each.first) || now - each.second >= kMoveRetryDelay; });
+}
+
+Task<Status<std::string>> Rebalancer::update(const nlohmann::json* service, nlohmann::json spec) {
+  const std::string path = update_path(*service);
+  const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));
+  if (!updated.ok()) co_return Failure{updated.error().message};
+  co_return Status<std::string>();
 }
 
 Task<Status<std::string>> Rebalancer::reconcile() {
-  if (has_changes_in_progress(observed_)) co_return Status<std::string>();
-  const std::function<bool(const std::string&)> is_settled = [this](const std::string& node) {
-    return clock_.monotonic() - schedulable_since_[node] >= kNodeSettleTime;
-  };
-  const std::function<bool(const std::string&, const std::string&)> was_tried = [this](const std::string& service,
-                                                                                       const std::string& node) {
-    return tried_.contains({service, node});
-  };
-  std::optional<BalanceStep> step = next_balance_step(observed_.docker(), is_settled, was_tried);
-  if (!step) co_return Status<std::string>();
-  tried_.insert({step->service, step->node});
-  log_.write(LogLevel::kInfo, step->name + " is being rebalanced, because a node has no tasks");
-  const DockerEngine::Response updated = co_await docker_.post(std::move(step->path), std::move(step->spec));
-  if (!updated.ok()) co_return Failure{updated.error().message};
+  const DockerView& docker = observed_.docker();
+  for (const nlohmann::json& service : docker.services) {
+    if (!is_moving(service)) continue;
+    std::optional<nlohmann::json> spec = end_move(service, docker.tasks, clock_.wall());
+    if (!spec) co_return Status<std::string>();
+    co_return co_await update(&service, std::move(*spec));
+  }
+  const std::vector<Imbalance> found = imbalances(docker);
+  for (const Imbalance& imbalance : found) {
+    const nlohmann::json& service = *imbalance.service;
+    const std::string app = text_at(spec_labels(service), kStackLabel);
+    const AppRecord* record = observed_.record(app);
+    const std::vector<ServiceView> views = observed_.services(app);
+    const auto view = std::ranges::find(views, name_in_stack(service), &ServiceView::name);
+    // An update of the service would run its completed tasks again.
+    if (view == views.end() || view->phase != ServicePhase::kRunning || view->has_ended_tasks) continue;
+    if ((record != nullptr && !has_ended(record->phase)) || tried_.contains(attempt_at(imbalance))) continue;
+    if (clock_.monotonic() - schedulable_since_[imbalance.node] < kNodeSettleTime) continue;
+    log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
+    const Status<std::string> begun = co_await update(&service, begin_move(service));
+    if (begun.ok()) tried_[attempt_at(imbalance)] = clock_.monotonic();
+    co_return begun;
+  }
   co_return Status<std::string>();
+}
+
+void Rebalancer::add_to(AppsReport& report) const {
+  for (AppReport& app : report.applications) {
+    for (ServiceView& service : app.services) {
+      const auto since = on_one_node_since_.find(app.name + "_" + service.name);
+      if (since == on_one_node_since_.end() || service.containers.size() != 1) continue;
+      if (clock_.monotonic() - since->second < kOneNodeLimit) continue;
+      service.warnings[warning_code::kOneNode] =
+          fmt::format("All tasks of {} are on {}, although another node is ready. That node may lack room for one.",
+                      service.name, service.containers.begin()->first);
+    }
+  }
 }
 
 }  // namespace terrace::node

@@ -1,12 +1,14 @@
-// Reschedules the services that node/apps/balance.h chooses, so that new nodes get tasks. Runs on the swarm leader.
+// Moves tasks as node/apps/balance.h describes, and reports the services that stay on one node. Runs on the swarm
+// leader.
 #pragma once
 
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 
 #include "node/apps/observed_state.h"
+#include "node/apps/report.h"
 
 namespace terrace::node {
 
@@ -15,18 +17,25 @@ class Rebalancer {
   Rebalancer(DockerEngine& docker, const ObservedState& observed, const Clock& clock, Log& log)
       : docker_(docker), observed_(observed), clock_(clock), log_(log) {}
 
-  // Records since when each node has been schedulable. Call it after each refresh of the observed state.
-  void observe_nodes();
-  // Reschedules at most one service, and none during a rollout, a removal or an update.
+  // Records since when each node has been schedulable, and each service on one node. Call it after each refresh of the
+  // observed state.
+  void observe();
+  // Ends a move, or begins one for an application that has no rollout. Only one task moves at a time.
   Task<Status<std::string>> reconcile();
+  void add_to(AppsReport& report) const;
 
  private:
+  using Attempt = std::tuple<std::string, std::string, std::string>;  // the service, its rendering and the empty node
+
+  Task<Status<std::string>> update(const nlohmann::json* service, nlohmann::json spec);
+
   DockerEngine& docker_;
   const ObservedState& observed_;
   const Clock& clock_;
   Log& log_;
-  std::map<std::string, Duration> schedulable_since_;    // by node id; monotonic
-  std::set<std::pair<std::string, std::string>> tried_;  // service and node: each pair gets one attempt
+  std::map<std::string, Duration> schedulable_since_;  // by node id; monotonic
+  std::map<std::string, Duration> on_one_node_since_;  // by the service's name in Docker
+  std::map<Attempt, Duration> tried_;                  // when; forgotten once the imbalance is gone
 };
 
 }  // namespace terrace::node

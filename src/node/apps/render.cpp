@@ -6,6 +6,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/api_settings.h"
+#include "node/apps/volume_lock.h"
 #include "node/compose/cron.h"
 
 namespace terrace::node {
@@ -90,12 +91,26 @@ void label(Json& services, const char* label, const std::string& value) {
   for (Json& service : services) service["deploy"]["labels"][label] = value;
 }
 
+// `service` lacks the leader's additions. `document` has its pinned image, and the names of configs and secrets.
+std::string fingerprint(const Json& document, const std::string& name, Json service) {
+  service["image"] = text_at(document.at("services").at(name), "image");
+  Json files = Json::array();
+  for (const char* part : {"configs", "secrets"}) {
+    for (const Json& entry : list_at(service, part)) {
+      const std::string key = entry.is_string() ? entry.get<std::string>() : text_at(entry, "source");
+      files.push_back(object_at(object_at(document, part), key.c_str()));
+    }
+  }
+  return short_hash(json_text(service) + json_text(files));
+}
+
 Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
                    const SecretVersions& secret_versions, const ServiceAdditions& additions) {
   Rendering rendering;
   Json& document = composition.document;
   Json& services = document["services"];
   scale(app, services, scales);
+  const Json as_written = services;
   add_to_services(services, additions);
   for (auto& [name, service] : services.items()) {
     rendering.services.push_back(name);
@@ -119,11 +134,20 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
     document["secrets"][key] = Json{{"external", true}, {"name", name}};
     rendering.secrets.push_back({name, secret.parameter, secret_version->second, secret.template_driver});
   }
+  for (const auto& [name, service] : as_written.items())
+    rendering.fingerprints[name] = fingerprint(document, name, service);
   document["version"] = format_of(services);
   escape(document);
   label(services, kVersionLabel, version);
   rendering.deploy = short_hash(json_text(document));
   label(services, kDeployLabel, rendering.deploy);
+  for (const auto& [name, addition] : additions) {
+    if (!services.contains(name) || !addition.labels.contains(kLockLabel)) continue;
+    services[name]["deploy"]["labels"][kFingerprintLabel] = rendering.fingerprints.at(name);
+    if (addition.spared != rendering.fingerprints.at(name)) continue;
+    rendering.spared[name] = {{kVersionLabel, version}, {kDeployLabel, rendering.deploy}};
+    services.erase(name);
+  }
   rendering.compose = json_text(document, 2) + "\n";
   return rendering;
 }

@@ -14,6 +14,7 @@ namespace terrace::node {
 inline constexpr const char* kStackLabel = "com.docker.stack.namespace";  // Docker's own
 inline constexpr const char* kVersionLabel = "terrace.version";
 inline constexpr const char* kDeployLabel = "terrace.deploy";
+inline constexpr const char* kFingerprintLabel = "terrace.fingerprint";  // only of services with local volumes
 // Of a migration or a scheduled service. It has no replica in Docker, and is the pattern of its runs.
 inline constexpr const char* kIdleLabel = "terrace.idle";
 
@@ -35,7 +36,8 @@ struct ServiceAddition {
   std::string image;  // with its digest; empty keeps the file's
   std::vector<std::string> constraints;
   std::map<std::string, std::string> labels;
-  int lock = 0;  // a port (node/apps/volume_lock.h)
+  int lock = 0;             // a port (node/apps/volume_lock.h)
+  std::string spared = {};  // a fingerprint; if the service still has it, the Compose file leaves the service out
 };
 using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
 
@@ -46,6 +48,9 @@ struct Rendering {
   std::string deploy;              // id of this rendering; every service has it in kDeployLabel
   std::vector<std::string> services;
   std::map<std::string, nlohmann::json> api_settings;  // by service; added after the deployment
+  std::map<std::string, nlohmann::json> spared;        // the labels that each service outside of `compose` must get
+  // By service. Each changes with what the user has set for the service: its file, image, scale, configs or secrets.
+  std::map<std::string, std::string> fingerprints;
 };
 
 // Returns whether a Compose service is a migration or a scheduled service.

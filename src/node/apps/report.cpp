@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
@@ -13,7 +15,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kRunsShown = 5;  // of each service and kind
+constexpr size_t kRunsShown = 5;                                // of each service and kind
+constexpr Duration kLongestRollout = std::chrono::minutes(15);  // the leader gives one up after ten
+constexpr Duration kSlowestCrashLoop = std::chrono::minutes(30);
+constexpr Duration kShortestCrashWarning = std::chrono::minutes(2);
 
 std::string state_of(const AppReport& report, AppPhase phase) {
   if (phase == AppPhase::kRollingBack) return to_string(AppPhase::kDeploying);
@@ -37,6 +42,9 @@ Json to_json(const ServiceView& service) {
   if (!service.containers.empty()) document["containers"] = service.containers;
   if (service.digest) document["digest"] = *service.digest;
   if (!service.volume_loss.empty()) document["volume_loss"] = service.volume_loss;
+  if (!service.warnings.empty()) document["warnings"] = service.warnings;
+  if (service.watch > Duration{0}) document["watch"] = whole_seconds(service.watch);
+  if (service.phase == ServicePhase::kIdle) document["timeout"] = whole_seconds(service.timeout);
   return document;
 }
 
@@ -60,6 +68,9 @@ ServiceView service_in(const Json& document) {
   service.schedule = text_at(document, "schedule");
   service.containers = object_at(document, "containers").get<std::map<std::string, std::string>>();
   service.volume_loss = text_at(document, "volume_loss");
+  service.warnings = object_at(document, "warnings").get<std::map<std::string, std::string>>();
+  service.watch = std::chrono::seconds(number_at(document, "watch"));
+  service.timeout = document.contains("timeout") ? std::chrono::seconds(number_at(document, "timeout")) : kRunTimeout;
   return service;
 }
 
@@ -79,6 +90,7 @@ Json to_json(const AppReport& app) {
                 {"ended", app.is_ended}};
   if (!app.failed.empty()) document["failed"] = Json{{"version", app.failed}, {"why", app.why}};
   if (!app.failed.empty() && !app.failed_task.empty()) document["failed"]["task"] = app.failed_task;
+  if (!app.rejected_secrets.empty()) document["rejected_secrets"] = app.rejected_secrets;
   if (app.runs) document["runs"] = Json::array();
   for (const Run& each : app.runs.value_or(std::vector<Run>())) document["runs"].push_back(run_summary(each));
   return document;
@@ -96,6 +108,7 @@ AppReport app_in(const Json& document) {
   app.failed = text_at(object_at(document, "failed"), "version");
   app.why = text_at(object_at(document, "failed"), "why");
   app.failed_task = text_at(object_at(document, "failed"), "task");
+  app.rejected_secrets = list_at(document, "rejected_secrets").get<std::set<std::string>>();
   app.is_ended = flag_at(document, "ended");
   for (const Json& each : list_at(document, "services")) app.services.push_back(service_in(each));
   if (document.contains("runs")) app.runs.emplace();
@@ -123,6 +136,35 @@ bool AppReport::is_degraded() const {
   return state == "failed" || state == "degraded" || running() < desired();
 }
 
+bool AppReport::has_warnings() const {
+  return std::ranges::any_of(services, [](const ServiceView& each) { return !each.warnings.empty(); });
+}
+
+bool AppReport::is_overdue(int64_t now) const {
+  const auto is_migrating = [](const Run& run) { return run.kind == RunKind::kMigration && run.is_active(); };
+  const bool migrates = runs && std::ranges::any_of(*runs, is_migrating);
+  Duration limit = kLongestRollout;
+  for (const ServiceView& each : services) {
+    limit += each.watch;
+    if (migrates && each.phase == ServicePhase::kIdle && each.schedule.empty()) limit += each.timeout;
+  }
+  return (state == "deploying" || state == "removing") && now - since > whole_seconds(limit);
+}
+
+void warn_of_crash_loops(AppsReport& report, Duration now) {
+  for (AppReport& app : report.applications) {
+    for (ServiceView& service : app.services) {
+      if (!app.is_ended || !service.crash_loop) continue;
+      const CrashLoop loop = *service.crash_loop;
+      const Duration span = loop.last - loop.first;  // two intervals between crashes
+      if (whole_seconds(loop.first) < app.since || span > kSlowestCrashLoop) continue;
+      if (now - loop.last < std::max(span, kShortestCrashWarning))
+        service.warnings[warning_code::kCrashLoop] =
+            fmt::format("{} keeps crashing: {}", service.name, service.last_error);
+    }
+  }
+}
+
 uint64_t AppReport::desired() const {
   uint64_t sum = 0;
   for (const ServiceView& each : services) sum += each.desired;
@@ -145,6 +187,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.why = record.why;
   report.failed_task = record.failed_task;
   report.scales = record.target.scales;
+  for (const auto& [key, version] : record.kept_secrets) report.rejected_secrets.insert(key);
   report.services = std::move(services);
   // Services of the previous version stay until this one runs.
   const auto is_retiring = [&](const ServiceView& each) { return std::ranges::count(record.services, each.name) == 0; };

@@ -14,6 +14,13 @@
 
 namespace terrace::node {
 
+// The codes of ServiceView::warnings. A reader must accept codes that it does not know.
+namespace warning_code {
+inline constexpr const char* kCrashLoop = "crash_loop";
+inline constexpr const char* kNoServers = "no_servers";  // a proxy does not find the running tasks
+inline constexpr const char* kOneNode = "one_node";      // has all replicas
+}  // namespace warning_code
+
 struct AppReport {
   std::string name;
   std::string version;  // last submitted to Docker
@@ -26,13 +33,17 @@ struct AppReport {
   std::string why;        // the reason of that failure
   bool is_ended = false;  // the request has reached a final state
   std::vector<ServiceView> services;
-  std::optional<std::vector<Run>> runs = {};  // the oldest first; nullopt in the reports of older agents
-  std::string failed_task = {};               // whose output may explain `why`
+  std::optional<std::vector<Run>> runs = {};    // the oldest first; nullopt in the reports of older agents
+  std::string failed_task = {};                 // whose output may explain `why`
+  std::set<std::string> rejected_secrets = {};  // whose latest values failed, so that the tasks have earlier ones
 
   uint64_t running() const;
   uint64_t desired() const;
   std::set<std::string> hosts() const;
   bool is_degraded() const;  // it has failed, or lacks tasks outside of a deploy
+  bool has_warnings() const;
+  // Returns whether a deploy is still going on after all of its time limits. `now` is in seconds since 1970.
+  bool is_overdue(int64_t now) const;
 };
 
 struct AppsReport {
@@ -50,6 +61,9 @@ std::string node_down_text(const std::string& instance, bool is_manager);
 
 AppReport report_of(const std::string& name, const DesiredApp& desired, const AppRecord& record,
                     std::vector<ServiceView> services);
+
+// Adds a warning to each service that has crashed again and again since its deploy ended. `now` is wall time.
+void warn_of_crash_loops(AppsReport& report, Duration now);
 
 // Returns an application's active runs, and the last ones of each of its services.
 std::vector<Run> recent_runs(const RunBook& book, const std::string& app);

@@ -62,6 +62,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
     const bool is_new = known == desired.end();
     if (!is_new && (!may_change || known->second.repository == revision)) continue;
     DesiredApp next = is_new ? DesiredApp{} : known->second;  // the scales stay
+    if (next.is_removed) next.scales.clear();
     next.version = version;
     next.repository = revision;
     next.is_removed = false;

@@ -3,6 +3,7 @@
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/apps/task_causes.h"
 #include "node/apps/volumes.h"
 #include "node/swarm/departures.h"
 
@@ -11,6 +12,8 @@ namespace terrace::node {
 namespace {
 
 using Json = nlohmann::json;
+
+constexpr int kKilled = 137;  // the exit code after SIGKILL, as for lack of memory
 
 void read_run_task(const Json& task, RunTask& run) {
   const Json& status = object_at(task, "Status");
@@ -45,6 +48,8 @@ Json run_spec(const Run& run, const Json& service) {
   Json labels{{kRunLabel, run.id}};
   // Such a service has no tasks of its own, so the ledger of volumes follows its runs.
   if (object_at(original, "Labels").contains(kIdleLabel)) labels[kRunOfLabel] = text_at(service, "ID");
+  if (spec_labels(service).contains(kRegistryErrorLabel))
+    labels[kRegistryErrorLabel] = text_at(spec_labels(service), kRegistryErrorLabel);
   return {{"Name", run.name()},
           {"Labels", std::move(labels)},
           {"TaskTemplate", std::move(task)},
@@ -70,6 +75,8 @@ std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
     if (run == by_id.end()) continue;
     run->second->instance = instances[text_at(task, "NodeID")];
     read_run_task(task, *run->second);
+    if (run->second->exit_code == kKilled && docker.awaiting_causes.contains(text_at(task, "ID")))
+      run->second->state = RunTask::State::kRunning;
   }
   return runs;
 }

@@ -1,15 +1,19 @@
 #include "node/apps/step.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace terrace::node {
 
 namespace {
 
 constexpr int64_t kRolloutTimeoutSeconds = 600;
+// Docker calls such a service running at once, but a database may need this long before it accepts connections.
+constexpr Duration kStartWithoutHealthCheck = std::chrono::minutes(1);
 
 AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) {
   record.target = std::move(target);
@@ -45,6 +49,56 @@ bool runs(const ServiceView& service) {
   return service.phase != ServicePhase::kStarting && service.phase != ServicePhase::kFailed;
 }
 
+bool is_judged(const AppRecord& record, const ServiceView& service) {
+  return is_rendered(record, service) && !record.excused.contains(service.name);
+}
+
+// Notes what works before a rollout begins.
+AppRecord with_starting_point(AppRecord record, const std::vector<ServiceView>& services) {
+  if (record.deploy.empty()) record.excused.clear();  // it is unknown what Docker has accepted
+  if (record.phase != AppPhase::kRunning && record.phase != AppPhase::kRolledBack) return record;
+  record.good_secrets = record.secrets_in_use();
+  record.excused.clear();
+  for (const ServiceView& each : services) {
+    if (each.phase == ServicePhase::kStarting && each.running < each.desired && !each.has_ended_tasks)
+      record.excused.insert(each.name);
+  }
+  return record;
+}
+
+// Returns a service of a new version that keeps crashing, although it has no other service left to wait for.
+const ServiceView* hopeless_service(const AppView& view) {
+  const AppRecord& record = *view.record;
+  if (record.target.version == record.good.version) return nullptr;
+  Duration ready = std::chrono::seconds(record.since);
+  std::vector<std::pair<const ServiceView*, CrashLoop>> looping;
+  bool is_starting = false;
+  for (const ServiceView& each : view.services) {
+    if (!is_judged(record, each)) continue;
+    if (runs(each)) {
+      ready = std::max(ready, each.started + (each.has_health_check ? Duration{0} : kStartWithoutHealthCheck));
+    } else if (!each.crash_loop || each.crash_loop->first < std::chrono::seconds(record.since) ||
+               each.running >= each.desired || each.why.empty()) {
+      is_starting = true;
+    } else if (!each.crash_loop->has_started) {
+      return &each;
+    } else {
+      looping.emplace_back(&each, *each.crash_loop);
+    }
+  }
+  const auto is_clear = [&](const auto& each) { return each.second.first >= ready; };
+  return !is_starting && !looping.empty() && std::ranges::all_of(looping, is_clear) ? looping.front().first : nullptr;
+}
+
+// Returns the last good versions of the secrets that have changed since.
+SecretVersions replaced_secrets(const AppRecord& record) {
+  SecretVersions replaced = record.good_secrets;
+  const SecretVersions used = record.secrets_in_use();
+  std::erase_if(replaced,
+                [&](const auto& each) { return !used.contains(each.first) || used.at(each.first) == each.second; });
+  return replaced;
+}
+
 AppStep succeeded(AppRecord record, int64_t now) {
   const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
   AppPhase phase = AppPhase::kRolledBack;
@@ -68,7 +122,7 @@ AppStep watch(const AppView& view) {
   std::string task;
   bool is_watched = false;
   for (const ServiceView& each : view.services) {
-    if (!is_rendered(record, each)) continue;
+    if (!is_judged(record, each)) continue;
     if (each.phase == ServicePhase::kFailed)
       return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now, each.failed_task);
     if (!each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch) is_watched = true;
@@ -77,6 +131,9 @@ AppStep watch(const AppView& view) {
                           each.why.empty() ? "" : ": " + each.why);
     task = each.failed_task;
   }
+  if (const ServiceView* hopeless = hopeless_service(view))
+    return step_after_failure(record, fmt::format("{}: {}", hopeless->name, hopeless->why), view.now,
+                              hopeless->failed_task);
   if (!waiting.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now, task);
   if (record.stage == AppStage::kDependencies) {
@@ -115,7 +172,7 @@ AppStep watch_migrations(const AppView& view) {
 bool runs_after_all(const AppView& view) {
   return is_in_docker(*view.record, view.services) &&
          std::all_of(view.services.begin(), view.services.end(), [&](const ServiceView& each) {
-           return !is_rendered(*view.record, each) || (runs(each) && each.alarm.empty());
+           return !is_judged(*view.record, each) || (runs(each) && each.alarm.empty());
          });
 }
 
@@ -134,7 +191,36 @@ AppStep step_after_failure(const AppRecord& record, const std::string& why, int6
   } else {
     failed.why += "; the rollback also failed: " + why;
   }
-  return set_record_phase(std::move(failed), AppPhase::kFailed, now);
+  const SecretVersions replaced = replaced_secrets(record);
+  if (replaced.empty()) return set_record_phase(std::move(failed), AppPhase::kFailed, now);
+  for (const auto& [key, version] : replaced) failed.kept_secrets[key] = version;
+  failed.why += fmt::format(" (with the new value of the secret {})", fmt::join(std::views::keys(replaced), ", "));
+  return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
+}
+
+void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed) {
+  record.good_secrets.erase(managed);
+  std::erase_if(record.kept_secrets, [&](const auto& each) {
+    const std::string& key = each.first;
+    return key == managed || !current.contains(key) || current[key] != record.secrets[key];
+  });
+  record.secrets = std::move(current);
+}
+
+void note_rendering(AppRecord& record, const Rendering& rendering) {
+  const bool is_whole = record.stage == AppStage::kWhole;
+  bool changes = false;
+  for (const auto& [name, fingerprint] : rendering.fingerprints) {
+    if (std::exchange(record.fingerprints[name], fingerprint) == fingerprint) continue;
+    record.excused.erase(name);
+    changes = true;
+  }
+  // A deploy that changes nothing asks whether everything runs.
+  if (is_whole && !changes && record.phase == AppPhase::kDeploying) record.excused.clear();
+  if (is_whole)
+    std::erase_if(record.fingerprints, [&](const auto& each) { return !rendering.fingerprints.contains(each.first); });
+  record.deploy = rendering.deploy;
+  record.services = rendering.services;
 }
 
 AppStep next_step(const AppView& view) {
@@ -152,7 +238,7 @@ AppStep next_step(const AppView& view) {
   if (view.record && view.record->stage == AppStage::kMigrations) return watch_migrations(view);
   if (!view.record || view.record->request != desired.request) {
     if (desired.looks_up) return {AppMove::kLookUp, {}};
-    AppRecord record = view.record.value_or(AppRecord{});
+    AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
     record.request = desired.request;
     record.failed.clear();
     record.why.clear();
@@ -185,7 +271,7 @@ AppStep next_step(const AppView& view) {
   if (is_in_docker(record, view.services) && !has_new_secret && !has_new_listing)
     return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
   const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
-  return deploy(record, record.target, phase, view.now);
+  return deploy(with_starting_point(record, view.services), record.target, phase, view.now);
 }
 
 }  // namespace terrace::node

@@ -43,8 +43,13 @@ struct AppStep {
 
 AppStep next_step(const AppView& view);
 
-// Returns the step after the target of `record` has failed: a rollback to the last good version, or the phase kFailed.
-// `task` is the one that has failed, if there is one.
+// Returns the step after the target of `record` has failed: a rollback to the last good version, then one to its
+// values of secrets, or else the phase kFailed. `task` is the one that has failed, if there is one.
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task = "");
+
+// These two complete a record while its target is submitted. `managed` names a secret that never gets its old value
+// back.
+void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed);
+void note_rendering(AppRecord& record, const Rendering& rendering);
 
 }  // namespace terrace::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -10,12 +11,14 @@
 #include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "node/apps/balance.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
 #include "node/apps/slots.h"
 #include "node/apps/volume_lock.h"
 #include "node/compose/cron.h"
 #include "node/compose/https_label.h"
+#include "node/compose/labels.h"
 
 namespace terrace::node {
 
@@ -27,9 +30,10 @@ using aws::timestamp_at;
 constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
 constexpr Duration kWatch = std::chrono::minutes(5);
 constexpr Duration kSchedulingGracePeriod = std::chrono::seconds(30);
-constexpr Duration kRunTimeout = std::chrono::hours(1);
 constexpr size_t kShortIdLength = 12;
 constexpr size_t kMaxErrors = 5;
+constexpr size_t kEndsOfCrashLoop = 3;
+constexpr Duration kShortestWork = std::chrono::seconds(10);  // of a task that completes, with Docker's restart delay
 
 std::string ports_text(const Json& port) {
   const std::string at = fmt::format("{}/{}", number_at(port, "TargetPort"), text_at(port, "Protocol"));
@@ -61,7 +65,7 @@ bool is_of(const Json& task, const Json& service_spec) {
 
 // Docker's lists, indexed once for all services.
 struct TaskIndex {
-  explicit TaskIndex(const DockerView& docker) {
+  explicit TaskIndex(const DockerView& docker) : awaiting_causes(docker.awaiting_causes) {
     for (const Json& task : docker.tasks) by_service[text_at(task, "ServiceID")].push_back(&task);
     for (const Json& node : docker.nodes) {
       const std::string instance = instance_of_node(node);
@@ -69,19 +73,25 @@ struct TaskIndex {
           instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     }
   }
+  const std::set<std::string>& awaiting_causes;
   std::map<std::string, TaskList> by_service;
   std::map<std::string, std::string> node_names;  // by id
 };
 
-bool has_exited(const Json& task) {
-  return task_state(task) == "failed" || task_state(task) == "complete";
+Duration status_time(const Json& task) {
+  return timestamp_at(object_at(task, "Status"), "Timestamp");
+}
+
+bool is_job(const Json& service) {
+  const Json& mode = object_at(object_at(service, "Spec"), "Mode");
+  return mode.contains("ReplicatedJob") || mode.contains("GlobalJob");
 }
 
 // The tasks of one service, the newest first.
 class Tasks {
  public:
   Tasks(const Json& service, const TaskIndex& index, Duration now)
-      : service_(service), now_(now), nodes_(index.node_names) {
+      : service_(service), now_(now), nodes_(index.node_names), awaiting_causes_(index.awaiting_causes) {
     const auto found = index.by_service.find(text_at(service, "ID"));
     if (found != index.by_service.end()) tasks_ = newest_first(found->second);
     // Each update of a job is a new iteration.
@@ -92,6 +102,11 @@ class Tasks {
   }
 
   const std::vector<Slot>& slots() const { return slots_; }
+
+  bool awaits_cause() const {
+    return std::ranges::any_of(tasks_,
+                               [&](const Json* task) { return awaiting_causes_.contains(text_at(*task, "ID")); });
+  }
 
   uint64_t failures() const {
     return static_cast<uint64_t>(
@@ -111,10 +126,9 @@ class Tasks {
       if (error.empty() || found.size() == kMaxErrors) continue;
       const uint64_t slot = number_at(*each, "Slot");
       const auto node = nodes_.find(text_at(*each, "NodeID"));
-      found.push_back(
-          fmt::format("{}{}{}, {}: {}", service, slot == 0 ? "" : fmt::format(".{}", slot),
-                      node == nodes_.end() ? "" : " on " + node->second,
-                      aws::iso8601(timestamp_at(object_at(*each, "Status"), "Timestamp")).substr(0, 19) + "Z", error));
+      found.push_back(fmt::format("{}{}{}, {}: {}", service, slot == 0 ? "" : fmt::format(".{}", slot),
+                                  node == nodes_.end() ? "" : " on " + node->second,
+                                  aws::iso8601(status_time(*each)).substr(0, 19) + "Z", error));
     }
     return found;
   }
@@ -138,18 +152,46 @@ class Tasks {
     return {};
   }
 
+  std::optional<CrashLoop> crash_loop() const {
+    std::optional<CrashLoop> latest;
+    for (const Slot& slot : slots_) {
+      TaskList crashed = slot.all;
+      std::erase_if(crashed, [&](const Json* task) { return !is_current(*task) || !has_crashed(*task); });
+      if (crashed.size() < kEndsOfCrashLoop) continue;
+      const CrashLoop loop{status_time(*crashed[kEndsOfCrashLoop - 1]), status_time(*crashed[0]),
+                           has_exited(*crashed[0])};
+      if (!latest || loop.first > latest->first) latest = loop;
+    }
+    return latest;
+  }
+
  private:
+  // A program may exit with 0 after some work, to be started again.
+  bool has_crashed(const Json& task) const {
+    return (has_exited(task) || task_state(task) == "rejected") && !error_of(task).empty();
+  }
+  bool has_completed_at_once(const Json& task) const {
+    const Json& spec = object_at(service_, "Spec");
+    const std::string restart = text_at(object_at(object_at(spec, "TaskTemplate"), "RestartPolicy"), "Condition");
+    return task_state(task) == "complete" && restart != "none" && restart != "on-failure" && !is_job(service_) &&
+           status_time(task) - timestamp_at(task, "CreatedAt") < kShortestWork;
+  }
   // The tasks of earlier versions stay in Docker's history.
   bool is_current(const Json& task) const {
     return is_of(task, object_at(object_at(service_, "Spec"), "TaskTemplate")) || is_of_update(task);
   }
-  std::string error_of(const Json& task) const { return explain_lock(service_, task_error(task, now_)); }
+  std::string error_of(const Json& task) const {
+    if (awaiting_causes_.contains(text_at(task, "ID"))) return {};
+    const std::string error = explain_lock(service_, task_error(task, now_));
+    return error.empty() && has_completed_at_once(task) ? "it ended at once, with exit code 0" : error;
+  }
 
   const Json& service_;
   Duration now_;
   TaskList tasks_;
   std::vector<Slot> slots_;
   const std::map<std::string, std::string>& nodes_;  // names by id
+  const std::set<std::string>& awaiting_causes_;
 };
 
 // The slots of a service, counted by their states.
@@ -162,7 +204,6 @@ struct TaskCounts {
 };
 
 TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
-  constexpr int kEndsOfCrashLoop = 3;
   const auto is_starting = [](const Json* task) { return should_run(*task); };
   const auto has_ended = [&](const Json* task) {
     return tasks.is_of_update(*task) && (has_exited(*task) || task_state(*task) == "rejected");
@@ -173,9 +214,10 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
     const std::string state = task_state(task);
     if (should_run(task)) {
       ++counts.live;
-      const bool is_steady = is_running(task) && timestamp_at(object_at(task, "Status"), "Timestamp") <= running_since;
+      const bool is_steady = is_running(task) && status_time(task) <= running_since;
       const bool is_outdated = is_running(task) && std::ranges::any_of(slot.newer, has_ended);
-      const bool is_looping = !is_steady && std::ranges::count_if(slot.all, has_ended) >= kEndsOfCrashLoop;
+      const bool is_looping =
+          !is_steady && std::cmp_greater_equal(std::ranges::count_if(slot.all, has_ended), kEndsOfCrashLoop);
       counts.steady += is_steady && std::ranges::none_of(slot.newer, is_starting) ? 1 : 0;
       counts.broken += is_outdated || is_looping ? 1 : 0;
       continue;
@@ -195,8 +237,7 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   const uint64_t monitored = number_at(object_at(spec, "UpdateConfig"), "Monitor");
   const Duration monitor =
       monitored == 0 ? kMonitor : std::chrono::duration_cast<Duration>(std::chrono::nanoseconds(monitored));
-  const bool is_job =
-      object_at(spec, "Mode").contains("ReplicatedJob") || object_at(spec, "Mode").contains("GlobalJob");
+  const bool is_job = node::is_job(service);
   TaskCounts counts = count_tasks(tasks, now - monitor);
   if (!is_job && restart != "none" && restart != "on-failure") counts.done = 0;
   // Docker may start a job's failed task again in spite of its policy.
@@ -247,15 +288,14 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   }
   view.version = text_at(labels, kVersionLabel);
   view.deploy = text_at(labels, kDeployLabel);
-  view.alarm = text_at(labels, "terrace.alarm");
-  const Result<Duration, std::string> watch = parse_duration(text_at(labels, "terrace.watch"));
-  view.watch = watch.ok() ? *watch : kWatch;
+  view.alarm = text_at(labels, compose::kAlarmLabel);
+  const Result<Duration, std::string> watch = parse_duration(text_at(labels, compose::kWatchLabel));
+  if (!view.alarm.empty()) view.watch = watch.ok() ? *watch : kWatch;
   view.schedule = text_at(labels, compose::kScheduleLabel);
   const Result<Duration, std::string> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
   view.timeout = timeout.ok() ? *timeout : kRunTimeout;
   view.is_global = is_global(service);
-  view.desired = number_at(object_at(mode, "Replicated"), "Replicas") +
-                 number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
+  view.desired = chosen_replicas(service) + number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
   for (const Slot& slot : tasks.slots()) {
     const Json* each = slot.task;
     const auto node = index.node_names.find(text_at(*each, "NodeID"));
@@ -263,16 +303,27 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
     if (is_running(*each) && node != index.node_names.end() && !container.empty())
       view.containers.emplace(node->second, container.substr(0, kShortIdLength));
     view.running += is_running(*each) ? 1 : 0;
+    if (is_running(*each)) view.started = std::max(view.started, status_time(*each));
     const bool counts = should_run(*each) || task_state(*each) == "complete" ||
                         (mode.contains("GlobalJob") && task_state(*each) == "failed");
     if (view.is_global && counts) ++view.desired;
   }
   if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);
+  if (is_moving(service)) view.running = std::min(view.running, view.desired);
   view.errors = tasks.errors(view.name);
+  view.last_error = tasks.newest_error();
+  view.crash_loop = tasks.crash_loop();
+  const Json& check =
+      list_at(object_at(object_at(object_at(spec, "TaskTemplate"), "ContainerSpec"), "Healthcheck"), "Test");
+  view.has_health_check = !check.empty() && check[0] != "NONE";
   view.phase = labels.contains(kIdleLabel) ? ServicePhase::kIdle : ServicePhase::kStarting;
   if (view.phase != ServicePhase::kIdle) set_phase(view, service, tasks, now);
-  if (view.phase == ServicePhase::kStarting || view.phase == ServicePhase::kFailed)
-    view.failed_task = tasks.newest_exited();
+  if (view.phase != ServicePhase::kStarting && view.phase != ServicePhase::kFailed) return view;
+  view.failed_task = tasks.newest_exited();
+  if (tasks.awaits_cause()) {  // a failure is recorded once, with its cause
+    view.phase = ServicePhase::kStarting;
+    view.why.clear();
+  }
   return view;
 }
 

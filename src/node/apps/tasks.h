@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@
 #include "base/clock.h"
 
 namespace terrace::node {
+
+inline constexpr Duration kRunTimeout = std::chrono::hours(1);  // unless the service has its own
 
 enum class ServicePhase : uint8_t {
   kStarting,
@@ -27,6 +30,14 @@ std::string to_string(ServicePhase phase);
 inline std::string service_of_task(const std::string& name) {
   return name.substr(0, name.find('.'));
 }
+
+// The times of the last three crashes of one replica.
+struct CrashLoop {
+  Duration first{0};
+  Duration last{0};
+  bool has_started = true;  // false if the last task was rejected, as without its image
+  bool operator==(const CrashLoop&) const = default;
+};
 
 struct ServiceView {
   std::string name;  // as in the Compose file
@@ -50,6 +61,12 @@ struct ServiceView {
   std::vector<std::string> errors;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
   std::string failed_task;          // the newest of this version that has exited, while the service does not run
   std::string volume_loss;          // a sentence, if a task runs without the data that it had
+  std::map<std::string, std::string> warnings;  // sentences by code, about what the counts of tasks do not show
+  // The report leaves out the rest.
+  std::optional<CrashLoop> crash_loop;  // the latest, however old
+  std::string last_error;               // of a task of this version
+  Duration started{0};                  // when its newest running task did
+  bool has_health_check = false;
   bool operator==(const ServiceView&) const = default;
 };
 
@@ -58,6 +75,7 @@ struct DockerView {
   nlohmann::json services = nlohmann::json::array();
   nlohmann::json tasks = nlohmann::json::array();
   nlohmann::json nodes = nlohmann::json::array();
+  std::set<std::string> awaiting_causes = {};  // the ids of tasks whose nodes are about to tell why they exited
 };
 
 // Returns the labels of a service or a node.

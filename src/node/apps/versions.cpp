@@ -32,7 +32,6 @@ Task<Result<std::optional<StoredVersion>, std::string>> read_version(DurableStor
 
 Task<Result<std::string, std::string>> add_version(DurableStore& store, std::string app, std::string name,
                                                    AppVersion version) {
-  const std::string text = to_text(version);
   const std::string fallback = complete_name(version);
   for (int i = 0; i < kMaxVersionWrites; ++i) {
     const std::string key = version_key(app, name);
@@ -44,6 +43,9 @@ Task<Result<std::string, std::string>> add_version(DurableStore& store, std::str
       continue;
     }
     if (stored.ok() && stored->images && !version.images) co_return name;
+    const bool was_deployed = stored.ok() && (stored->has_run.has_value() || stored->images.has_value());
+    version.has_run = was_deployed ? stored->has_run : false;
+    const std::string text = to_text(version);
     Task<Result<bool, std::string>> write =
         *object ? store.put_if_match(key, text, (*object)->etag) : store.put_if_absent(key, text);
     const Result<bool, std::string> written = co_await write;
@@ -51,6 +53,14 @@ Task<Result<std::string, std::string>> add_version(DurableStore& store, std::str
     if (*written) co_return name;
   }
   co_return Failure{"concurrent writes keep conflicting on version " + name};
+}
+
+Task<Status<std::string>> mark_as_run(DurableStore& store, std::string app, std::string name) {
+  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(store, app, name);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!*stored || (*stored)->version.has_run == true) co_return Status<std::string>();
+  (*stored)->version.has_run = true;
+  co_return co_await complete_version(store, app, name, std::move(**stored));
 }
 
 Task<Status<std::string>> complete_version(DurableStore& store, std::string app, std::string name,

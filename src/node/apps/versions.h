@@ -28,4 +28,7 @@ Task<Result<std::string, std::string>> add_version(DurableStore& store, std::str
 Task<Status<std::string>> complete_version(DurableStore& store, std::string app, std::string name,
                                            StoredVersion stored);
 
+// Records that a deploy of the version has succeeded.
+Task<Status<std::string>> mark_as_run(DurableStore& store, std::string app, std::string name);
+
 }  // namespace terrace::node

@@ -267,6 +267,16 @@ std::optional<Json> held_spec(const VolumePolicy& policy, const Json& service, c
   return spec;
 }
 
+bool restarts_for_login(const Json& service, const Json& tasks) {
+  const auto constraints = [](const Json& spec) { return list_at(object_at(spec, "Placement"), "Constraints"); };
+  const Json& wanted = object_at(object_at(service, "Spec"), "TaskTemplate");
+  return number_at(spec_labels(service), kHeldLabel) > 0 &&
+         std::any_of(tasks.begin(), tasks.end(), [&](const Json& task) {
+           return text_at(task, "ServiceID") == text_at(service, "ID") && is_running(task) &&
+                  constraints(object_at(task, "Spec")) != constraints(wanted);
+         });
+}
+
 NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& docker) {
   NodeVolumes volumes;
   for (const VolumeHome& home : ledger) {

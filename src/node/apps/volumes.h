@@ -84,6 +84,10 @@ uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger,
 std::optional<nlohmann::json> held_spec(const VolumePolicy& policy, const nlohmann::json& service,
                                         const VolumeLedger& ledger, const nlohmann::json& nodes);
 
+// Returns whether a new registry login would restart a running task. Docker tolerates a change of the login or of the
+// constraints, but not of both, and the first task of a service has started without its hold.
+bool restarts_for_login(const nlohmann::json& service, const nlohmann::json& tasks);
+
 // Returns the volumes of each instance: those in the ledger, and those of all tasks that Docker remembers.
 NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& docker);
 

@@ -138,6 +138,7 @@ void check_name_in_docker(const Project& project, const std::string& kind, const
 void translate_to_stack(Project& project, Budget& budget) {
   drop_unsupported_keys(project);
   check_external_entries(project);
+  check_labels(project);
   translate_services(project, budget);
   translate_https(project);
   translate_ports(project, budget);

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "node/compose/labels.h"
 #include "node/compose/project.h"
 
 namespace terrace::node::compose {
@@ -17,9 +18,10 @@ void translate_to_stack(Project& project, Budget& budget);
 // Its steps, each in a file of its own.
 // Returns whether the service has a schedule. Profiles do not apply to it.
 bool is_scheduled(const nlohmann::json& service);
-// Checks schedules and timeouts. Labels those of the `awaited` services that are migrations, and returns them.
+// Checks schedules. Labels those of the `awaited` services that are migrations, and returns them.
 std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
 
+void check_labels(Project& project);
 void translate_services(Project& project, Budget& budget);
 void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
@@ -32,8 +34,6 @@ bool is_node_port(int port, std::string_view protocol);
 // The label that carries a service's dns_opt, separated by spaces. Older agents would fail at the key itself.
 inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
-// A shared volume is a folder on the cluster's file system.
-inline constexpr const char* kSharedLabel = "terrace.shared";
 bool is_shared_volume(const nlohmann::json& volume);
 Status<AppProblem> check_shared_volume(const std::string& name, const nlohmann::json& volume);
 

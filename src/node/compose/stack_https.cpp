@@ -1,4 +1,5 @@
-// Translates the label terrace.https: a public service joins the proxies' network, and starts new tasks first.
+// Translates the label terrace.https: a public service joins the proxies' network, starts new tasks first, and
+// lets old ones finish their requests.
 #include <algorithm>
 #include <map>
 
@@ -17,6 +18,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kMaxLabelShown = 100;
+constexpr const char* kTimeForOpenRequests = "70s";  // a response may begin after a minute
 
 // Returns the hosts of a service, and writes its label in its plain form. An empty label, as from a variable, is
 // removed.
@@ -73,6 +75,9 @@ void keep_available(Project& project, const std::string& name, Json& service) {
     if (reason.empty()) deploy["update_config"]["order"] = "start-first";
     if (!reason.empty()) warn(fmt::format("has {}, so a deploy stops each task before it starts the next", reason));
   }
+  // With stop-first, a program that ignores SIGTERM would be down for that long.
+  if (text_at(object_at(deploy, "update_config"), "order") == "start-first")
+    service.emplace("stop_grace_period", kTimeForOpenRequests);
   const Json& check = object_at(service, "healthcheck");
   if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
     warn("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");

@@ -161,19 +161,14 @@ Status<AppProblem> check_shared_volume(const std::string& name, const Json& volu
 bool is_local_volume(const Json& volume) {
   if (is_shared_volume(volume)) return false;
   const std::string type = text_at(object_at(volume, "driver_opts"), "type");
-  if (text_at(object_at(volume, "labels"), "terrace.disposable") == "true") return false;
+  if (text_at(object_at(volume, "labels"), kDisposableLabel) == "true") return false;
   return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
 }
 
 void translate_mounts(Project& project, Budget& budget) {
-  for (auto& [name, volume] : project.document["volumes"].items()) {
-    if (!object_at(volume, "labels").contains(kSharedLabel)) continue;
-    Json& label = volume["labels"][kSharedLabel];
-    label = ascii_lower(label.get<std::string>());
-    if (label != "true" && label != "false")
-      throw AppProblem{fmt::format("The volume {} has an invalid {}", name, kSharedLabel),
-                       R"(Write "true" or "false".)"};
-    const Status<AppProblem> checked = label == "true" ? check_shared_volume(name, volume) : Status<AppProblem>();
+  for (const auto& [name, volume] : project.document["volumes"].items()) {
+    const Status<AppProblem> checked =
+        is_shared_volume(volume) ? check_shared_volume(name, volume) : Status<AppProblem>();
     if (!checked.ok()) throw AppProblem{checked.error()};
   }
   MountTranslator translator(project, budget);

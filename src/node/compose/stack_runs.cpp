@@ -4,11 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/compose/cron.h"
-#include "node/compose/https_label.h"
 #include "node/compose/stack.h"
 
 namespace terrace::node::compose {
@@ -26,22 +24,8 @@ bool is_replicated(const Json& service) {
   return mode.empty() || mode == "replicated";
 }
 
-void check_run_labels(const std::string& name, const Json& service) {
+void check_schedule(const std::string& name, const Json& service) {
   const Json& labels = deploy_labels(service);
-  for (const char* label : {kScheduleLabel, kTimeoutLabel, kHttpsLabel}) {
-    if (object_at(service, "labels").contains(label))
-      throw AppProblem{fmt::format("{} has {} among the labels of its containers", name, label),
-                       "Move it to the labels under \"deploy\"."};
-  }
-  for (const char* label : {kMigrationLabel, kNeedsLabel}) {
-    if (labels.contains(label))
-      throw AppProblem{fmt::format("{} can't have the label {}", name, label),
-                       "terrace sets this label on services that others wait for with service_completed_successfully."};
-  }
-  const Result<Duration, std::string> timeout = parse_duration(text_at(labels, kTimeoutLabel));
-  if (labels.contains(kTimeoutLabel) && (!timeout.ok() || *timeout < std::chrono::seconds(1)))
-    throw AppProblem{fmt::format("{} has the invalid timeout \"{}\"", name, text_at(labels, kTimeoutLabel)),
-                     "Write a duration of a second or more, such as 90s, 15m or 2h."};
   if (!labels.contains(kScheduleLabel)) return;
   const Result<CronLine, std::string> cron = CronLine::parse(text_at(labels, kScheduleLabel));
   if (!cron.ok())
@@ -80,7 +64,7 @@ bool is_scheduled(const Json& service) {
 
 std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget) {
   Json& services = project.document["services"];
-  for (const auto& [name, service] : services.items()) check_run_labels(name, service);
+  for (const auto& [name, service] : services.items()) check_schedule(name, service);
   std::set<std::string> migrations;
   for (const std::string& name : awaited) {
     if (is_scheduled(services.at(name)))
@@ -97,6 +81,11 @@ std::set<std::string> mark_runs(Project& project, const std::set<std::string>& a
     Json& labels = services[name]["deploy"]["labels"];
     labels[kMigrationLabel] = std::to_string(all.size() - needs.size());
     if (!needs.empty()) labels[kNeedsLabel] = joined(needs, ",");
+  }
+  for (const auto& [name, service] : services.items()) {
+    if (deploy_labels(service).contains(kTimeoutLabel) && !is_scheduled(service) && !migrations.contains(name))
+      project.warnings.push_back(fmt::format(
+          "{} has {}, which limits only \"terrace apps run\", and not its tasks or requests.", name, kTimeoutLabel));
   }
   return migrations;
 }

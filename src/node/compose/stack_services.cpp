@@ -28,13 +28,30 @@ bool is_password(const std::string& variable, const std::string& value) {
          name.ends_with("TOKEN");
 }
 
-// Swarm mode evaluates {{...}} in the environment, which Compose leaves alone. This keeps such a text as it is, unless
-// it is written for swarm mode, as {{.Task.Slot}} is.
-std::string without_templates(std::string text) {
-  static const RE2 kForSwarm(R"(\{\{[^}]*\.(Service|Node|Task)\.|\{\{-? *["`]\{\{)");
+// Swarm mode evaluates {{...}} in the environment, which Compose leaves alone. This keeps each as text, unless it is
+// written for swarm mode, as {{.Task.Slot}} is, or belongs to a block or variable of such an action.
+std::string without_templates(const std::string& text) {
+  static const RE2 kAction(R"(((?s:.*?))(\{\{-?\s*(?:["`]\{\{["`]|(?:[^{}]|\{[^{}])*)\s*-?\}\}))");
+  static const RE2 kForSwarm(R"(\.(Service|Node|Task)\.|["`]\{\{)");
+  static const RE2 kBlockStart(R"(^\{\{-?\s*(if|range|with)\b)"), kBlockEnd(R"(^\{\{-?\s*end\b)");
   static const RE2 kOpening(R"(\{\{)");
-  if (!RE2::PartialMatch(text, kForSwarm)) RE2::GlobalReplace(&text, kOpening, R"({{"{{"}})");
-  return text;
+  const auto escaped = [](std::string plain) {
+    RE2::GlobalReplace(&plain, kOpening, R"({{"{{"}})");
+    return plain;
+  };
+  std::string result, before, action;
+  re2::StringPiece rest(text);
+  int blocks = 0;
+  bool has_variables = false;
+  while (RE2::Consume(&rest, kAction, &before, &action)) {
+    const bool is_kept =
+        blocks > 0 || RE2::PartialMatch(action, kForSwarm) || (has_variables && action.find('$') != std::string::npos);
+    result += is_kept ? escaped(before) + action : escaped(before + action);
+    if (!is_kept) continue;
+    has_variables = has_variables || action.find(":=") != std::string::npos;
+    blocks += int{RE2::PartialMatch(action, kBlockStart)} - int{RE2::PartialMatch(action, kBlockEnd)};
+  }
+  return result + escaped(std::string(rest));
 }
 
 class ServiceTranslator {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/encoding.h"
+#include "base/text.h"
 
 namespace terrace::node {
 
@@ -45,6 +46,7 @@ resolvers docker
 frontend health
   bind :{health_port}
   option httpclose
+  http-request return status 200 content-type text/plain lf-string "{servers}\n" if {{ path {servers_path} }}
   http-request return status {status} content-type text/plain string {id}
 
 frontend public
@@ -74,9 +76,12 @@ constexpr const char* kProxyServers =
     "init-addr none\n";
 
 std::string proxy_text(const ProxyConfig& config, const std::string& id) {
+  std::string servers;
+  for (const auto& [host, route] : config.routes) servers += fmt::format("{0}=%[nbsrv(host.{0})] ", host);
   std::string text =
-      fmt::format(kProxySections, fmt::arg("port", kProxyPort), fmt::arg("id", id),
-                  fmt::arg("health_port", kProxyHealthPort), fmt::arg("status", config.is_ready ? 200 : 503));
+      fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
+                  fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
+                  fmt::arg("status", config.is_ready ? 200 : 503));
   for (const auto& [host, route] : config.routes) {
     text += fmt::format(kProxyBackend, host);
     for (const auto& [service, port] : route.ports)
@@ -90,6 +95,14 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
 
 std::string ProxyConfig::id() const {
   return hex_encode(sha256(proxy_text(*this, "")).substr(0, 8));
+}
+
+std::set<std::string> hosts_without_servers(const std::string& response) {
+  std::set<std::string> hosts;
+  for (const std::string& entry : split(response, ' ')) {
+    if (entry.ends_with("=0")) hosts.insert(entry.substr(0, entry.find('=')));
+  }
+  return hosts;
 }
 
 std::string ProxyConfig::text() const {

@@ -16,4 +16,8 @@ struct ProxyConfig {
   std::string text() const;
 };
 
+// At this path of its health port, a proxy tells how many servers it has for each host.
+inline constexpr const char* kProxyServersPath = "/servers";
+std::set<std::string> hosts_without_servers(const std::string& response);
+
 }  // namespace terrace::node

@@ -117,14 +117,18 @@ Task<Status<std::string>> Proxy::observe() {
   }
 
   std::optional<ProxyHealth> health;
+  std::set<std::string> unserved;
   if (view_.is_running) {
-    HttpRequest request;
-    request.url = fmt::format("http://{}:{}/", parts_.address, kProxyHealthPort);
-    request.connect_timeout = request.timeout = kProxyPollInterval;
-    request.use_proxy = false;
-    const HttpResult response = co_await parts_.network.send(std::move(request));
+    const std::string query = "/";
+    const HttpResult response = co_await ask(query);
     if (response.ok()) health = ProxyHealth{response->status == 200, response->body};
   }
+  if (health && health->is_ready) {
+    const std::string query = kProxyServersPath;
+    const HttpResult response = co_await ask(query);
+    unserved = response.ok() ? hosts_without_servers(response->body) : unserved_;
+  }
+  unserved_ = std::move(unserved);
   const auto state = [](const std::optional<ProxyHealth>& each) { return each ? 1 + int{each->is_ready} : 0; };
   const Duration now = parts_.loop.clock().monotonic();
   if (state(health) != state(view_.health)) changed_ = now;
@@ -140,6 +144,14 @@ Task<Status<std::string>> Proxy::observe() {
     if (now - attempt.time < kProxyRetryDelay) view_.failed_networks.insert(network);
   }
   co_return Status<std::string>();
+}
+
+Task<HttpResult> Proxy::ask(const std::string& path) {
+  HttpRequest request;
+  request.url = fmt::format("http://{}:{}{}", parts_.address, kProxyHealthPort, path);
+  request.connect_timeout = request.timeout = kProxyPollInterval;
+  request.use_proxy = false;
+  return parts_.network.send(std::move(request));
 }
 
 Task<Status<std::string>> Proxy::perform(ProxyStep step) {

@@ -46,6 +46,8 @@ class Proxy {
   bool is_in_service() const { return knows_routes_ && node::is_in_service(ProxyPolicy{}, view_); }
   // Returns one line about what does not work, or an empty string.
   std::string problem() const;
+  // Returns the hosts for which it has no server.
+  const std::set<std::string>& unserved() const { return unserved_; }
 
  private:
   // Returns whether the next pass should follow at once.
@@ -53,6 +55,7 @@ class Proxy {
   Task<Status<std::string>> read_routes();
   Task<Status<std::string>> check_routes(Routes routes);
   Task<Status<std::string>> observe();
+  Task<HttpResult> ask(const std::string& path);
   Task<Status<std::string>> perform(ProxyStep step);
   Task<Status<std::string>> start(ProxyConfig config);
   Task<Status<std::string>> stop();
@@ -74,6 +77,7 @@ class Proxy {
   std::string accepted_;    // the value in etcd that view_.routes came from
   std::optional<std::pair<std::string, Attempt>> rejected_;  // a later value
   std::map<std::string, Attempt> failed_networks_;
+  std::set<std::string> unserved_;
   std::string error_;  // of the last step
   WarnOnce warnings_{parts_.log};
 };

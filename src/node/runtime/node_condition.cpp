@@ -38,8 +38,12 @@ bool NodeCondition::runs_configuration(const std::string& version) const {
          !has(problem_code::kConfiguration) && !has(problem_code::kEtcdImage);
 }
 
+std::string one_line(std::string_view text) {
+  return bounded_line(text, kMaxProblemBytes);
+}
+
 NodeProblem node_problem(std::string code, std::string_view message) {
-  return NodeProblem{std::move(code), bounded_line(message, kMaxProblemBytes)};
+  return NodeProblem{std::move(code), one_line(message)};
 }
 
 void write_condition(const NodeCondition& condition, nlohmann::json* object) {

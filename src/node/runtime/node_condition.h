@@ -49,7 +49,9 @@ struct NodeCondition {
   bool operator==(const NodeCondition&) const = default;
 };
 
-// Returns a problem whose message is one line of at most 600 bytes, without control characters.
+// Returns the text as one line of at most 600 bytes, without control characters.
+std::string one_line(std::string_view text);
+// Returns a problem whose message is such a line.
 NodeProblem node_problem(std::string code, std::string_view message);
 
 // Adds the members "configuration", "problems" and "disk_percent" to a JSON object, unless they are empty.

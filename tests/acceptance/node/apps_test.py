@@ -1,5 +1,6 @@
 """`terrace apps` and the applications controller, on a node with real etcd and a mock Docker Engine."""
 
+import base64
 import json
 import os
 import re
@@ -96,6 +97,54 @@ class Applications(unittest.TestCase):
         applications = json.loads(self.apps("-json"))["applications"]
         return next((each for each in applications if each["name"] == name), None)
 
+    def secret_in_use(self, app, key):
+        name = self.engine.stacks[app]["secrets"][key]["name"]
+        specs = [each["Spec"] for each in list(self.engine.objects["secrets"].values())]
+        return next(base64.b64decode(each["Data"]).decode() for each in specs if each["Name"] == name)
+
+    def test_a_secret_that_fails_is_taken_back(self):
+        self.until_published()
+        self.engine.digests["pinned:1"] = "good"
+        for name, source in ("outside", "external: true"), ("inside", "file: ./key.txt"):
+            with self.subTest(source):
+                compose = f"services: {{web: {{image: pinned:1, secrets: [key]}}}}\nsecrets: {{key: {{{source}}}}}\n"
+                self.apps("secret", "set", name, "key", input="good")
+                self.apps("deploy", self.app(name, compose, key__txt="good"))
+                request = self.state(name)["request"]
+                self.apps("secret", "set", name, "unused", input="bad")
+                self.assertEqual(self.state(name)["request"], request)
+                self.assertIn("the new value of key", self.fails(1, "secret", "set", name, "key", input="bad"))
+                self.assertEqual((self.secret_in_use(name, "key"), self.state(name)["state"]), ("good", "rolled back"))
+                self.apps("scale", name, "web=2")
+                self.assertEqual(self.secret_in_use(name, "key"), "good")
+                done = json.loads(self.apps("secret", "set", "-json", name, "key", input="better"))
+                self.assertEqual((self.secret_in_use(name, "key"), done.get("rejected_secrets")), ("better", None))
+
+    def test_a_rollback_skips_versions_that_never_ran_and_a_removal_forgets_scales(self):
+        self.until_published()
+        compose = """services:
+          web: {image: "%s", depends_on: {migrate: {condition: service_completed_successfully}}}
+          migrate: {image: migrate, command: [exit, "%d"]}
+        """
+
+        def web():
+            service = self.engine.stacks["blog"]["services"]["web"]
+            return service["image"], service["deploy"].get("replicas")
+
+        for image, migration, code in ("a", 0, 0), ("b", 1, 1), ("bad", 0, 1), ("c", 0, 0):
+            self.apps("deploy", self.app("blog", compose % (image, migration)), code=code)
+        versions = json.loads(self.apps("status", "-json", "blog"))["versions"]
+        self.assertEqual([each["has_run"] for each in versions], [True, False, False, True])
+        self.assertIn("web=file", self.apps("scale", "blog", "web=0"))
+        self.apps("rollback", "blog")
+        self.assertEqual(web(), ("a", 0))
+        self.fails(1, "rollback", "blog")
+        self.assertIn("the migration migrate failed", self.fails(1, "rollback", "blog", versions[2]["version"]))
+        self.apps("deploy", self.app("blog", compose % ("d", 1)), code=1)
+        self.apps("remove", "-auto-approve", "blog")
+        self.apps("rollback", "blog")
+        self.assertEqual(web(), ("c", None))
+
     def test_the_life_of_an_application(self):
         self.until_published()
         folder = self.app("shop", SHOP, page__html="<h1>1</h1>", password__txt=PASSWORD, __env="IMAGE=nginx:1\n")
@@ -128,11 +177,7 @@ class Applications(unittest.TestCase):
         # A changed secret is deployed at once. A bad version is rolled back as a whole.
         first = self.state("shop")["version"]
         self.apps("secret", "set", "shop", "token", input="second\n")
-        until(
-            "the new secret is in use",
-            lambda: "c2Vjb25k" in {each["Spec"]["Data"] for each in list(self.engine.objects["secrets"].values())},
-        )
-        until("it runs again", lambda: self.state("shop")["state"] == "running")
+        self.assertEqual((self.secret_in_use("shop", "token"), self.state("shop")["state"]), ("second", "running"))
         self.engine.digests["nginx:1"] = "bad"
         self.app("shop", SHOP, page__html="<h1>2</h1>", password__txt="wrong")
         output = self.fails(1, "deploy", folder)

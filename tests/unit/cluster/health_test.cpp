@@ -76,6 +76,18 @@ void set_marker(HealthFacts& facts, node::Marker::Kind kind, const char* seed, u
   facts.marker->cluster_id = cluster_id;
 }
 
+// Adds an application that has had a state for some seconds, and returns its public service.
+node::ServiceView& add_app(HealthFacts& facts, const char* state, int64_t seconds) {
+  facts.swarm->domain = "example.com";
+  node::AppReport& app = facts.swarm->applications.emplace_back();
+  app.state = state;
+  app.since = kNow_s - seconds;
+  node::ServiceView& service = app.services.emplace_back();
+  service.desired = service.running = 1;
+  service.hosts = {"example.com"};
+  return service;
+}
+
 std::vector<Fault> health_faults() {
   using F = HealthFacts;
   using Kind = node::Marker::Kind;
@@ -131,6 +143,17 @@ std::vector<Fault> health_faults() {
          app(f).runs->back().state = node::RunState::kLost;
        }},
       {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
+      {"app_deploying", 0, [](F& f) { add_app(f, "deploying", 900); }},
+      {"app_deploying", 0, [](F& f) { add_app(f, "deploying", 3600).watch = std::chrono::hours(1); }},
+      {"app_stuck", 2, [](F& f) { add_app(f, "deploying", 901); }},
+      {"app_stuck", 2, [](F& f) { add_app(f, "removing", 901); }},
+      {"app_degraded", 2, [](F& f) { add_app(f, "deploying", 60).running = 0; }},
+      {"app_scaled_to_zero", 0, [](F& f) { add_app(f, "running", 0).desired = 0; }},
+      {"app_crash_loop", 2, [=](F& f) { app(f).services[0].warnings["crash_loop"] = "a"; }},
+      {"app_of_a_newer_agent", 2, [=](F& f) { app(f).services[0].warnings["of_a_newer_agent"] = "a"; }},
+      {"app_secret_rejected", 0, [=](F& f) { app(f).rejected_secrets = {"key"}; }},
+      {"swarm_problem", 2, [](F& f) { f.swarm->problems.emplace_back("Failed to create the database of shop: no."); }},
+      {"swarm_problem", 2, [](F& f) { f.swarm->problems.emplace_back("Deploys wait, because a file is damaged."); }},
       {"ca_missing", 2, [](F& f) { f.is_ca_published = false; }},
       {"snapshot_old", 2, [](F& f) { f.snapshots.clear(); }},
       {"snapshot_old", 2, [](F& f) { f.snapshots = {node::snapshot_key(std::chrono::seconds(kNow_s - 3 * 3600))}; }},
@@ -168,6 +191,14 @@ TEST(Health, EachFaultIsTheFirstProblem) {
     EXPECT_EQ(verdict.problems[0].code, fault.code);
     EXPECT_EQ(verdict.exit_code(), fault.exit_code) << fault.code;
   }
+}
+
+TEST(Health, AFailedApplicationIsCriticalOnlyWithoutTasks) {
+  HealthFacts facts = healthy_facts();
+  node::ServiceView& service = add_app(facts, "failed", 0);
+  EXPECT_EQ(judge_health(facts).state(), HealthState::kDegraded);
+  service.running = 0;
+  EXPECT_EQ(judge_health(facts).state(), HealthState::kCritical);
 }
 
 TEST(Health, NoCombinationOfFaultsIsHealthy) {

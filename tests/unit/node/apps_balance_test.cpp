@@ -1,4 +1,4 @@
-// Tests which service is rescheduled for an empty node.
+// Tests which service is rebalanced, and how one of its tasks moves.
 #include "node/apps/balance.h"
 
 #include <gmock/gmock.h>
@@ -33,61 +33,74 @@ DockerView docker_with(const std::vector<int>& tasks) {
   return docker;
 }
 
-std::optional<BalanceStep> step(const DockerView& docker, bool is_settled = true, bool was_tried = false) {
-  return next_balance_step(
-      docker, [&](const std::string&) { return is_settled; },
-      [&](const std::string&, const std::string&) { return was_tried; });
+bool is_unbalanced(const DockerView& docker) {
+  return !imbalances(docker).empty();
 }
 
-TEST(AppsBalance, ReschedulesForAnEmptyNodeIfOthersAreCrowded) {
-  const std::optional<BalanceStep> found = step(docker_with({2, 0}));
-  ASSERT_TRUE(found);
-  EXPECT_EQ(found->node, "n1");
-  EXPECT_EQ(found->path, "/services/s/update?version=7&registryAuthFrom=spec");
-  EXPECT_EQ(found->spec["TaskTemplate"]["ForceUpdate"], 2);
-  EXPECT_EQ(found->spec["UpdateConfig"]["Order"], "start-first");
-  EXPECT_TRUE(step(docker_with({6, 6, 0})));
-}
-
-TEST(AppsBalance, KeepsAStatedOrderAndLeavesVolumesAlone) {
-  DockerView docker = docker_with({2, 0});
-  Json& spec = docker.services[0]["Spec"];
-  spec["UpdateConfig"]["Order"] = "stop-first";
-  EXPECT_EQ(step(docker)->spec["UpdateConfig"]["Order"], "stop-first");
-  spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0] = {{"Type", "volume"}, {"Source", "shop_data"}};
-  EXPECT_FALSE(step(docker));
+TEST(AppsBalance, FindsAnEmptyNodeIfOthersAreCrowded) {
+  const DockerView docker = docker_with({2, 0});
+  const std::vector<Imbalance> found = imbalances(docker);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(std::pair(found[0].node, found[0].is_on_one_node), std::pair(std::string("n1"), true));
+  EXPECT_FALSE(imbalances(docker_with({6, 6, 0})).at(0).is_on_one_node);
 }
 
 TEST(AppsBalance, IgnoresASmallImbalance) {
-  EXPECT_FALSE(step(docker_with({1, 0})));
-  EXPECT_FALSE(step(docker_with({1, 1, 0})));
-  EXPECT_FALSE(step(docker_with({3, 3, 0})));
-  EXPECT_FALSE(step(docker_with({9, 1}))) << "no node is empty";
-  EXPECT_FALSE(step(docker_with({2, 0}), false)) << "it has just joined";
-  EXPECT_FALSE(step(docker_with({2, 0}), true, true)) << "it did not help before";
+  for (const std::vector<int>& tasks : {std::vector{1, 0}, {1, 1, 0}, {3, 3, 0}, {9, 1}, {2}})
+    EXPECT_FALSE(is_unbalanced(docker_with(tasks))) << testing::PrintToString(tasks);
 }
 
-TEST(AppsBalance, RespectsConstraintsAndHostPorts) {
+TEST(AppsBalance, RespectsConstraintsVolumesAndUpdates) {
   DockerView docker = docker_with({2, 0});
   Json& spec = docker.services[0]["Spec"];
   spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.role == worker", "node.role!=manager"};
-  EXPECT_TRUE(step(docker));
+  EXPECT_TRUE(is_unbalanced(docker));
   for (const char* constraint :
        {"node.labels.role == admiral", "node.labels.role!=worker", "engine.labels.a == b", "?"}) {
     spec["TaskTemplate"]["Placement"]["Constraints"] = {constraint};
-    EXPECT_FALSE(step(docker)) << constraint;
+    EXPECT_FALSE(is_unbalanced(docker)) << constraint;
   }
-  spec["TaskTemplate"].erase("Placement");
-  spec["Labels"]["terrace.rebalance"] = "false";
-  EXPECT_FALSE(step(docker));
-  spec["Labels"].erase("terrace.rebalance");
-  spec["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}, {"PublishedPort", 80}}};
-  EXPECT_FALSE(step(docker)->spec.contains("UpdateConfig")) << "a host port cannot be bound twice";
-  docker.services[0]["UpdateStatus"]["State"] = "updating";
-  EXPECT_FALSE(step(docker));
+  const std::map<std::string, Json> changes = {
+      {"/Spec/Labels/terrace.rebalance", "false"},
+      {"/Spec/TaskTemplate/ContainerSpec/Mounts/0", {{"Type", "volume"}, {"Source", "shop_data"}}},
+      {"/UpdateStatus/State", "updating"}};
+  for (const auto& [path, value] : changes) {
+    docker = docker_with({2, 0});
+    docker.services[0][Json::json_pointer(path)] = value;
+    EXPECT_FALSE(is_unbalanced(docker)) << path;
+  }
   docker = docker_with({2, 0});
   docker.nodes[1]["Spec"]["Availability"] = "drain";
-  EXPECT_FALSE(step(docker));
+  EXPECT_FALSE(is_unbalanced(docker));
+}
+
+TEST(AppsBalance, AMoveAddsAReplicaAndRemovesOneOnceItRunsOrCannot) {
+  constexpr Duration kBegin = std::chrono::seconds(1'700'000'000);
+  DockerView docker = docker_with({2, 1});
+  Json& service = docker.services[0];
+  const Json before = service["Spec"];
+  EXPECT_FALSE(end_move(service, docker.tasks, kBegin));
+  service["Spec"] = begin_move(service);
+  service["UpdatedAt"] = rfc3339(kBegin);
+  EXPECT_EQ(service["Spec"]["Mode"]["Replicated"]["Replicas"], 3);
+  EXPECT_EQ(service["Spec"]["TaskTemplate"], before["TaskTemplate"]) << "no task restarts";
+  EXPECT_EQ(chosen_replicas(service), 2U);
+  const auto end = [&](const char* state, int seconds) {
+    for (Json& task : docker.tasks) task["Status"] = {{"State", "running"}, {"Timestamp", rfc3339(kBegin)}};
+    docker.tasks[2]["Status"]["State"] = state;
+    return end_move(service, docker.tasks, kBegin + std::chrono::seconds(seconds));
+  };
+  EXPECT_FALSE(end("running", 4));
+  EXPECT_EQ(end("running", 5), before);
+  EXPECT_EQ(end("pending", 5), before);
+  EXPECT_FALSE(end("starting", 299));
+  EXPECT_EQ(end("starting", 300), before);
+}
+
+TEST(AppsBalance, ATaskThatKnowsItsSlotStopsFirst) {
+  Json service = docker_with({2, 0}).services[0];
+  service["Spec"]["TaskTemplate"]["ContainerSpec"]["Env"] = {"ID={{.Task.Slot}}"};
+  EXPECT_EQ(begin_move(service)["Mode"]["Replicated"]["Replicas"], 1);
 }
 
 }  // namespace

@@ -175,6 +175,20 @@ class AppsController : public testing::Test {
       fake_.docker["/tasks"].push_back({{"ServiceID", "s"}, {"NodeID", "a"}, {"DesiredState", "running"}});
     }
   }
+  void let_tasks_run() {
+    int slot = 0;
+    for (Json& task : fake_.docker["/tasks"]) {
+      task["Slot"] = ++slot;
+      task["Status"] = {{"State", "running"}, {"ContainerStatus", {{"ContainerID", "c"}}}};
+    }
+  }
+  // Returns the warnings that a part adds to shop_web.
+  std::map<std::string, std::string> warnings_of(const auto& part) {
+    AppsReport report;
+    report.applications.push_back(report_of("shop", {}, {}, observed_.services("shop")));
+    part.add_to(report);
+    return report.applications[0].services.at(0).warnings;
+  }
   bool refresh_after(Duration later) {
     clock_.advance(later);
     EXPECT_TRUE(loop_.run(observed_.refresh()).ok());
@@ -425,21 +439,69 @@ TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
   EXPECT_TRUE(fake_.bucket.contains(version_key("shop", "v1")));
 }
 
-TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnce) {
+TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnceForEachImbalance) {
   Rebalancer rebalancer(docker_, observed_, clock_, log_);
   const auto updates_after = [&](Duration later) {
     refresh_after(later);
-    rebalancer.observe_nodes();
+    rebalancer.observe();
     EXPECT_TRUE(loop_.run(rebalancer.reconcile()).ok());
-    return fake_.docker_posts;
+    return fake_.docker_posts.size();
   };
   run_on_one_of_two_nodes();
-  EXPECT_THAT(updates_after(minutes(5)), IsEmpty()) << "the nodes are new";
-  ASSERT_TRUE(loop_.run(observed_.write_record("blog", AppRecord{})).ok());
-  EXPECT_THAT(updates_after(minutes(1)), IsEmpty()) << "blog is deploying";
+  let_tasks_run();
+  EXPECT_EQ(updates_after(minutes(5)), 0U) << "the nodes are new";
+  ASSERT_TRUE(loop_.run(observed_.write_record("shop", AppRecord{})).ok());
+  EXPECT_EQ(updates_after(minutes(1)), 0U) << "shop is deploying";
+  EXPECT_THAT(warnings_of(rebalancer), IsEmpty());
   fake_.etcd.clear();
-  EXPECT_THAT(updates_after(seconds(2)), ElementsAre("/services/s/update"));
-  EXPECT_EQ(updates_after(minutes(5)).size(), 1U);
+  ASSERT_TRUE(loop_.run(observed_.write_record("blog", AppRecord{})).ok());
+  EXPECT_EQ(updates_after(seconds(2)), 1U) << "another application's deploy does not matter";
+  EXPECT_EQ(updates_after(minutes(5)), 1U);
+  EXPECT_THAT(warnings_of(rebalancer), ElementsAre(testing::Key("one_node")));
+  for (size_t round = 2; round < 6; ++round) {
+    fake_.docker["/tasks"][0]["NodeID"] = "b";
+    EXPECT_EQ(updates_after(seconds(2)), round - 1);
+    EXPECT_THAT(warnings_of(rebalancer), IsEmpty());
+    fake_.docker["/tasks"][0]["NodeID"] = "a";
+    EXPECT_EQ(updates_after(seconds(2)), round);
+  }
+  fake_.docker["/services"][0]["Spec"]["Labels"][kDeployLabel] = "next";
+  EXPECT_EQ(updates_after(seconds(2)), 6U);
+}
+
+TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {
+  RouteWatch routes(docker_, observed_, clock_, log_);
+  const auto updates_after = [&](Duration later) {
+    EXPECT_TRUE(loop_.run(observed_.read_reports(etcd_, "etcd:2379")).ok());
+    refresh_after(later);
+    routes.observe();
+    EXPECT_TRUE(loop_.run(routes.reconcile()).ok());
+    return fake_.docker_posts.size();
+  };
+  run_on_one_of_two_nodes();
+  Json& spec = fake_.docker["/services"][0]["Spec"];
+  spec["Labels"]["terrace.https"] = "shop.example.com:80";
+  spec["UpdateConfig"]["Order"] = "start-first";
+  AppRecord record;
+  record.phase = AppPhase::kRunning;
+  refresh_after(seconds(0));
+  ASSERT_TRUE(loop_.run(observed_.write_record("shop", record)).ok());
+  fake_.etcd["terrace/workers/i-gone"] =
+      fake_.etcd["terrace/workers/i-b"] = {to_text(WorkerReport{{}, {"shop.example.com"}})};
+  EXPECT_EQ(updates_after(seconds(1)) + updates_after(minutes(5)), 0U) << "no task runs";
+  EXPECT_FALSE(fake_.etcd.contains("terrace/workers/i-gone"));
+  let_tasks_run();
+  EXPECT_EQ(updates_after(seconds(1)) + updates_after(seconds(19)), 0U);
+  EXPECT_THAT(warnings_of(routes), IsEmpty());
+  EXPECT_EQ(updates_after(seconds(1)), 0U);
+  EXPECT_THAT(warnings_of(routes), ElementsAre(testing::Pair("no_servers", HasSubstr("i-b"))));
+  EXPECT_EQ(updates_after(seconds(40)), 1U);
+  EXPECT_EQ(updates_after(minutes(9)), 1U);
+  spec["UpdateConfig"]["Order"] = "stop-first";
+  EXPECT_EQ(updates_after(minutes(9)), 1U) << "a restart would lose the requests of the other proxies";
+  fake_.etcd["terrace/workers/i-b"].text = "damaged";
+  updates_after(seconds(1));
+  EXPECT_THAT(warnings_of(routes), IsEmpty());
 }
 
 TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {

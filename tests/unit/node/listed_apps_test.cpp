@@ -110,13 +110,13 @@ TEST(ListedApps, ASharedVolumeStaysInItsFolder) {
 }
 
 TEST(ListedApps, ServicesGetTheRoleTheLogGroupAndEfs) {
-  const AppFiles files = files_with(
-      R"({"volumes": ["up:/up"], "labels": {"terrace.credentials": "forged"}, "environment": {"AWS_REGION": "mine"}})",
-      R"({"volumes": {"up": {"labels": {"terrace.shared": "true"}}}})");
+  const AppFiles files = files_with(R"({"volumes": ["up:/up"], "environment": {"AWS_REGION": "mine"}})",
+                                    R"({"volumes": {"up": {"labels": {"terrace.shared": "true"}}}})");
   AppPackage package = packaged(files).value();
   EXPECT_THAT(package.warnings, testing::IsEmpty());
   EXPECT_THAT(shared_folders("shop", package.composition), testing::ElementsAre("/apps/shop/up"));
   Json& document = package.composition.document;
+  document["services"]["web"]["labels"]["terrace.credentials"] = "forged";  // in a version that bypassed the command
   apply_listing("shop", {listed_shop(), "eu-west-1", "169.254.170.2", "ID", "", {"fs-1.efs.example", ""}}, document);
   const Json& web = document["services"]["web"];
   EXPECT_EQ(web["environment"], Json::parse(R"({"AWS_REGION": "mine", "AWS_DEFAULT_REGION": "mine",

@@ -134,7 +134,9 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
       fail("Reading the desired state of " + app, read.error());
       return std::nullopt;
     }
-    if (!follow_report(app, &desired) || !change(desired)) return std::nullopt;
+    if (!follow_report(app, &desired)) return std::nullopt;
+    if (desired.is_removed) desired.scales.clear();
+    if (!change(desired)) return std::nullopt;
     desired.request = context_.random.uuid();
     desired.who = user_at_host();
     desired.time = rfc3339(context_.clock.wall());
@@ -178,8 +180,13 @@ std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::
     // An object is written again when its version is completed.
     std::optional<node::StoredVersion> stored;
     if (!read_version(app, version.name, &stored)) return std::nullopt;
+    if (stored) version.has_run = stored->version.has_run;
     versions.push_back(std::move(version));
     deployed[versions.back().name] = stored ? stored->version.time : "";
+  }
+  // An older agent does not record its successes.
+  if (std::ranges::none_of(versions, [](const Version& each) { return each.has_run == true; })) {
+    for (Version& each : versions) each.has_run.reset();
   }
   std::ranges::sort(versions, std::greater(), [&](const Version& each) { return deployed[each.name] + each.time; });
   return versions;

@@ -58,7 +58,8 @@ class AppsAccess {
 
   struct Version {
     std::string name;
-    std::string time;  // RFC 3339
+    std::string time;                  // RFC 3339
+    std::optional<bool> has_run = {};  // nullopt if an older agent has deployed it
   };
   // Returns the stored versions, the last deployed one first.
   std::optional<std::vector<Version>> versions(const std::string& app);
@@ -100,6 +101,7 @@ struct AppsWaitOptions {
   bool detach = false;
   bool json = false;
   Duration timeout = std::chrono::minutes(10);
+  std::string secret;  // the key whose new value the request deploys; may be empty
 
   void add_to(Flags& flags);
 };
@@ -108,6 +110,9 @@ struct AppsWaitOptions {
 // another request replaced it, 2 if it is still running in the cluster.
 int await_app(AppsAccess& access, const std::string& app, const std::string& request, const AppsWaitOptions& options,
               const std::string& heading = "");
+
+// Returns a sentence for each setting that takes the place of the application's files, or of the value in SSM.
+std::vector<std::string> overrides_of(const node::AppReport& app);
 
 // The subcommands.
 int apps_deploy_command(Context& context, const Arguments& arguments);

@@ -43,8 +43,14 @@ int list_apps(Context& context, const Arguments& arguments) {
   if (report->applications.empty())
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
-  if (!report->problems.empty()) context.print("\n");
-  for (const std::string& each : report->problems) context.print(visible(each) + "\n");
+  std::vector<std::string> problems = report->problems;
+  for (const node::AppReport& app : report->applications) {
+    for (const node::ServiceView& service : app.services) {
+      for (const auto& [code, warning] : service.warnings) problems.push_back(app.name + ": " + warning);
+    }
+  }
+  if (!problems.empty()) context.print("\n");
+  for (const std::string& each : problems) context.print(visible(each) + "\n");
   return 0;
 }
 
@@ -78,7 +84,11 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
       context.print(visible(fmt::format("{}: https://{}/\n", each.name, host)));
     if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
     if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
+    for (const auto& [code, warning] : each.warnings) context.print(visible(warning) + "\n");
+    if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(node::warning_code::kOneNode))
+      context.print(visible(fmt::format("{}: all tasks are on {}\n", each.name, each.containers.begin()->first)));
   }
+  for (const std::string& sentence : overrides_of(app)) context.print(visible(sentence) + "\n");
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
   print_runs(access, app.runs.value_or(std::vector<node::Run>()));
@@ -89,6 +99,7 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
     rows.push_back({each.name, age_text(when, access.now()) + " ago",
                     each.name == app.version  ? "in use"
                     : each.name == app.failed ? "failed"
+                    : each.has_run == false   ? "never ran"
                                               : ""});
   }
   if (!versions.empty()) context.print("\n" + table_text(rows, color));
@@ -113,8 +124,10 @@ int status(Context& context, const Arguments& arguments) {
   if (!versions) return 1;
   if (json) {
     nlohmann::json document = nlohmann::json::parse(to_text(node::AppsReport{"", {*app}, {}}))["applications"][0];
-    for (const AppsAccess::Version& each : *versions)
+    for (const AppsAccess::Version& each : *versions) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
+      if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;
+    }
     context.print(document.dump(2) + "\n");
   } else {
     print_status(access, *app, *versions);

@@ -117,6 +117,7 @@ class Deploy {
   // Checks that the repository does not manage this application, and that its scales fit the new version.
   bool check_desired_state() {
     if (!access_.read_desired(app_.name, &desired_) || !may_deploy(desired_)) return false;
+    if (desired_.is_removed) return true;  // its scales are forgotten
     node::SecretVersions secret_versions;
     for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
     const Result<node::Rendering, node::AppProblem> rendering =
@@ -296,6 +297,17 @@ class Deploy {
   bool awaits_database_ = false;
 };
 
+// Returns whether the report still shows that a version has failed.
+bool has_failed(const node::AppReport& app, const std::string& version) {
+  bool has_failed = app.failed == version && app.version != version;
+  std::map<std::string, node::RunState> last;  // of each migration
+  for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
+    if (run.kind == node::RunKind::kMigration && run.version == version) last[run.service] = run.state;
+  }
+  for (const auto& [service, state] : last) has_failed = has_failed || state != node::RunState::kSucceeded;
+  return has_failed;
+}
+
 }  // namespace
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
@@ -321,9 +333,9 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
 
 int apps_rollback_command(Context& context, const Arguments& arguments) {
   AppsWaitOptions options;
-  Flags flags(
-      "apps rollback [options] NAME [VERSION]",
-      "Deploys the previous version, or the given one. To list the versions, run \"terrace apps status NAME\".");
+  Flags flags("apps rollback [options] NAME [VERSION]",
+              "Deploys the last earlier version that has run, or the given one. To list the versions, run \"terrace "
+              "apps status NAME\".");
   options.add_to(flags);
   AppsAccess access(context);
   access.cluster().add_to(flags);
@@ -337,23 +349,29 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
   const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app);
   if (!report || !versions) return 1;
   if (versions->empty() && !access.refuse_unknown(app)) return 1;
-  std::string current;
+  node::AppReport current;
   for (const node::AppReport& each : report->applications) {
-    if (each.name == app) current = each.version;
+    if (each.name == app) current = each;
   }
   auto desired = std::find_if(versions->begin(), versions->end(), [&](const AppsAccess::Version& each) {
-    return rest.size() == 2 ? each.name.starts_with(rest[1]) : each.name == current;
+    return rest.size() == 2 ? each.name.starts_with(rest[1]) : each.name == current.version;
   });
-  // A removed application rolls back to its newest version.
-  if (rest.size() == 1) desired = desired == versions->end() ? versions->begin() : std::next(desired);
+  const auto is_good = [&](const AppsAccess::Version& each) {
+    return each.has_run.value_or(!has_failed(current, each.name));
+  };
+  // A removed application rolls back to its newest good version.
+  if (rest.size() == 1)
+    desired =
+        std::find_if(desired == versions->end() ? versions->begin() : std::next(desired), versions->end(), is_good);
   if (desired == versions->end())
     return context.fail(rest.size() == 2 ? fmt::format("{} has no version {}", app, rest[1])
-                                         : fmt::format("{} has no version before {}", app, current),
+                                         : fmt::format("{} has no earlier version that has run", app),
                         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
   const std::string version = desired->name;
   const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& next) {
     next.version = version;
-    next.looks_up = next.migrates = false;
+    next.looks_up = false;
+    next.migrates = !is_good(*desired);
     next.is_removed = false;
     return true;
   });
@@ -412,7 +430,7 @@ int apps_remove_command(Context& context, const Arguments& arguments) {
   AppsWaitOptions options;
   Flags flags("apps remove [options] NAME",
               "Stops an application and removes its services, configs and secrets from the nodes. Its volumes and "
-              "versions are kept. To restore it, run \"terrace apps rollback NAME\".");
+              "versions are kept, and its scales are forgotten. To restore it, run \"terrace apps rollback NAME\".");
   flags.boolean("auto-approve", &is_approved, "Don't ask for confirmation.");
   options.add_to(flags);
   AppsAccess access(context);

@@ -1,5 +1,7 @@
 // terrace apps secret, login and logout. Secrets and registry passwords are read from standard input and stored in SSM.
 // They are never printed.
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -63,22 +65,43 @@ std::optional<std::string> store(AppsAccess& access, const std::string& paramete
   return access.write_parameter(parameter, value, description, known.has_value());
 }
 
-// Gets a secret's new value to the tasks. If their version holds the secret, that takes a new version.
-bool deploy_secret(AppsAccess& access, const std::string& app, const std::string& key, const std::string& version) {
+bool uses_secret(AppsAccess& access, const std::string& app, const node::AppVersion& version, const std::string& key) {
+  const Result<node::Composition, node::AppProblem> composition =
+      node::read_composition(app, version.files, access.variables(app));
+  return !composition.ok() ||
+         std::ranges::any_of(composition->secrets, [&](const auto& each) { return each.second.parameter == key; });
+}
+
+// Deploys a secret's new value, if the application uses it. If its version holds the secret, that takes a new version.
+// Returns the exit code.
+int deploy_secret(AppsAccess& access, const std::string& app, const std::string& value_version,
+                  const AppsWaitOptions& options) {
+  const std::string& key = options.secret;
   node::DesiredApp before;
-  if (!access.read_desired(app, &before) || !access.follow_report(app, &before)) return false;
+  if (!access.read_desired(app, &before) || !access.follow_report(app, &before)) return 1;
   std::optional<node::StoredVersion> running;
-  if (!before.is_removed && !access.read_version(app, before.version, &running)) return false;
-  if (!running || !running->version.secrets.contains(key)) return access.notify_leader();
-  running->version.secrets[key] = version;
-  const std::optional<std::string> name = access.add_version(app, before.version, running->version);
-  const auto change = [&](node::DesiredApp& desired) {
-    if (desired.request != before.request)
+  if (!before.is_removed && !access.read_version(app, before.version, &running)) return 1;
+  if (!running || !uses_secret(access, app, running->version, key)) {
+    if (!access.notify_leader()) return 1;
+    access.context().print(options.json ? json_text({{"name", app}, {"state", "stored"}}, 2) + "\n"
+                                        : fmt::format("{} of {} is set.\n", key, app));
+    return 0;
+  }
+  std::optional<std::string> holder;
+  if (running->version.secrets.contains(key)) {
+    running->version.secrets[key] = value_version;
+    holder = access.add_version(app, before.version, running->version);
+    if (!holder) return 1;
+  }
+  const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& desired) {
+    if (desired.is_removed || (holder && desired.request != before.request))
       return access.context().refuse(fmt::format("Somebody else has changed {}", app), "Set the secret again.");
-    desired.version = *name;
+    if (holder) desired.version = *holder;
     return true;
-  };
-  return name && access.update_desired(app, change);
+  });
+  if (!request) return 1;
+  return await_app(access, app, *request, options,
+                   fmt::format("{} of {} is set. Deploying it to the services that use it\n", key, app));
 }
 
 // Prints the error and returns false if the argument NAME or KEY is invalid.
@@ -90,9 +113,12 @@ bool check_names(AppsAccess& access, const Arguments& names) {
 }
 
 int set(Context& context, const Arguments& arguments) {
-  Flags flags("apps secret set [options] NAME KEY",
-              "Stores the value of a secret, which is asked for or read from standard input. Services that use it are "
-              "redeployed immediately.");
+  Flags flags(
+      "apps secret set [options] NAME KEY",
+      "Stores the value of a secret, which is asked for or read from standard input. If the application uses it, "
+      "the command deploys it and waits. If that fails, the tasks get the earlier value back.");
+  AppsWaitOptions options;
+  options.add_to(flags);
   AppsAccess access(context);
   access.cluster().add_to(flags);
   Arguments rest;
@@ -103,9 +129,8 @@ int set(Context& context, const Arguments& arguments) {
   if (!value) return 1;
   const std::string parameter = node::secret_parameter(access.cluster().values().name, rest[0], rest[1]);
   const std::optional<std::string> version = store(access, parameter, *value, "Secret of the application " + rest[0]);
-  if (!version || !deploy_secret(access, rest[0], rest[1], *version)) return 1;
-  context.print(fmt::format("{} of {} is set.\n", rest[1], rest[0]));
-  return 0;
+  options.secret = rest[1];
+  return version ? deploy_secret(access, rest[0], *version, options) : 1;
 }
 
 int list(Context& context, const Arguments& arguments) {

@@ -93,33 +93,55 @@ class Wait {
   int ended(const node::AppReport& app) {
     clear();
     if (options_.json) context_.print(report_json(app));
-    if (app.state == "running" || app.state == "degraded") {
-      if (!options_.json)
-        context_.print(
-            fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
-      for (const std::string& host : options_.json ? std::set<std::string>() : app.hosts())
-        context_.print(fmt::format("Its address: https://{}/\n", visible(host)));
-      for (const node::ServiceView& each : app.services) {
-        if (each.digest == "")
-          context_.terminal.print_error(
-              context_.style("[yellow]Warning:[reset] ") +
-              fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
-                          "during the deploy. Each node runs the image that it finds under that tag.\n",
-                          visible(each.image)));
-      }
-      return 0;
-    }
+    const bool runs = app.state == "running" || app.state == "degraded";
+    if (!options_.secret.empty() && (!runs || app.rejected_secrets.contains(options_.secret)))
+      return secret_failed(app);
+    if (runs) return succeeded(app);
     const node::Run* migration = failed_migration(app);
     if (migration != nullptr && !options_.json) show_output(*migration);
     if (app.failed == app.version && app.state == "rolled back" && migration == nullptr)
-      return context_.fail(fmt::format("Failed to scale {}", app_),
-                           fmt::format("{}\nThe previous numbers of tasks were restored.", app.why));
+      return context_.fail(fmt::format("Failed to {} {}", app.rejected_secrets.empty() ? "scale" : "change", app_),
+                           fmt::format("{}\nThe previous numbers of tasks{} were restored.", visible(app.why),
+                                       app.rejected_secrets.empty() ? "" : " and values of secrets"));
     const std::string after = app.state == "rolled back" ? fmt::format("{} is back at version {}.", app_, app.version)
                               : app.failed != app.version
                                   ? fmt::format("{} is at version {}, which does not run either.", app_, app.version)
                                   : "There is no other version to roll back to, so this version stays deployed.";
-    return context_.fail(fmt::format("Version {} of {} failed", app.failed, app_),
-                         fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", app.why, after, app_));
+    return context_.fail(
+        fmt::format("Version {} of {} failed", app.failed, app_),
+        fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", visible(app.why), after, app_));
+  }
+
+  int succeeded(const node::AppReport& app) {
+    if (!options_.json) {
+      context_.print(
+          fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
+      for (const std::string& host : app.hosts())
+        context_.print(fmt::format("Its address: https://{}/\n", visible(host)));
+      for (const std::string& sentence : overrides_of(app)) context_.print(visible(sentence) + "\n");
+    }
+    std::set<std::string> warnings;
+    for (const node::ServiceView& each : app.services) {
+      if (each.digest == "")
+        warnings.insert(
+            fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
+                        "during the deploy. Each node runs the image that it finds under that tag.",
+                        each.image));
+      if (each.phase != node::ServicePhase::kDone && each.running < each.desired)
+        warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
+                                    each.why.empty() ? "." : ": ", each.why));
+    }
+    for (const std::string& warning : warnings)
+      context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(warning) + "\n");
+    return 0;
+  }
+
+  int secret_failed(const node::AppReport& app) {
+    const std::string after = app.state == "failed" ? app_ + " has no working state to return to."
+                                                    : fmt::format("{} runs with the earlier value again.", app_);
+    return context_.fail(fmt::format("{} failed with the new value of {}", app_, options_.secret),
+                         fmt::format("{}{}{} Correct the value, and set it again.", visible(app.why),
+                                     app.why.empty() ? "" : "\n", after));
   }
 
   // Returns the application's last migration, if the failure of the version came from it.
@@ -245,6 +267,22 @@ class Wait {
 };
 
 }  // namespace
+
+std::vector<std::string> overrides_of(const node::AppReport& app) {
+  std::vector<std::string> sentences;
+  for (const auto& [service, count] : app.scales) {
+    if (std::ranges::count(app.services, service, &node::ServiceView::name) == 0) continue;
+    sentences.push_back(fmt::format(
+        "{0} is scaled to {1}, whatever its file says. To undo that, run \"terrace apps scale {2} {0}=file\".", service,
+        count, app.name));
+  }
+  for (const std::string& key : app.rejected_secrets)
+    sentences.push_back(
+        fmt::format("The secret {0} has an earlier value, because the latest failed. To replace it, run \"terrace apps "
+                    "secret set {1} {0}\".",
+                    key, app.name));
+  return sentences;
+}
 
 void AppsWaitOptions::add_to(Flags& flags) {
   flags.boolean("detach", &detach, "Don't wait for the result.");

@@ -1,0 +1,66 @@
+#include "node/apps/worker_reporter.h"
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "node/apps/announcement.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";
+constexpr Duration kExitPollInterval = std::chrono::seconds(2);
+constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
+
+}  // namespace
+
+Task<void> WorkerReporter::run() {
+  while (true) {
+    const Status<std::string> read = co_await catch_exceptions(read_exits());
+    warnings_.check("listing the exited tasks", read);
+    report_.unserved = parts_.unserved();
+    const Status<std::string> written = co_await catch_exceptions(write());
+    warnings_.check("reporting to the swarm leader", written);
+    Duration pause = kExitPollInterval;
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
+Task<Status<std::string>> WorkerReporter::read_exits() {
+  std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}, {"status", {"exited"}}});
+  path += fmt::format("&limit={}", kMaxReportedExits);
+  const DockerEngine::Response containers = co_await parts_.docker.get(path);
+  if (!containers.ok()) co_return Failure{containers.error().message};
+  std::map<std::string, std::string> exits;
+  for (const nlohmann::json& container : *containers) {
+    const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
+    if (const auto known = report_.exits.find(task); known != report_.exits.end()) {
+      exits.insert(*known);
+      continue;
+    }
+    path = "/containers/" + text_at(container, "Id") + "/json";
+    const DockerEngine::Response inspected = co_await parts_.docker.get(path);
+    if (inspected.ok()) exits[task] = exit_cause(*inspected);  // or else Docker has just removed it
+  }
+  report_.exits = std::move(exits);
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> WorkerReporter::write() {
+  const Duration now = parts_.loop.clock().monotonic();
+  const std::vector<std::string> endpoints = parts_.endpoints();
+  if (endpoints.empty() || (written_ == report_ && now - written_at_ < kReportRepairInterval))
+    co_return Status<std::string>();
+  const std::string endpoint = endpoints[endpoint_ % endpoints.size()];
+  const std::string key = kWorkerReports + parts_.instance;
+  std::optional<std::string> text = to_text(report_);
+  const Status<std::string> written = co_await announce(parts_.etcd, endpoint, key, std::move(text));
+  if (!written.ok()) ++endpoint_;
+  written_ = written.ok() ? std::optional(report_) : std::nullopt;
+  written_at_ = now;
+  co_return written;
+}
+
+}  // namespace terrace::node
