@@ -84,8 +84,9 @@ Task<void> Applications::reconcile(bool became_leader) {
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
   if (!was_busy && stacks_.is_current()) co_await run_stage("the applications", deployer_.reconcile(runs));
   if (!was_busy && !deployer_.is_busy()) {
-    co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
+    // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
+    co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
     co_await run_stage("repairing routes", routes_.reconcile());
   }

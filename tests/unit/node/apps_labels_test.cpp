@@ -10,7 +10,8 @@ using Json = nlohmann::json;
 
 Result<AppPackage, AppProblem> package_with(const std::map<std::string, Json>& settings) {
   Json file = Json::parse(R"({"services": {"web": {"image": "a", "volumes": ["data:/data"], "networks": ["inner"],
-      "configs": ["page"]}}, "volumes": {"data": {}}, "networks": {"inner": {}}, "configs": {"page": {"content": "a"}}})");
+      "configs": ["page"]}}, "volumes": {"data": {}}, "networks": {"inner": {}},
+      "configs": {"page": {"content": "a"}}})");
   for (const auto& [path, value] : settings) file[Json::json_pointer(path)] = value;
   return package_application(
       "shop",

@@ -94,22 +94,18 @@ class Wait {
     clear();
     if (options_.json) context_.print(report_json(app));
     const bool runs = app.state == "running" || app.state == "degraded";
-    if (!options_.secret.empty() && (!runs || app.rejected_secrets.contains(options_.secret)))
-      return secret_failed(app);
-    if (runs) return succeeded(app);
+    if (runs && !app.rejected_secrets.contains(options_.secret)) return succeeded(app);
     const node::Run* migration = failed_migration(app);
     if (migration != nullptr && !options_.json) show_output(*migration);
-    if (app.failed == app.version && app.state == "rolled back" && migration == nullptr)
+    const std::string why = app.why.empty() ? "" : visible(app.why) + "\n";
+    if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && options_.secret.empty())
       return context_.fail(fmt::format("Failed to {} {}", app.rejected_secrets.empty() ? "scale" : "change", app_),
-                           fmt::format("{}\nThe previous numbers of tasks{} were restored.", visible(app.why),
+                           fmt::format("{}The previous numbers of tasks{} were restored.", why,
                                        app.rejected_secrets.empty() ? "" : " and values of secrets"));
-    const std::string after = app.state == "rolled back" ? fmt::format("{} is back at version {}.", app_, app.version)
-                              : app.failed != app.version
-                                  ? fmt::format("{} is at version {}, which does not run either.", app_, app.version)
-                                  : "There is no other version to roll back to, so this version stays deployed.";
     return context_.fail(
-        fmt::format("Version {} of {} failed", app.failed, app_),
-        fmt::format("{}\n{} For details, run \"terrace apps logs {}\".", visible(app.why), after, app_));
+        options_.secret.empty() ? fmt::format("Version {} of {} failed", app.failed, app_)
+                                : fmt::format("Failed to deploy the new value of {} to {}", options_.secret, app_),
+        fmt::format("{}{} For details, run \"terrace apps logs {}\".", why, state_after_failure(app), app_));
   }
 
   int succeeded(const node::AppReport& app) {
@@ -136,12 +132,13 @@ class Wait {
     return 0;
   }
 
-  int secret_failed(const node::AppReport& app) {
-    const std::string after = app.state == "failed" ? app_ + " has no working state to return to."
-                                                    : fmt::format("{} runs with the earlier value again.", app_);
-    return context_.fail(fmt::format("{} failed with the new value of {}", app_, options_.secret),
-                         fmt::format("{}{}{} Correct the value, and set it again.", visible(app.why),
-                                     app.why.empty() ? "" : "\n", after));
+  std::string state_after_failure(const node::AppReport& app) const {
+    if (app.state != "failed" && app.rejected_secrets.contains(options_.secret))
+      return app_ + " runs with the earlier value again.";
+    if (app.state == "rolled back") return fmt::format("{} is back at version {}.", app_, app.version);
+    if (app.failed != app.version)
+      return fmt::format("{} is at version {}, which does not run either.", app_, app.version);
+    return "There is no other version to roll back to, so this version stays deployed.";
   }
 
   // Returns the application's last migration, if the failure of the version came from it.
