@@ -62,7 +62,7 @@ void share_volume(const std::string& app, const std::string& name, const SharedS
         {"type", "nfs"}, {"device", ":" + folder}, {"o", fmt::format("addr={},{}", storage.file_system, kNfsOptions)}};
   } else {
     options = {{"type", "none"}, {"device", storage.folder + folder}, {"o", "bind"}};
-    volume["labels"][compose::kDisposableLabel] = "true";  // no node has to be kept for it
+    volume["labels"][kDisposableLabel] = "true";  // no node has to be kept for it
   }
   // A node silently keeps its volume of the same name, whatever its options are.
   volume["name"] = fmt::format("{}_{}_{}", app, name, short_hash(json_text(options)).substr(0, kOptionsHashLength));

@@ -53,7 +53,7 @@ Task<Status<std::string>> WorkerReporter::write() {
   const std::vector<std::string> endpoints = parts_.endpoints();
   if (endpoints.empty() || (written_ == report_ && now - written_at_ < kReportRepairInterval))
     co_return Status<std::string>();
-  const std::string endpoint = endpoints[endpoint_ % endpoints.size()];
+  const std::string& endpoint = endpoints[endpoint_ % endpoints.size()];
   const std::string key = kWorkerReports + parts_.instance;
   std::optional<std::string> text = to_text(report_);
   const Status<std::string> written = co_await announce(parts_.etcd, endpoint, key, std::move(text));

@@ -1,4 +1,4 @@
-// The labels that users set, next to those of cron.h and https_label.h.
+// The labels that users set, next to those of cron.h, https_label.h and node/repair/volume_watch.h.
 #pragma once
 
 namespace terrace::node::compose {
@@ -10,8 +10,7 @@ inline constexpr const char* kRebalanceLabel = "terrace.rebalance";
 // Older commands wrote its only value, "disable", for `security_opt: [label=disable]`.
 inline constexpr const char* kSelinuxLabel = "terrace.selinux";
 
-// Of a volume. A shared volume is a folder on the cluster's file system. No node is kept for a disposable one.
+// Of a volume that is a folder on the cluster's file system.
 inline constexpr const char* kSharedLabel = "terrace.shared";
-inline constexpr const char* kDisposableLabel = "terrace.disposable";
 
 }  // namespace terrace::node::compose

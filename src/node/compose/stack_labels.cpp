@@ -11,6 +11,7 @@
 #include "node/compose/cron.h"
 #include "node/compose/https_label.h"
 #include "node/compose/stack.h"
+#include "node/repair/volume_watch.h"
 
 namespace terrace::node::compose {
 

@@ -10,6 +10,7 @@
 #include "node/compose/merge.h"
 #include "node/compose/stack.h"
 #include "node/compose/syntax.h"
+#include "node/repair/volume_watch.h"
 
 namespace terrace::node::compose {
 

@@ -155,7 +155,7 @@ class Deploy(InFolder):
         self.deploy("-detach")
         second = self.version()
         terrace = self.cluster.terrace
-        words = [terrace.program, "apps", "secret", "set", "shop", "password"]
+        words = [terrace.program, "apps", "secret", "set", "-detach", "shop", "password"]
         subprocess.run(words, cwd=terrace.directory, env=terrace.environment, input=b"third", check=True, timeout=60)
         self.assertEqual([first[1], second[1], self.version()[1]], ["1", "2", "3"])
         terrace("apps", "rollback", "-detach", "shop", first[0])
