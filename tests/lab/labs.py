@@ -47,27 +47,23 @@ class Forming(lab.LabCase):
         one.run("scale", "3")
         one.until_well(3)
         one.run("kill", "-stay", "etcd")
-        names = sorted(one.nodes())
-        for name in names[:stays]:  # first, because a wiped node boots, and may report before it is killed
-            one.run("wipe", name)
-            one.run("kill", "-stay", name)
         self.forget(one)
-        waiting = names[stays:]
-        for name in waiting:
+        names = sorted(one.nodes())
+        for name in names:
             one.run("wipe", name)
+        for name in names[:stays]:
+            one.run("kill", "-stay", name)
+        waiting = names[stays:]
         began = time.monotonic()
-        one.until(
-            f"{waiting} wait for the whole group",
-            lambda status: (
-                all(
-                    "has not reported" in each["health"]["etcd"]["why"]
-                    for each in status["nodes"]
-                    if each["name"] in waiting and each["health"]
-                )
-                and sum(1 for each in status["nodes"] if each["name"] in waiting and each["health"]) == len(waiting)
-            ),
-            60,
-        )
+
+        def all_wait(status):
+            """The node with the lowest id waits for the late ones. The others wait for that node."""
+            etcds = [each["health"]["etcd"] for each in status["nodes"] if each["name"] in waiting and each["health"]]
+            return [each["action"] for each in etcds] == ["wait"] * len(waiting) and any(
+                "has not reported" in each["why"] for each in etcds
+            )
+
+        one.until(f"{waiting} wait for the whole group", all_wait, 60)
         until("they go on waiting", lambda: time.monotonic() - began > others, others + 5)
         self.assertNotIn(
             "etcd/cluster.json",
