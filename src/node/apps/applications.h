@@ -59,6 +59,8 @@ class Applications {
   void reconcile_databases(bool was_deploying);
 
   const Clock& clock_;
+  DockerEngine& docker_;
+  Log& log_;
   EtcdClient& etcd_;
   std::string endpoint_;
   StackSettingsCache stacks_;

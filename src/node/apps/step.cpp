@@ -67,7 +67,7 @@ AppRecord with_starting_point(AppRecord record, const std::vector<ServiceView>& 
 }
 
 // Returns a service of a new version that keeps crashing, although it has no other service left to wait for.
-const ServiceView* hopeless_service(const AppView& view) {
+const ServiceView* crash_looping_service(const AppView& view) {
   const AppRecord& record = *view.record;
   if (record.target.version == record.good.version) return nullptr;
   Duration ready = std::chrono::seconds(record.since);
@@ -131,9 +131,9 @@ AppStep watch(const AppView& view) {
                           each.why.empty() ? "" : ": " + each.why);
     task = each.failed_task;
   }
-  if (const ServiceView* hopeless = hopeless_service(view))
-    return step_after_failure(record, fmt::format("{}: {}", hopeless->name, hopeless->why), view.now,
-                              hopeless->failed_task);
+  if (const ServiceView* looping = crash_looping_service(view))
+    return step_after_failure(record, fmt::format("{}: {}", looping->name, looping->why), view.now,
+                              looping->failed_task);
   if (!waiting.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now, task);
   if (record.stage == AppStage::kDependencies) {

@@ -5,6 +5,7 @@
 
 #include "node/apps/report.h"
 #include "node/apps/run_services.h"
+#include "node/apps/stalled_slots.h"
 #include "node/apps/step.h"
 #include "node/apps/task_causes.h"
 #include "node/proxy/haproxy_config.h"
@@ -240,6 +241,23 @@ TEST(AppsRollout, LeavesOutAnUnchangedServiceThatALoginWouldRestart) {
   EXPECT_THAT(rendering.services, ElementsAre("db", "web"));
   additions["db"].image = "db@2";
   EXPECT_TRUE(services().contains("db"));
+}
+
+TEST(AppsRollout, ASlotWithARunningAndAPendingTaskIsNudgedUnlessNewTasksStartFirst) {
+  for (const std::string order : {"stop-first", "start-first"}) {
+    for (const std::string update : {"updating", "completed", "paused"}) {
+      Swarm swarm;
+      Json& service = swarm.add_service("web");
+      service["Spec"]["UpdateConfig"]["Order"] = order;
+      service["UpdateStatus"]["State"] = update;
+      swarm.add_task("web", "pending", 11, "host-mode port already in use on 1 node");
+      EXPECT_FALSE(nudged_service(swarm.docker, seconds(kStart + 99)));
+      swarm.add_task("web", "running", 9);
+      EXPECT_FALSE(nudged_service(swarm.docker, seconds(kStart + 39)));
+      const Json nudged = nudged_service(swarm.docker, seconds(kStart + 40)).value_or(service);
+      EXPECT_EQ(nudged != service, order == "stop-first" && update != "paused") << order << " " << update;
+    }
+  }
 }
 
 TEST(AppsSecrets, AValueThatFailsGivesWayToTheLastGoodOneUntilTheNext) {
