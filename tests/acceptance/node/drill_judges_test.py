@@ -1,0 +1,56 @@
+"""The drill's judges find each kind of violation in a written history, and a seed repeats its steps."""
+
+import sys
+import unittest
+
+import world
+
+sys.path.insert(0, str(world.ROOT / "tests/drill"))
+import judges
+import plan
+from judges import Outage, Request, Settled, Verdict
+
+
+def failing(began: int, ended: int) -> list[Request]:
+    return [Request("web", second, second + 0.1, "status 503") for second in range(began, ended)]
+
+
+class Judges(unittest.TestCase):
+    def test_an_acknowledged_write_must_be_stored(self) -> None:
+        requests = [Request("db", 1, 2, number=1), Request("db", 2, 3, "timeout"), Request("db", 8, 11, number=3)]
+        self.assertEqual(judges.lost_writes(requests, "db", {1}, 10), [])
+        self.assertEqual(len(judges.lost_writes(requests, "db", {2, 3}, 10)), 1)
+
+    def test_a_writer_must_not_return(self) -> None:
+        for log, violations in ("", 0), ("aabbc", 0), ("aba", 1), ("aabcb", 1), ("abab", 2):
+            self.assertEqual(len(judges.second_writers(list(log))), violations, log)
+
+    def test_a_request_may_fail_only_in_an_outage_of_its_stream(self) -> None:
+        outages = [Outage(["web"], 10, 20), Outage(["db"], 0)]
+        self.assertEqual(len(judges.failed_requests(failing(8, 23), outages)), 4)
+        self.assertEqual(judges.failed_requests([Request("web", 1, 11, "cut")], outages), [])
+
+    def test_the_verdict_follows_the_clients(self) -> None:
+        def is_wrong(status: str, second: int, requests: list[Request], *faults: Outage) -> bool:
+            return bool(judges.wrong_verdicts(requests, [Verdict(second, second + 1, status)], faults))
+
+        self.assertTrue(is_wrong("healthy", 160, failing(100, 200)))
+        self.assertFalse(is_wrong("healthy", 140, failing(100, 200)))
+        self.assertFalse(is_wrong("degraded", 160, failing(100, 200)))
+        self.assertFalse(is_wrong("critical", 310, failing(100, 200)))
+        self.assertTrue(is_wrong("critical", 330, failing(100, 200)))
+        self.assertFalse(is_wrong("critical", 330, [], Outage([], 100, 300)))
+
+    def test_only_the_settled_version_answers(self) -> None:
+        requests = [Request("web", second, second + 1, version="1") for second in (5, 9.5, 15, 25)]
+        self.assertEqual(len(judges.wrong_versions(requests, [Settled("web", "2", 10, 20)])), 1)
+
+    def test_a_seed_repeats_its_steps_and_the_seeds_have_all_kinds(self) -> None:
+        steps = [step for seed in range(10) for step in plan.plan_of(seed, 50).steps]
+        self.assertEqual(plan.plan_of(0, 20).steps, tuple(steps[:20]))
+        self.assertEqual({step.operation for step in steps}, {None, *plan.OPERATIONS})
+        self.assertEqual({step.fault for step in steps}, {None, *plan.FAULTS})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,90 @@
+"""clients.py FILE: sends requests to the lab's load balancer until it is stopped, and never retries. Appends each
+result to FILE, as the JSON of a judges.Request."""
+
+import http.client
+import itertools
+import json
+import os
+import socket
+import ssl
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+NOTES, LIVE, SHOP = (f"{name}.lab.localhost" for name in ("notes", "live", "shop"))
+TLS = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
+CLOSE = 0x88  # the first byte of a WebSocket's closing frame
+
+
+class Connection(http.client.HTTPConnection):
+    def connect(self) -> None:
+        self.sock = TLS.wrap_socket(socket.create_connection(("127.0.0.1", 443), 45), server_hostname=self.host)
+
+
+def send(host: str, path: str, body: object = None) -> str:
+    connection = Connection(host)
+    try:
+        connection.request("GET" if body is None else "POST", path, None if body is None else str(body))
+        response = connection.getresponse()
+        if response.status != 200:
+            raise OSError(f"status {response.status}")
+        return response.read().decode()
+    finally:
+        connection.close()
+
+
+def chat(_: int) -> dict[str, Any]:
+    """Keeps a WebSocket busy for ten seconds. The server may close it properly."""
+    connection = Connection(LIVE)
+    upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13"}
+    connection.request("GET", "/", headers=upgrade | {"Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="})
+    with connection.sock as sock, sock.makefile("rb") as frames:
+        if b" 101 " not in (status := frames.readline()):
+            raise OSError(status.decode().strip())
+        http.client.parse_headers(frames)
+        for _ in range(10):
+            head = frames.read(2)  # the server sends a short frame each second
+            if len(head) < 2:
+                raise OSError("cut without a closing frame")
+            frames.read(head[1])
+            if head[0] == CLOSE:
+                break
+        sock.sendall(bytes([CLOSE, 0x80, 0, 0, 0, 0]))
+    return {}
+
+
+def write(path: str) -> Callable[[int], dict[str, Any]]:
+    def one(number: int) -> dict[str, Any]:
+        send(NOTES, path, number)
+        return {"number": number}
+
+    return one
+
+
+STREAMS: dict[str, Callable[[int], dict[str, Any]]] = {
+    "notes": lambda _: {"version": send(NOTES, "/version")},
+    "slow": lambda _: {"version": send(NOTES, "/version?seconds=20")},
+    "rds": write("/rds"),
+    "store": write("/store"),
+    "live": chat,
+    "shop": lambda _: {"version": send(SHOP, "/cgi-bin/slow").split()[-1]},
+}
+
+
+def run(stream: str, file: int) -> None:
+    for number in itertools.count(1):
+        began = time.time()
+        try:
+            result = STREAMS[stream](number)
+        except (OSError, http.client.HTTPException, IndexError) as error:
+            result = {"error": repr(error)}
+        os.write(file, f"{json.dumps({'stream': stream, 'began': began, 'ended': time.time()} | result)}\n".encode())
+        time.sleep(0.5)
+
+
+if __name__ == "__main__":
+    history = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
+    for name in STREAMS:
+        threading.Thread(target=run, args=(name, history)).start()

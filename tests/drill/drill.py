@@ -1,0 +1,112 @@
+"""Runs seeded operations and faults on a lab with real applications, and judges the cluster from outside."""
+
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import random
+import subprocess
+import sys
+import time
+
+import judges
+import missing
+from faults import Faults
+from operations import Operations
+from plan import Step, plan_of
+from polling import until
+from scene import Scene, Violation
+
+RECOVERY = 180  # seconds from the end of a step
+SAMPLE_INTERVAL = 10
+
+
+class Drill:
+    def __init__(self, scene: Scene) -> None:
+        self.scene, self.operations, self.faults = scene, Operations(scene), Faults(scene)
+
+    def suffer(self, step: Step) -> None:
+        fault = judges.Outage([], time.time())
+        self.scene.history.faults.append(fault)
+        with getattr(self.faults, str(step.fault))(step):
+            time.sleep(step.seconds)  # the length of the fault
+        fault.ended = time.time()
+
+    def take(self, step: Step) -> None:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = [pool.submit(getattr(self.operations, step.operation), step)] if step.operation else []
+            running += [pool.submit(self.suffer, step)] if step.fault else []
+            while concurrent.futures.wait(running, SAMPLE_INTERVAL).not_done:
+                self.scene.verdict()
+            for each in running:
+                each.result()
+
+    def recover(self) -> None:
+        """Waits until nothing is amiss, and each stream has had an answer since."""
+        amiss: list[str] = []
+
+        def is_well() -> bool:
+            since = time.time()
+            verdict = self.scene.verdict()
+            amiss[:] = [f"status is {verdict.status}: {verdict.codes}"] * (verdict.status != "healthy")
+            amiss.extend(f"{service} is not on two workers" for service in self.scene.crowded())
+            time.sleep(2)  # lets the clients ask, and leaves the processors to the lab
+            answered = {each.stream for each in self.scene.requests() if each.began > since and not each.error}
+            amiss.extend(f"{stream} does not answer" for stream in {"notes", "rds", "store", "shop"} - answered)
+            return not amiss
+
+        until("the cluster recovers", is_well, RECOVERY, lambda: "\n".join(amiss))
+
+    def judge(self) -> None:
+        history, now = self.scene.history, time.time()
+        stored = {name: until(f"{name} answers", lambda n=name: self.scene.stored(n)) for name in ("rds", "store")}
+        requests = self.scene.requests()
+        violations = [
+            *(each for name in stored for each in judges.lost_writes(requests, name, stored[name], now)),
+            *(each for log in self.scene.writers().values() for each in judges.second_writers(log)),
+            *judges.failed_requests(requests, history.outages),
+            *judges.wrong_verdicts(requests, history.verdicts, history.faults),
+            *judges.wrong_versions(requests, history.settled),
+        ]
+        if len(self.scene.writers()) != 1:
+            violations.append(f"the volume is on {sorted(self.scene.writers())}")
+        if violations:
+            raise Violation("\n".join([*violations[:30], f"{len(violations)} violations"]))
+
+    def run(self) -> None:
+        self.scene.set_up()
+        self.recover()
+        for number, step in enumerate(self.scene.plan.steps, 1):
+            began = time.time()
+            print(f"{judges.clock(began)} step {number}: {step}", flush=True)
+            self.take(step)
+            self.recover()
+            self.judge()
+            lost = [each for each in self.scene.requests() if each.error and each.ended > began]
+            counts = dict(collections.Counter(each.stream for each in lost))
+            span = f", from {judges.clock(lost[0].ended)} to {judges.clock(lost[-1].ended)}" if lost else ""
+            print(f"  well after {time.time() - began:.0f} s; failed requests: {counts or 'none'}{span}", flush=True)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser("./terrace-dev drill", description=__doc__)
+    parser.add_argument("steps", metavar="STEPS", type=int, nargs="?", default=20)
+    parser.add_argument("-seed", metavar="N", type=int, default=random.randrange(1_000_000))
+    options = parser.parse_args()
+    missing.require_root()
+    plan = plan_of(options.seed, options.steps)
+    print(f"Seed {options.seed}. Members: {plan.members}. Workers: {plan.workers}.", flush=True)
+    with contextlib.ExitStack() as cleanups:
+        scene = Scene(plan, cleanups)
+        try:
+            Drill(scene).run()
+        except (AssertionError, subprocess.TimeoutExpired) as error:
+            print(scene.lab.logs(), *scene.history.commands[-4:], f"The drill failed: {error}", sep="\n\n")
+            print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} -seed {options.seed}")
+            return 1
+        print(f"The drill passed: {options.steps} steps, {len(scene.requests())} requests.")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

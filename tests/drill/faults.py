@@ -1,0 +1,107 @@
+"""What goes wrong. Each fault lasts as long as its context, and allows what docs/applications.md says under "Lost
+requests"."""
+
+import contextlib
+import itertools
+import os
+import signal
+from collections.abc import Iterator
+from contextlib import AbstractContextManager
+
+import swarm
+from plan import Step
+from scene import STREAMS, Scene
+
+HARMLESS_SILENCE = 40  # seconds
+
+
+class Faults:
+    def __init__(self, scene: Scene) -> None:
+        self.scene, self.lab = scene, scene.lab
+
+    def node(self, step: Step, role: str | None = None, but: str = "") -> str:
+        names = sorted(set(self.lab.nodes(role) if role else self.lab.all_nodes()) - {but})
+        return names[step.choice // 7 % len(names)]
+
+    def silence(self, step: Step, node: str) -> AbstractContextManager[None]:
+        is_only_manager = list(self.lab.nodes("etcd")) == [node]
+        hurts = node.startswith("worker") or (is_only_manager and step.seconds > HARMLESS_SILENCE)
+        return self.scene.outage(STREAMS if hurts else [], 90)
+
+    def process(self, node: str, argument: str) -> int:
+        folder = self.lab.directory / "nodes" / self.lab.all_nodes()[node]["id"]
+        return max(swarm.processes_with("cmdline", f"\0{argument}={folder}/"))
+
+    @contextlib.contextmanager
+    def power_cut(self, step: Step) -> Iterator[None]:
+        node = self.node(step)
+        with self.scene.outage(["store"] if node == self.scene.home() else [], 90):
+            with self.scene.outage(STREAMS if node.startswith("worker") else [], 30):
+                self.lab.run("kill", "-stay", node)
+            yield
+            self.lab.run("boot", node, expect=None)  # a roll may have terminated it
+
+    @contextlib.contextmanager
+    def cut_network(self, step: Step) -> Iterator[None]:
+        with self.silence(step, node := self.node(step)):
+            self.lab.run("cut", node)
+            yield
+            self.lab.run("heal")
+
+    @contextlib.contextmanager
+    def freeze_docker(self, step: Step) -> Iterator[None]:
+        with self.silence(step, node := self.node(step)):
+            os.kill(dockerd := self.process(node, "--data-root"), signal.SIGSTOP)
+            yield
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(dockerd, signal.SIGCONT)
+
+    @contextlib.contextmanager
+    def lose_gossip(self, step: Step) -> Iterator[None]:
+        node = self.node(step, "worker")
+
+        def change(flag: str) -> None:
+            for chain, protocol in itertools.product(("INPUT", "OUTPUT"), ("tcp", "udp")):
+                rule = flag, chain, "-p", protocol, "--dport", "7946", "-j", "DROP"
+                self.lab.run("exec", f"-node={node}", "iptables", *rule, expect=0 if flag == "-I" else None)
+
+        with self.scene.outage(STREAMS, 90):
+            change("-I")
+            yield
+            change("-D")
+
+    @contextlib.contextmanager
+    def lose_aws(self, _: Step) -> Iterator[None]:
+        """The registry and RDS are gone, too."""
+        with self.scene.outage(["rds"], 30):
+            self.lab.run("cut", "api")
+            yield
+            self.lab.run("heal")
+
+    @contextlib.contextmanager
+    def kill_agent(self, step: Step) -> Iterator[None]:
+        os.kill(self.process(self.node(step), "-root"), signal.SIGKILL)
+        yield
+
+    @contextlib.contextmanager
+    def kill_proxy(self, step: Step) -> Iterator[None]:
+        with self.scene.outage(STREAMS, 30):
+            self.lab.docker(self.node(step, "worker"), "kill", "terrace-proxy")
+        yield
+
+    @contextlib.contextmanager
+    def kill_task(self, step: Step) -> Iterator[None]:
+        services = "notes_web.", "notes_live.", "notes_store.", "shop_web."
+        tasks = sorted(
+            (name, node) for node, own in self.scene.containers().items() for name in own if name.startswith(services)
+        )
+        name, node = tasks[step.choice % len(tasks)]
+        with self.scene.outage(STREAMS, 1), self.scene.outage(["store"] if "store" in name else [], 90):
+            self.lab.docker(node, "kill", name)
+        yield
+
+    @contextlib.contextmanager
+    def terminate(self, step: Step) -> Iterator[None]:
+        """Spares the volume, which would be lost."""
+        self.lab.run("replace", self.node(step, but=self.scene.home()))
+        yield

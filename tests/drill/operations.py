@@ -1,0 +1,131 @@
+"""What operators do. Each operation checks its exit codes, and tells the scene which version must answer afterwards."""
+
+import concurrent.futures
+import itertools
+import shutil
+
+from plan import BROKEN, Step
+from polling import until
+from scene import Scene, Violation
+
+STILL_RUNNING = 2
+
+
+class Operations:
+    def __init__(self, scene: Scene) -> None:
+        self.scene = scene
+        self.numbers = itertools.count(2)
+        self.good = {"notes": ["1"], "shop": ["1"]}  # the versions that have run, in the order of their deploys
+        self.running = {"notes": "1", "shop": "1"}
+
+    def check(self, step: Step, code: int, expected: int) -> None:
+        """During a fault, a good command may fail or stop waiting."""
+        if code != expected and not (step.fault and code in (1, STILL_RUNNING)):
+            raise Violation(f"the exit code is {code}, not {expected}:\n{self.scene.history.commands[-1]}")
+
+    def change(self, step: Step, app: str, version: str, expected: int, *words: str, text: str = "") -> int:
+        """Runs a command after which `version` answers if it exits with 0, and else the one before."""
+        self.scene.unsettle(app)
+        code = self.scene.terrace("apps", *words, text=text)[0]
+        self.check(step, code, expected)
+        while code == STILL_RUNNING and words[0] != "rollback":  # as an operator would
+            code = self.scene.terrace("apps", *words, text=text)[0]
+            self.check(step, code, expected)
+        if code == 0:
+            self.running[app] = version
+            self.good[app] += [version] * (version not in self.good[app])
+        if code != STILL_RUNNING:
+            self.scene.settle(app, self.running[app])
+        return code
+
+    def new_version(self, app: str, broken: str = "") -> tuple[str, str]:
+        version = str(next(self.numbers))
+        return version, self.scene.write(app, version, broken)
+
+    def deploy(self, step: Step) -> None:
+        app = ("notes", "notes", "shop")[step.choice % 3]
+        version, folder = self.new_version(app)
+        self.change(step, app, version, 0, "deploy", folder)
+
+    def deploy_broken(self, step: Step) -> None:
+        broken = BROKEN[step.choice % len(BROKEN)]
+        app = "shop" if broken == "lacks its login" else "notes"
+        version, folder = self.new_version(app, broken)
+        self.change(step, app, version, 1, "deploy", folder)
+
+    def rollback(self, step: Step) -> None:
+        index = self.good["notes"].index(self.running["notes"])
+        if (
+            self.change(step, "notes", self.good["notes"][index - 1], int(index == 0), "rollback", "notes")
+            == STILL_RUNNING
+        ):
+            self.deploy(Step(None, step.fault, 0, 0))
+
+    def scale(self, step: Step) -> None:
+        self.change(step, "notes", self.running["notes"], 0, "scale", "notes", f"web={2 + step.choice % 2}")
+
+    def good_secret(self, step: Step) -> None:
+        self.change(
+            step, "notes", self.running["notes"], 0, "secret", "set", "notes", "key", text=f"good {step.choice}"
+        )
+
+    def bad_secret(self, step: Step) -> None:
+        self.change(step, "notes", self.running["notes"], 1, "secret", "set", "notes", "key", text="bad")
+
+    def rotate(self, step: Step) -> None:
+        self.check(step, self.scene.terrace("apps", "secret", "rotate", "notes", "database_url")[0], 0)
+
+    def run(self, step: Step) -> None:
+        code = step.choice % 2 * 7
+        self.check(
+            step,
+            self.scene.terrace("apps", "run", "notes", "tick", "--", "busybox", "sh", "-c", f"exit {code}")[0],
+            code,
+        )
+
+    def remove_and_deploy(self, step: Step) -> None:
+        with self.scene.outage(["shop"], 15):
+            self.check(step, self.scene.terrace("apps", "remove", "-auto-approve", "shop")[0], 0)
+            version, folder = self.new_version("shop")
+            while self.change(step, "shop", version, 0, "deploy", folder) != 0:
+                self.scene.unsettle("shop")
+
+    def roll(self, step: Step) -> None:
+        """A roll of the workers must refuse to delete the volume."""
+        role, expected = (("etcd", 0), ("worker", 1))[step.choice % 2]
+        self.check(step, self.scene.terrace("roll", "-auto-approve", "-all", role)[0], expected)
+
+    def reboot(self, step: Step) -> None:
+        nodes = self.scene.lab.all_nodes()
+        name = sorted(nodes)[step.choice % len(nodes)]
+        with self.scene.outage(["store"] if name == self.scene.home() else [], 90):
+            self.scene.lab.run("reboot", name)
+            boots = nodes[name]["boots"]
+            until(f"{name} has rebooted", lambda: self.scene.lab.all_nodes().get(name, {}).get("boots") != boots, 600)
+
+    def resize(self, _: Step) -> None:
+        members = 4 - len(self.scene.lab.nodes("etcd"))
+        self.scene.lab.run("scale", str(members if members in (1, 3) else 3))
+
+    def deploy_from_two_clones(self, step: Step) -> None:
+        """The later deploy wins. The earlier one fails, unless it has ended by then."""
+        clone = shutil.copytree(self.scene.cluster, self.scene.folder / f"clone-{next(self.numbers)}", symlinks=True)
+        (first, folder), (second, other) = self.new_version("shop"), self.new_version("shop")
+        self.scene.unsettle("shop")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            theirs = pool.submit(self.scene.terrace, "apps", "deploy", other, before=f"cd {clone} &&")
+            codes = {first: self.scene.terrace("apps", "deploy", folder)[0], second: theirs.result()[0]}
+        if step.fault:
+            self.deploy(Step(None, step.fault, 2, 0))
+            return
+        winner = self.scene.get("shop", "cgi-bin/slow").split()[-1]
+        if codes.get(winner) != 0:
+            raise Violation(f"version {winner} answers, and the exit codes are {codes}")
+        self.running["shop"] = winner
+        self.scene.settle("shop", winner)
+
+    def kill_and_repeat_a_deploy(self, step: Step) -> None:
+        version, folder = self.new_version("notes")
+        self.scene.unsettle("notes")
+        self.scene.terrace("apps", "deploy", folder, before=f"timeout -s KILL {(0.2, 1, 5, 15)[step.choice % 4]}")
+        self.change(step, "notes", version, 0, "deploy", folder)

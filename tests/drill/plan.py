@@ -1,0 +1,46 @@
+"""The steps of a drill, as a pure function of its seed."""
+
+import dataclasses
+import random
+
+BROKEN = ("crashes", "is unhealthy", "lacks its image", "lacks its login", "runs out of memory", "fails its migration")
+OPERATIONS = (
+    *("deploy", "deploy_broken") * 3,
+    *("rollback", "scale", "good_secret", "bad_secret", "rotate", "run", "remove_and_deploy"),
+    *("roll", "reboot", "resize", "deploy_from_two_clones", "kill_and_repeat_a_deploy"),
+)
+FAULTS = (
+    *("power_cut", "cut_network", "freeze_docker") * 2,
+    *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "terminate"),
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    operation: str | None
+    fault: str | None
+    choice: int  # picks the node, the application or the kind of failure
+    seconds: int  # of the fault
+
+    def __str__(self) -> str:
+        parts = [self.operation, self.fault and f"{self.fault} ({self.seconds} s)"]
+        return " during ".join(filter(None, parts)).replace("_", " ")
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    members: int
+    workers: int
+    steps: tuple[Step, ...]
+
+
+def plan_of(seed: int, count: int) -> Plan:
+    """A longer plan of the same seed begins with the same steps."""
+    dice = random.Random(seed)
+    members, workers = dice.choice((1, 3)), dice.choice((2, 3))
+    steps = []
+    for _ in range(count):
+        operation, fault = dice.choice(OPERATIONS), dice.choice(FAULTS)
+        parts = dice.choices([(operation, None), (None, fault), (operation, fault)], (5, 3, 2))[0]
+        steps.append(Step(*parts, dice.randrange(1 << 16), dice.choice((5, 10, 20, 40, 40, 120))))
+    return Plan(members, workers, tuple(steps))

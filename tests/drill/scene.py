@@ -1,0 +1,147 @@
+"""The lab of a drill, and what can be seen there without terrace's reports: by clients, in volumes and from Docker."""
+
+import contextlib
+import dataclasses
+import json
+import pathlib
+import sys
+import tempfile
+import time
+from collections.abc import Collection, Iterator
+
+import applications
+import notes_app
+import public_shop
+import swarm
+from judges import Outage, Request, Settled, Verdict
+from plan import Plan
+from polling import until
+
+STREAMS = ("notes", "slow", "rds", "store", "live", "shop")
+COMPOSE = {"notes": applications.notes, "shop": applications.shop}
+REPLICATED = ("notes_web", "notes_live", "shop_web")
+
+
+class Violation(AssertionError):
+    pass
+
+
+@dataclasses.dataclass
+class History:
+    outages: list[Outage] = dataclasses.field(default_factory=list)
+    faults: list[Outage] = dataclasses.field(default_factory=list)
+    verdicts: list[Verdict] = dataclasses.field(default_factory=list)
+    settled: list[Settled] = dataclasses.field(default_factory=list)
+    commands: list[str] = dataclasses.field(default_factory=list)  # with their output
+
+
+class Scene:
+    def __init__(self, plan: Plan, cleanups: contextlib.ExitStack) -> None:
+        self.plan, self.history = plan, History()
+        self.folder = pathlib.Path(cleanups.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
+        sizes = f"-size={plan.members}", f"-workers={plan.workers}"
+        self.lab = swarm.Swarm(*sizes, "-https", "-applications", f"-preload={public_shop.save_image(self.folder)}")
+        cleanups.callback(self.lab.close)
+        self.lab.timeout = 1200  # beyond every command's own limit
+        self.cluster = self.lab.directory / "lab"
+        self.record = self.folder / "requests"
+        self.record.touch()
+
+    def set_up(self) -> None:
+        with (self.cluster / "cluster.tfvars").open("r+") as file:
+            lines = [line for line in file if line.split("=")[0].strip() not in notes_app.VALUES]
+            file.seek(0)
+            file.truncate()
+            file.writelines([*lines, *(f"{name} = {value}\n" for name, value in notes_app.VALUES.items())])
+        self.must("up", "-auto-approve", *notes_app.STACKS)
+        applications.push(self.lab)
+        self.must("apps", "secret", "set", "notes", "key", text="good")
+        for app in COMPOSE:
+            self.must("apps", "deploy", self.write(app, "1"))
+            self.settle(app, "1")
+        until("the applications answer", lambda: self.stored("store") is not None and self.get("shop", "") == "up")
+        self.lab.start_asking(
+            "clients", sys.executable, str(pathlib.Path(__file__).with_name("clients.py")), str(self.record)
+        )
+
+    def write(self, app: str, version: str, broken: str = "") -> str:
+        folder = self.folder / version / app
+        folder.mkdir(parents=True)
+        (folder / "compose.yaml").write_text(json.dumps(COMPOSE[app](version, broken)))
+        return str(folder)
+
+    def terrace(self, *words: str, text: str = "", before: str = "") -> tuple[int, str]:
+        """Runs a command with `text` as its input. `before` are words of the shell in front of it."""
+        began = time.time()
+        script = f'printf %s "$0" | ({before} terrace "$@"); echo $?'
+        *lines, code = self.lab.run("exec", "sh", "-c", script, text, *words).splitlines()
+        said = "\n".join(lines)
+        if words[0] != "status":
+            took = time.time() - began
+            self.history.commands.append(f"$ terrace {' '.join(words)}\n{said}\nexit code {code} after {took:.0f} s")
+        return int(code), said
+
+    def must(self, *words: str, text: str = "") -> str:
+        code, said = self.terrace(*words, text=text)
+        if code != 0:
+            raise Violation(f"terrace {' '.join(words)} exited with {code}:\n{said}")
+        return said
+
+    # ---- What the manual promises --------------------------------------------------------------------------------
+
+    @contextlib.contextmanager
+    def outage(self, streams: Collection[str], seconds_after: int) -> Iterator[None]:
+        outage = Outage(streams, time.time())
+        self.history.outages.append(outage)
+        yield
+        outage.ended = time.time() + seconds_after
+
+    def unsettle(self, app: str) -> None:
+        for each in self.history.settled:
+            if each.stream == app:
+                each.ended = min(each.ended, time.time())
+
+    def settle(self, app: str, version: str) -> None:
+        self.history.settled.append(Settled(app, version, time.time()))
+
+    # ---- What is seen --------------------------------------------------------------------------------------------
+
+    def requests(self) -> list[Request]:
+        return [Request(**json.loads(line)) for line in self.record.read_text().split("\n")[:-1]]
+
+    def verdict(self) -> Verdict:
+        began = time.time()
+        said = self.terrace("status", "-check", "-json")[1]
+        health = json.loads(said[said.index("{") :])["health"]
+        self.history.verdicts.append(
+            Verdict(began, time.time(), health["status"], tuple(each["code"] for each in health["problems"]))
+        )
+        return self.history.verdicts[-1]
+
+    def get(self, host: str, path: str) -> str:
+        return self.lab.run("exec", "curl", "-fsm10", f"https://{host}.lab.localhost/{path}", expect=None)
+
+    def stored(self, database: str) -> set[int] | None:
+        answer = self.get("notes", database)
+        return set(json.loads(answer)) if answer else None
+
+    def writers(self) -> dict[str, list[str]]:
+        """Returns the log of each copy of the volume, by its instance."""
+        volume = "nodes/*/disk/var/lib/docker/volumes/notes_data/_data/writers"
+        return {path.parents[7].name: path.read_text().split() for path in self.lab.directory.glob(volume)}
+
+    def containers(self) -> dict[str, list[str]]:
+        """Returns the names of each worker's running containers."""
+        listing = "docker", "ps", "--format={{.Names}}"
+        workers = self.lab.nodes("worker")
+        return {name: self.lab.run("exec", f"-node={name}", *listing, expect=None).split() for name in workers}
+
+    def crowded(self) -> list[str]:
+        """Returns the services that run on fewer than two workers."""
+        places = self.containers().values()
+        counts = {each: sum(any(name.startswith(f"{each}.") for name in own) for own in places) for each in REPLICATED}
+        return [service for service, count in counts.items() if count < 2]
+
+    def home(self) -> str:
+        """Returns the worker with the volume."""
+        return next(name for name, each in self.lab.nodes("worker").items() if each["id"] in self.writers())
