@@ -4,6 +4,7 @@
 #include "node/apps/observed_state.h"
 #include "node/apps/placement.h"
 #include "node/apps/public_services.h"
+#include "node/apps/service_update.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -31,9 +32,8 @@ Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::se
     force_update(spec);
     log_.write(LogLevel::kInfo,
                text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
-    const std::string path = update_path(service);
-    const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));
-    if (!updated.ok()) co_return Failure{updated.error().message};
+    const Status<std::string> updated = co_await update_service(docker_, service, std::move(spec));
+    if (!updated.ok()) co_return Failure{updated.error()};
   }
   co_return std::move(step.paused);
 }

@@ -7,6 +7,7 @@
 #include "base/json_fields.h"
 #include "node/apps/balance.h"
 #include "node/apps/placement.h"
+#include "node/apps/service_update.h"
 
 namespace terrace::node {
 
@@ -53,20 +54,13 @@ void Rebalancer::observe() {
                 [&](const auto& each) { return !open.contains(each.first) || now - each.second >= kMoveRetryDelay; });
 }
 
-Task<Status<std::string>> Rebalancer::update(const nlohmann::json* service, nlohmann::json spec) {
-  const std::string path = update_path(*service);
-  const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));
-  if (!updated.ok()) co_return Failure{updated.error().message};
-  co_return Status<std::string>();
-}
-
 Task<Status<std::string>> Rebalancer::reconcile() {
   const DockerView& docker = observed_.docker();
   for (const nlohmann::json& service : docker.services) {
     if (!is_moving(service)) continue;
     std::optional<nlohmann::json> spec = end_move(service, docker.tasks, clock_.wall());
     if (!spec) co_return Status<std::string>();
-    co_return co_await update(&service, std::move(*spec));
+    co_return co_await update_service(docker_, service, std::move(*spec));
   }
   const std::vector<Imbalance> found = imbalances(docker);
   for (const Imbalance& imbalance : found) {
@@ -80,7 +74,7 @@ Task<Status<std::string>> Rebalancer::reconcile() {
     if ((record != nullptr && !has_ended(record->phase)) || tried_.contains(attempt_at(imbalance))) continue;
     if (clock_.monotonic() - schedulable_since_[imbalance.node] < kNodeSettleTime) continue;
     log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
-    const Status<std::string> begun = co_await update(&service, begin_move(service));
+    const Status<std::string> begun = co_await update_service(docker_, service, begin_move(service));
     if (begun.ok()) tried_[attempt_at(imbalance)] = clock_.monotonic();
     co_return begun;
   }

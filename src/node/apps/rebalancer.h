@@ -27,8 +27,6 @@ class Rebalancer {
  private:
   using Attempt = std::tuple<std::string, std::string, std::string>;  // the service, its rendering and the empty node
 
-  Task<Status<std::string>> update(const nlohmann::json* service, nlohmann::json spec);
-
   DockerEngine& docker_;
   const ObservedState& observed_;
   const Clock& clock_;

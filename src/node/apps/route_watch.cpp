@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
 #include "node/apps/public_services.h"
+#include "node/apps/service_update.h"
 
 namespace terrace::node {
 
@@ -50,10 +51,7 @@ Task<Status<std::string>> RouteWatch::reconcile() {
     gap->second.repair_at = clock_.monotonic() + kGapRepairInterval;
     log_.write(LogLevel::kInfo, gap->first + " gets new tasks, because a proxy does not find the running ones");
     force_update(spec);
-    const std::string path = update_path(*service);
-    const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec));
-    if (!updated.ok()) co_return Failure{updated.error().message};
-    break;
+    co_return co_await update_service(docker_, *service, std::move(spec));
   }
   co_return Status<std::string>();
 }

@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "node/apps/placement.h"
 #include "node/apps/render.h"
+#include "node/apps/service_update.h"
 #include "node/apps/slots.h"
 
 namespace terrace::node {
@@ -54,10 +55,7 @@ Task<Status<std::string>> repair_stalled_slots(DockerEngine& engine, const Docke
   if (!service) co_return Status<std::string>();
   Json spec = object_at(*service, "Spec");
   log.write(LogLevel::kInfo, text_at(spec, "Name") + " is updated again, because a replica has two tasks");
-  const std::string path = update_path(*service);
-  const DockerEngine::Response updated = co_await engine.post(path, std::move(spec));
-  if (!updated.ok()) co_return Failure{updated.error().message};
-  co_return Status<std::string>();
+  co_return co_await update_service(engine, *service, std::move(spec));
 }
 
 }  // namespace terrace::node

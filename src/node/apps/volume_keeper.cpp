@@ -1,6 +1,7 @@
 #include "node/apps/volume_keeper.h"
 
 #include "base/json_fields.h"
+#include "node/apps/service_update.h"
 
 namespace terrace::node {
 
@@ -41,9 +42,8 @@ Task<Status<std::string>> VolumeKeeper::reconcile() {
     const bool is_held = number_at(object_at(*spec, "Labels"), kHeldLabel) > 0;
     log_.write(LogLevel::kInfo, text_at(*spec, "Name") + (is_held ? " is pinned to the nodes that have its volumes"
                                                                   : " may start on another node"));
-    const std::string path = update_path(*service);
-    const DockerEngine::Response updated = co_await docker_.post(path, std::move(*spec));
-    if (!updated.ok()) co_return Failure{updated.error().message};
+    const Status<std::string> updated = co_await update_service(docker_, *service, std::move(*spec));
+    if (!updated.ok()) co_return updated;
   }
   co_return Status<std::string>();
 }
