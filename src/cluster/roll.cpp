@@ -140,6 +140,11 @@ RollStep next_worker_step(const RollView& view, const std::vector<Node>& outdate
     instances.push_back(node.id);
     if (ready) --spare_ready;
   }
+  if (view.prepared && std::ranges::any_of(instances, [&](const auto& id) { return contains(view.with_tasks, id); })) {
+    for (const std::string& id : new_nodes(view, true)) {
+      if (!view.prepared->contains(id)) return wait_because("a global service has not started on " + id);
+    }
+  }
   if (!instances.empty()) return replace_some(view, std::move(instances), outdated.size());
   if (!busy.empty()) return {RollStep::Kind::kWait, {}, busy, 0, true};
   return wait_for_nodes(view);

@@ -86,16 +86,30 @@ class Silence(DataCase):
         volumes = self.folder_of("worker-1") / "disk/var/lib/docker/volumes"
         return {name: (volumes / f"shop_{name}/_data/log").read_text().split() for name in WRITERS}
 
+    def wanted(self) -> dict[str, str]:
+        """Returns the task that the manager wants each writer to have."""
+        ps = ["service", "ps", "--quiet", "--filter=desired-state=running"]
+        return {name: self.swarm.docker("etcd-1", *ps, f"shop_{name}") for name in WRITERS}
+
     def restarts_in_turn(self, fault: Fault, node: str) -> None:
-        before = self.logs()
+        before, tasks = self.logs(), self.wanted()
         self.silence(fault, node, LONG)
         began = time.monotonic()
 
         def changes() -> dict[str, list[str]]:
             return {name: log[len(before[name]) :] for name, log in self.logs().items()}
 
-        until("each task is replaced", lambda: all(len(each) >= 2 for each in changes().values()), 180, self.swarm.logs)
-        self.assertEqual(changes(), dict.fromkeys(WRITERS, ["end", "start"]))
+        def evidence() -> str:
+            return f"{self.swarm.logs()}\n{changes()}\n{self.swarm.docker('etcd-1', 'stack', 'ps', 'shop')}"
+
+        replaced = set(WRITERS)
+        if (fault, node) == (self.frozen, "etcd-1"):
+            # When it wakes, its expired timer races the worker's new session. It replaces no task if the session wins.
+            self.swarm.until_joined(1)
+            self.until_the_worker_obeys()
+            replaced = {name for name, task in self.wanted().items() if task != tasks[name]}
+        until("the tasks are replaced", lambda: all(len(changes()[name]) >= 2 for name in replaced), 180, evidence)
+        self.assertEqual(changes(), {name: ["end", "start"] if name in replaced else [] for name in WRITERS})
         until("the shop runs", lambda: self.app("shop")["state"] == "running", 120)
         lab.note(f"{node} was {fault.__name__} for {LONG} s", None, time.monotonic() - began)
 

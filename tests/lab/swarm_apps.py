@@ -258,13 +258,21 @@ class Starters(AppsCase):
 
 
 class Disturbed(AppsCase):
+    def worker_with(self, version):
+        workers = self.swarm.nodes("worker")
+        return next((each for each in workers if self.swarm.get(each) == f"version {version}\n"), None)
+
+    def evidence(self):
+        tasks = self.swarm.docker(self.swarm.leader(), "service", "ps", "--no-trunc", "web_web")
+        return self.swarm.logs() + tasks + self.terrace("apps", "status", "web", expect=None)
+
     def test_a_deploy_ends_on_one_version(self):
         self.begin("-size=3", "-workers=2")
         self.swarm.load_image(1)
         self.terrace("apps", "deploy", self.web(1, mode="global"))
         for version, (case, verb) in enumerate(
             [
-                ("the command is killed", None),
+                ("the command is killed, and a worker is drained", "drain"),
                 ("the swarm leader loses power", "kill"),
                 ("the swarm leader is cut off", "cut"),
             ],
@@ -272,23 +280,23 @@ class Disturbed(AppsCase):
         ):
             self.swarm.until_joined(3, 300)
             self.swarm.load_image(version)
-            command = self.in_background("apps", "deploy", self.web(version, mode="global"))
+            settings = {"update_config": {"monitor": "15s"}} if verb == "drain" else {}  # Docker must see the drain
+            command = self.in_background("apps", "deploy", self.web(version, mode="global", **settings))
             desired = next(line for line in command.stdout if line.startswith("Deploying")).split()[-1]
-            until(
-                "one worker has it",
-                lambda version=version: f"version {version}\n" in map(self.swarm.get, self.swarm.nodes("worker")),
-                120,
-            )
+            worker = until("one worker has it", lambda version=version: self.worker_with(version), 120)
             began = time.monotonic()
             os.killpg(command.pid, signal.SIGKILL)
             command.wait()
-            if verb:
+            if verb == "drain":
+                node = self.swarm.docker(worker, "info", "--format={{.Swarm.NodeID}}").strip()
+                self.swarm.docker("etcd-1", "node", "update", "--availability=drain", node)
+            else:
                 self.swarm.run(verb, self.swarm.leader())
             until(
                 "terrace apps says so",
                 lambda desired=desired: self.app("web").items() >= {"state": "running", "version": desired}.items(),
                 300,
-                lambda: self.terrace("apps", "status", "web", expect=None) + self.swarm.logs(),
+                self.evidence,
             )
             self.swarm.until_answers(version)
             lab.note(f"in the middle of a deploy {case}", None, time.monotonic() - began)

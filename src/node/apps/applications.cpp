@@ -3,7 +3,7 @@
 #include "node/apps/announcement.h"
 #include "node/apps/public_services.h"
 #include "node/apps/secret_users.h"
-#include "node/apps/stalled_slots.h"
+#include "node/apps/stalled_updates.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -93,7 +93,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
     co_await run_stage("repairing routes", routes_.reconcile());
     co_await run_stage("repairing stalled updates",
-                       repair_stalled_slots(docker_, observed_.docker(), clock_.wall(), log_));
+                       repair_stalled_updates(docker_, observed_.docker(), clock_.wall(), log_));
   }
   co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
   co_await run_stage("publishing the applications' state", publish());

@@ -48,6 +48,7 @@ void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<
 AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger) {
   AppsReport report;
   report.instances = instances_with_tasks(observed.docker());
+  report.prepared = prepared_instances(observed.docker());
   report.volumes = volumes_by_instance(ledger, observed.docker());
   report.problems = unreachable_nodes(observed.docker().nodes);
   std::set<std::string> schedulable;

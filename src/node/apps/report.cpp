@@ -226,6 +226,7 @@ std::string to_text(const AppsReport& report) {
                 {"problems", report.problems},
                 {"instances", report.instances}};
   if (report.domain) document["domain"] = *report.domain;
+  if (report.prepared) document["prepared"] = *report.prepared;
   if (report.volumes) document["volumes"] = *report.volumes;
   return json_text(document, 2) + "\n";
 }
@@ -239,6 +240,7 @@ Result<AppsReport, std::string> parse_apps_report(const std::string& text) {
     report.problems = list_at(document, "problems").get<std::vector<std::string>>();
     report.instances = list_at(document, "instances").get<std::vector<std::string>>();
     if (document.contains("domain")) report.domain = text_at(document, "domain");
+    if (document.contains("prepared")) report.prepared = list_at(document, "prepared").get<std::set<std::string>>();
     if (document.contains("volumes")) report.volumes = object_at(document, "volumes").get<NodeVolumes>();
     return report;
   } catch (const std::exception& error) {

@@ -49,10 +49,11 @@ struct AppReport {
 struct AppsReport {
   std::string time;  // RFC 3339
   std::vector<AppReport> applications;
-  std::vector<std::string> problems;        // whole sentences about unreachable nodes and invalid input
-  std::vector<std::string> instances = {};  // that run tasks
-  std::optional<NodeVolumes> volumes = {};  // nullopt in the reports of older agents
-  std::optional<std::string> domain = {};   // of public HTTPS; empty while that is off, nullopt as above
+  std::vector<std::string> problems;                   // whole sentences about unreachable nodes and invalid input
+  std::vector<std::string> instances = {};             // that run tasks
+  std::optional<NodeVolumes> volumes = {};             // nullopt in the reports of older agents
+  std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
+  std::optional<std::set<std::string>> prepared = {};  // see prepared_instances()
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

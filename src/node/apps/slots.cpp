@@ -40,4 +40,17 @@ std::vector<Slot> slots_of(const TaskList& tasks, bool is_global) {
   return slots;
 }
 
+bool is_interrupted(const Json& service, const TaskList& tasks) {
+  const Json& update = object_at(service, "UpdateStatus");
+  const auto is_the_reason = [&](const Json* task) {
+    return task_state(*task) == "shutdown" && text_at(update, "Message").ends_with(" " + text_at(*task, "ID"));
+  };
+  const auto has_failed = [&](const Json* task) {
+    return (has_exited(*task) || task_state(*task) == "rejected") &&
+           aws::timestamp_at(*task, "CreatedAt") >= aws::timestamp_at(update, "StartedAt");
+  };
+  return text_at(update, "State") == "paused" && std::ranges::any_of(tasks, is_the_reason) &&
+         std::ranges::none_of(tasks, has_failed);
+}
+
 }  // namespace terrace::node

@@ -23,4 +23,7 @@ bool is_running(const nlohmann::json& task);
 TaskList newest_first(const TaskList& tasks);
 std::vector<Slot> slots_of(const TaskList& tasks, bool is_global);
 
+// Returns whether the service's update is paused, only because Docker has itself stopped a new task.
+bool is_interrupted(const nlohmann::json& service, const TaskList& tasks);
+
 }  // namespace terrace::node

@@ -101,6 +101,7 @@ class Tasks {
     slots_ = slots_of(tasks_, is_global(service));
   }
 
+  const TaskList& all() const { return tasks_; }
   const std::vector<Slot>& slots() const { return slots_; }
 
   bool awaits_cause() const {
@@ -232,7 +233,7 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   const Json& spec = object_at(service, "Spec");
   const Json& update = object_at(service, "UpdateStatus");
   const Json& policy = object_at(object_at(spec, "TaskTemplate"), "RestartPolicy");
-  const std::string state = text_at(update, "State");
+  const std::string state = is_interrupted(service, tasks.all()) ? "updating" : text_at(update, "State");
   const std::string restart = text_at(policy, "Condition");
   const uint64_t monitored = number_at(object_at(spec, "UpdateConfig"), "Monitor");
   const Duration monitor =
@@ -360,6 +361,29 @@ std::vector<std::string> instances_with_tasks(const DockerView& docker) {
     if (!instance.empty() && busy.contains(text_at(node, "ID"))) instances.insert(instance);
   }
   return {instances.begin(), instances.end()};
+}
+
+std::optional<std::set<std::string>> prepared_instances(const DockerView& docker) {
+  std::set<std::string> running;                          // services
+  std::set<std::pair<std::string, std::string>> started;  // services and nodes
+  for (const Json& task : docker.tasks) {
+    const std::string service = text_at(task, "ServiceID");
+    if (is_running(task)) running.insert(service);
+    if (is_running(task) || has_exited(task)) started.emplace(service, text_at(task, "NodeID"));
+  }
+  std::vector<const Json*> global;
+  for (const Json& service : docker.services) {
+    if (is_global(service) && !is_job(service) && running.contains(text_at(service, "ID"))) global.push_back(&service);
+  }
+  if (global.empty()) return std::nullopt;
+  std::set<std::string> prepared;
+  for (const Json& node : docker.nodes) {
+    const auto is_missing = [&](const Json* service) {
+      return allows(*service, node) && !started.contains({text_at(*service, "ID"), text_at(node, "ID")});
+    };
+    if (is_schedulable(node) && std::ranges::none_of(global, is_missing)) prepared.insert(instance_of_node(node));
+  }
+  return prepared;
 }
 
 const Json& spec_labels(const Json& object) {

@@ -96,4 +96,8 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
 // Returns the sorted instances with tasks that are running and are not being stopped.
 std::vector<std::string> instances_with_tasks(const DockerView& docker);
 
+// Returns the schedulable instances on which each global service that runs anywhere has started, if it is allowed
+// there. Returns nullopt if no global service runs.
+std::optional<std::set<std::string>> prepared_instances(const DockerView& docker);
+
 }  // namespace terrace::node

@@ -36,7 +36,7 @@ secrets:
 """
 
 
-class Applications(unittest.TestCase):
+class AppsCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.moto = world.Moto()
@@ -102,6 +102,8 @@ class Applications(unittest.TestCase):
         specs = [each["Spec"] for each in list(self.engine.objects["secrets"].values())]
         return next(base64.b64decode(each["Data"]).decode() for each in specs if each["Name"] == name)
 
+
+class Failures(AppsCase):
     def test_a_secret_that_fails_is_taken_back(self):
         self.until_published()
         self.engine.digests["pinned:1"] = "good"
@@ -145,6 +147,8 @@ class Applications(unittest.TestCase):
         self.apps("rollback", "blog")
         self.assertEqual(web(), ("c", None))
 
+
+class Life(AppsCase):
     def test_the_life_of_an_application(self):
         self.until_published()
         folder = self.app("shop", SHOP, page__html="<h1>1</h1>", password__txt=PASSWORD, __env="IMAGE=nginx:1\n")
@@ -216,6 +220,8 @@ class Applications(unittest.TestCase):
         self.assertNotIn("shop", self.engine.stacks)
         self.assertIsNone(self.state("shop"))
 
+
+class Interruptions(AppsCase):
     def test_the_cluster_goes_on_with_a_deploy(self):
         self.until_published()
         folder = self.app("alone", "services: {web: {image: a}}\n")

@@ -54,6 +54,16 @@ TEST(Roll, TakesANodeWithARunLastAndWaitsForIt) {
   EXPECT_EQ(next_roll_step(seen).why, "i-1 runs shop/report");
 }
 
+TEST(Roll, TakesNoTasksAwayUntilGlobalServicesHaveStartedOnTheNewNodes) {
+  RollView seen = view({node("i-1", "1"), node("i-2", "2")});
+  seen.prepared = std::set<std::string>();
+  EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
+  seen.with_tasks = {"i-1"};
+  EXPECT_EQ(next_roll_step(seen).kind, Kind::kWait);
+  seen.prepared->insert("i-2");
+  EXPECT_THAT(next_roll_step(seen).instances, ElementsAre("i-1"));
+}
+
 TEST(Roll, WaitsForTheSuccessorOfWhatItEnded) {
   RollView seen = view({node("i-1", "1"), node("i-2", "1"), node("i-3", "2")});
   seen.asked = {"i-1"};  // still listed as in service

@@ -5,7 +5,7 @@
 
 #include "node/apps/report.h"
 #include "node/apps/run_services.h"
-#include "node/apps/stalled_slots.h"
+#include "node/apps/stalled_updates.h"
 #include "node/apps/step.h"
 #include "node/apps/task_causes.h"
 #include "node/proxy/haproxy_config.h"
@@ -257,6 +257,48 @@ TEST(AppsRollout, ASlotWithARunningAndAPendingTaskIsNudgedUnlessNewTasksStartFir
       const Json nudged = nudged_service(swarm.docker, seconds(kStart + 40)).value_or(service);
       EXPECT_EQ(nudged != service, order == "stop-first" && update != "paused") << order << " " << update;
     }
+  }
+}
+
+TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
+  for (const std::string order : {"stop-first", "start-first"}) {
+    for (const std::string ended : {"shutdown", "failed", "complete", "rejected"}) {
+      for (const std::string next : {"running", "starting", "failed"}) {
+        SCOPED_TRACE(fmt::format("{}, {}, {}", order, ended, next));
+        Swarm swarm;
+        Json& service = swarm.add_service("web");
+        service["Spec"]["UpdateConfig"]["Order"] = order;
+        service["UpdateStatus"] = {{"State", "paused"}, {"StartedAt", at(0)}, {"Message", "termination of task web2"}};
+        swarm.add_task("web", "failed", -20);
+        swarm.add_task("web", "running", -10);
+        swarm.add_task("web", ended, 2);
+        swarm.add_task("web", next, 4);
+        const bool is_blameless = ended == "shutdown" && next != "failed";
+        EXPECT_EQ(swarm.services(100).at(0).phase, is_blameless ? ServicePhase::kStarting : ServicePhase::kFailed);
+        EXPECT_EQ(nudged_service(swarm.docker, seconds(kStart + 5)).has_value(),
+                  is_blameless && (order == "stop-first" || next == "running"));
+      }
+    }
+  }
+}
+
+TEST(AppsRollout, ANodeIsPreparedWhenTheGlobalServicesThatRunHaveStartedOnIt) {
+  for (const std::string state : {"", "pending", "starting", "rejected", "running", "failed"}) {
+    Swarm swarm;
+    swarm.docker.nodes[0]["Spec"]["Availability"] = "active";
+    swarm.docker.nodes[0]["Status"]["State"] = "ready";
+    Json& spec = swarm.add_service("agent")["Spec"];
+    spec["Mode"] = {{"Global", Json::object()}};
+    EXPECT_EQ(prepared_instances(swarm.docker), std::nullopt);
+    swarm.add_task("agent", "running", 1);
+    swarm.docker.tasks.back()["NodeID"] = "old";
+    if (!state.empty()) swarm.add_task("agent", state, 2);
+    AppsReport report;
+    report.prepared = prepared_instances(swarm.docker);
+    EXPECT_EQ(parse_apps_report(to_text(report))->prepared.value().contains("i-1"),
+              state == "running" || state == "failed");
+    spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.instance == i-0"};
+    EXPECT_THAT(prepared_instances(swarm.docker).value(), ElementsAre("i-1"));
   }
 }
 

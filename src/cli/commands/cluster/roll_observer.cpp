@@ -131,6 +131,7 @@ Diagnostics RollObserver::read_applications(cluster::RollView& view) {
   if (!object) return request_failure("Reading the state of the applications", object.error());
   view.short_of_tasks.clear();
   view.with_tasks.clear();
+  view.prepared.reset();
   view.with_runs.clear();
   if (!object->has_value()) return {};
   const Result<node::AppsReport, std::string> report = node::parse_apps_report((*object)->body);
@@ -140,6 +141,7 @@ Diagnostics RollObserver::read_applications(cluster::RollView& view) {
         bucket(), node::kAppsStatus, visible(report.error())));
   const bool is_recent = cluster::is_recent_report(report->time, access_.aws());
   const auto had_tasks = [&](const cluster::Node& node) { return std::ranges::count(report->instances, node.id) > 0; };
+  if (is_recent) view.prepared = report->prepared;
   // Without a leader, no task moves to a new node.
   if (is_recent)
     view.with_tasks = report->instances;
