@@ -54,8 +54,8 @@ Value length_between(int64_t lowest, std::optional<int64_t> highest) {
   if (lowest == highest) return Value::number(lowest);
   Refinement refinement;
   refinement.not_null = true;
-  refinement.lowest = Number(lowest);
-  if (highest) refinement.highest = Number(*highest);
+  refinement.lowest.emplace(lowest);
+  if (highest) refinement.highest.emplace(*highest);
   return Value::unknown(Type::number(), std::move(refinement));
 }
 

@@ -41,7 +41,8 @@ resolvers docker
   hold nx 3s
   hold other 3s
   hold refused 3s
-  hold timeout 3s
+  # A dockerd that hangs answers nothing, and its containers go on.
+  hold timeout 2m
 
 frontend health
   bind :{health_port}
