@@ -1,4 +1,4 @@
-"""A lab for a test: `terrace lab` driven as an operator drives it, with a client that writes without pause, and what must hold of
+"""A lab for a test: `terrace lab` driven as an operator drives it, with a client that writes all the time, and what must hold of
 all that the client was told."""
 import atexit
 import base64

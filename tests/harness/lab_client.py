@@ -1,4 +1,4 @@
-"""A client of a lab's etcd that never pauses, run on a node of the lab's, where etcd is at 127.0.0.1:2379. It writes numbered keys
+"""A steady client of a lab's etcd, run on a node of the lab's, where etcd is at 127.0.0.1:2379. It writes numbered keys
 one after the other, and reads and writes one register from several threads; what it was told goes to files, a line each.
 
 usage: lab_client.py FOLDER     (until SIGTERM)
@@ -17,6 +17,8 @@ import threading
 import time
 
 REGISTER, THREADS, PATIENCE = "client/register", 3, 3
+# A TLS handshake for each call, without a pause, would keep a processor busy.
+PAUSE, CALLS_PER_CONNECTION = 0.05, 10
 stopped = threading.Event()
 
 
@@ -24,9 +26,19 @@ def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def call(method, **body):
-    """The answer of etcd's JSON gateway; OSError or ValueError where there was none that counts."""
+def turns():
+    """Yields a number and a connection for each call, until the client is stopped."""
     connection = http.client.HTTPConnection("127.0.0.1", 2379, timeout=PATIENCE)
+    for number in itertools.count():
+        if stopped.wait(PAUSE):
+            return
+        if number % CALLS_PER_CONNECTION == 0:
+            connection.close()  # the next request opens it again
+        yield number, connection
+
+
+def call(connection, method, **body):
+    """The answer of etcd's JSON gateway; OSError or ValueError where there was none that counts."""
     try:
         connection.request("POST", f"/v3/kv/{method}", json.dumps(body))
         answer = connection.getresponse()
@@ -34,42 +46,35 @@ def call(method, **body):
         if answer.status != 200:
             raise OSError(f"status {answer.status}")
         return json.loads(text)
-    except http.client.HTTPException as error:
-        raise OSError(str(error)) from None
-    finally:
+    except (OSError, http.client.HTTPException) as error:
         connection.close()
+        raise OSError(str(error)) from None
 
 
 def write_keys(file):
-    for number in itertools.count():
-        if stopped.is_set():
-            return
+    for number, connection in turns():
         key = f"client/written/{number:08d}"
         try:
-            call("put", key=encoded(key), value=encoded(str(number)))
+            call(connection, "put", key=encoded(key), value=encoded(str(number)))
         except (OSError, ValueError):
-            stopped.wait(0.05)  # not acknowledged: it may be there or not
-            continue
+            continue  # not acknowledged: it may be there or not
         file.write(f"{number}\n")
         file.flush()
 
 
 def use_register(file, lock, thread):
-    for number in itertools.count():
-        if stopped.is_set():
-            return
+    for number, connection in turns():
         began, value = time.monotonic(), f"{thread}-{number}"
         try:
             if number % 2:
-                kind, answer = "write", call("put", key=encoded(REGISTER), value=encoded(value))
+                kind, answer = "write", call(connection, "put", key=encoded(REGISTER), value=encoded(value))
                 revision = int(answer["header"]["revision"])
             else:
-                kind, answer = "read", call("range", key=encoded(REGISTER))
+                kind, answer = "read", call(connection, "range", key=encoded(REGISTER))
                 found = answer.get("kvs", [])
                 value = base64.b64decode(found[0]["value"]).decode() if found else None
                 revision = int(found[0]["mod_revision"]) if found else 0
         except (OSError, ValueError):
-            stopped.wait(0.05)
             continue
         with lock:
             file.write(json.dumps({"began": began, "ended": time.monotonic(), "kind": kind, "value": value, "revision": revision}) + "\n")
