@@ -105,7 +105,7 @@ LogGroupReader::Events LogGroupReader::read_newest(const std::string& prefix, si
     }
     events.insert(events.begin(), older->begin(), older->end());
     end = start;
-    span *= kSpanGrowth;
+    span = std::min(span * kSpanGrowth, end - floor);
   }
   read_from_[prefix] = end;
   return events;
