@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import os
 import signal
+import subprocess
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 
@@ -13,6 +14,7 @@ from plan import Step
 from scene import STREAMS, Scene
 
 HARMLESS_SILENCE = 40  # seconds
+DISK_SIZE = "4G"
 
 
 class Faults:
@@ -33,8 +35,8 @@ class Faults:
         return max(swarm.processes_with("cmdline", f"\0{argument}={folder}/"))
 
     @contextlib.contextmanager
-    def power_cut(self, step: Step) -> Iterator[None]:
-        node = self.node(step)
+    def power_cut(self, step: Step, node: str = "") -> Iterator[None]:
+        node = node or self.node(step)
         with self.scene.outage(["store"] if node == self.scene.home() else [], 90):
             with self.scene.outage(STREAMS if node.startswith("worker") else [], 30):
                 self.lab.run("kill", "-stay", node)
@@ -99,6 +101,26 @@ class Faults:
         with self.scene.outage(STREAMS, 1), self.scene.outage(["store"] if "store" in name else [], 90):
             self.lab.docker(node, "kill", name)
         yield
+
+    @contextlib.contextmanager
+    def fill_disk(self, step: Step) -> Iterator[None]:
+        """A plain node's disk is a folder. The first time, the node is turned off to give it a file system."""
+        node = self.node(step)
+        disk = f"nodes/{self.lab.all_nodes()[node]['id']}/disk"
+        folder, image = self.lab.directory / disk, self.lab.directory / f"{disk}.ext4"
+        if not image.exists():
+            with self.power_cut(step, node):
+                subprocess.run(["mkfs.ext4", "-q", "-m0", "-d", folder, image, DISK_SIZE], check=True)
+                mount = "mount", "-o", "loop", image, folder
+                subprocess.run(["nsenter", "--mount", "--pid", f"--target={self.lab.hub()}", *mount], check=True)
+            self.lab.until_joined(len(self.lab.nodes("etcd")))
+        filler = self.scene.as_mounted() / disk / "filler"
+        with self.scene.outage(STREAMS if node.startswith("worker") else [], 90):
+            subprocess.run(["fallocate", "-l", DISK_SIZE, filler], capture_output=True)  # it takes what there is
+            if os.statvfs(filler).f_bavail > 0:
+                raise AssertionError(f"the disk of {node} could not be filled")
+            yield
+            filler.unlink()
 
     @contextlib.contextmanager
     def terminate(self, step: Step) -> Iterator[None]:

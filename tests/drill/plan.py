@@ -11,7 +11,7 @@ OPERATIONS = (
 )
 FAULTS = (
     *("power_cut", "cut_network", "freeze_docker") * 2,
-    *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "terminate"),
+    *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "fill_disk", "terminate"),
 )
 
 

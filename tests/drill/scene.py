@@ -128,7 +128,11 @@ class Scene:
     def writers(self) -> dict[str, list[str]]:
         """Returns the log of each copy of the volume, by its instance."""
         volume = "nodes/*/disk/var/lib/docker/volumes/notes_data/_data/writers"
-        return {path.parents[7].name: path.read_text().split() for path in self.lab.directory.glob(volume)}
+        return {path.parents[7].name: path.read_text().split() for path in self.as_mounted().glob(volume)}
+
+    def as_mounted(self) -> pathlib.Path:
+        """Returns the lab's directory with the mounts that its nodes see."""
+        return pathlib.Path(f"/proc/{self.lab.hub()}/root{self.lab.directory}")
 
     def containers(self) -> dict[str, list[str]]:
         """Returns the names of each worker's running containers."""
