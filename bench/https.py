@@ -1,22 +1,18 @@
 #!/usr/bin/env python3
-"""Measures public HTTPS in a lab of one member and one worker: what the proxy adds to a request, and how long a deploy
-takes until the new version answers. It needs root. TERRACE names the program."""
+"""Measures what the proxy adds to a request, in a lab of one member and one worker. It needs root. TERRACE names the
+program."""
 
 import importlib
 import json
 import pathlib
-import statistics
-import subprocess
 import sys
 import tempfile
-import time
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
-lab, polling, public_shop, swarm = map(importlib.import_module, ("lab", "polling", "public_shop", "swarm"))
+polling, public_shop, swarm = map(importlib.import_module, ("polling", "public_shop", "swarm"))
 
-DEPLOYS = 7
 # Runs in the proxy's network, and alternates between the task and the proxy. Prints both medians in milliseconds.
 TIMER = """
 import http.client, statistics, sys, time
@@ -31,16 +27,6 @@ for _ in range(2000):
         connection.close()
 print(*(1000 * statistics.median(took) for took in times.values()))
 """
-
-
-def seconds_until_answer(cluster: Any, folder: pathlib.Path, version: int) -> float:
-    (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(version, replicas=1)))
-    command = [lab.TERRACE, "lab", "exec", f"-dir={cluster.directory}", "terrace", "apps", "deploy", str(folder)]
-    request = ["exec", "curl", "-sm5", f"https://{public_shop.HOST}/cgi-bin/slow"]
-    began = time.monotonic()
-    with subprocess.Popen(command, env=lab.environment(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-        polling.until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}")
-        return time.monotonic() - began
 
 
 def request_times(cluster: Any) -> list[float]:
@@ -61,14 +47,14 @@ def main() -> None:
         folder.mkdir()
         cluster = swarm.Swarm("-size=1", "-workers=1", "-https", f"-preload={public_shop.save_image(folder.parent)}")
         try:
-            first, *later = [seconds_until_answer(cluster, folder, version) for version in range(DEPLOYS + 1)]
+            (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(1, replicas=1)))
+            cluster.run("exec", "terrace", "apps", "deploy", str(folder))
+            request = "exec", "curl", "-sm5", f"https://{public_shop.HOST}/"
+            polling.until("it answers", lambda: cluster.run(*request, expect=None) == "up")
             direct, proxied = request_times(cluster)
         finally:
             cluster.close()
     print(f"median request: {direct:.2f} ms to the task, {proxied:.2f} ms through the proxy")
-    print(
-        f"deploy to answer: first {first:.1f} s, then median {statistics.median(later):.1f} s, most {max(later):.1f} s"
-    )
 
 
 if __name__ == "__main__":
