@@ -9,13 +9,12 @@ import pathlib
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
-lab, polling, public_shop, swarm = map(importlib.import_module, ("lab", "polling", "public_shop", "swarm"))
+lab, polling, public_shop = map(importlib.import_module, ("lab", "polling", "public_shop"))
 
 ROUNDS = 5
 CRASH = 0  # the version that exits at its start
@@ -50,21 +49,15 @@ def seconds_until_failure(cluster: Any, words: list[str]) -> float:
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="lab-") as temporary:
-        folder = pathlib.Path(temporary, "shop")
-        folder.mkdir()
-        cluster = swarm.Swarm("-size=1", "-workers=1", "-https", f"-preload={public_shop.save_image(folder.parent)}")
-        try:
-            seconds_until_answer(cluster, terrace_deploy(folder, 1), 1)
-            for name, words_for in ("terrace apps deploy", terrace_deploy), ("docker service update", docker_update):
-                answers, failures = [], []
-                for version in range(2, 2 + ROUNDS):
-                    answers.append(seconds_until_answer(cluster, words_for(folder, version), version))
-                    failures.append(seconds_until_failure(cluster, words_for(folder, CRASH)))
-                for what, times in ("first answer", answers), ("reported crash", failures):
-                    print(f"{name}, {what}: median {statistics.median(times):.1f} s, most {max(times):.1f} s")
-        finally:
-            cluster.close()
+    with public_shop.small_lab() as (cluster, folder):
+        seconds_until_answer(cluster, terrace_deploy(folder, 1), 1)
+        for name, words_for in ("terrace apps deploy", terrace_deploy), ("docker service update", docker_update):
+            answers, failures = [], []
+            for version in range(2, 2 + ROUNDS):
+                answers.append(seconds_until_answer(cluster, words_for(folder, version), version))
+                failures.append(seconds_until_failure(cluster, words_for(folder, CRASH)))
+            for what, times in ("first answer", answers), ("reported crash", failures):
+                print(f"{name}, {what}: median {statistics.median(times):.1f} s, most {max(times):.1f} s")
 
 
 if __name__ == "__main__":

@@ -6,12 +6,11 @@ import importlib
 import json
 import pathlib
 import sys
-import tempfile
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
-polling, public_shop, swarm = map(importlib.import_module, ("polling", "public_shop", "swarm"))
+polling, public_shop = map(importlib.import_module, ("polling", "public_shop"))
 
 # Runs in the proxy's network, and alternates between the task and the proxy. Prints both medians in milliseconds.
 TIMER = """
@@ -42,18 +41,12 @@ def request_times(cluster: Any) -> list[float]:
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="lab-") as temporary:
-        folder = pathlib.Path(temporary, "shop")
-        folder.mkdir()
-        cluster = swarm.Swarm("-size=1", "-workers=1", "-https", f"-preload={public_shop.save_image(folder.parent)}")
-        try:
-            (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(1, replicas=1)))
-            cluster.run("exec", "terrace", "apps", "deploy", str(folder))
-            request = "exec", "curl", "-sm5", f"https://{public_shop.HOST}/"
-            polling.until("it answers", lambda: cluster.run(*request, expect=None) == "up")
-            direct, proxied = request_times(cluster)
-        finally:
-            cluster.close()
+    with public_shop.small_lab() as (cluster, folder):
+        (folder / "compose.yaml").write_text(json.dumps(public_shop.compose(1, replicas=1)))
+        cluster.run("exec", "terrace", "apps", "deploy", str(folder))
+        request = "exec", "curl", "-sm5", f"https://{public_shop.HOST}/"
+        polling.until("it answers", lambda: cluster.run(*request, expect=None) == "up")
+        direct, proxied = request_times(cluster)
     print(f"median request: {direct:.2f} ms to the task, {proxied:.2f} ms through the proxy")
 
 

@@ -1,6 +1,9 @@
 """A public application for a lab with -https."""
 
+import contextlib
 import pathlib
+import tempfile
+from collections.abc import Iterator
 from typing import Any
 
 import swarm
@@ -18,6 +21,17 @@ def save_image(folder: pathlib.Path) -> pathlib.Path:
     return swarm.save_image(
         folder / "shop.tar", "shop:1", programs, {"www/cgi-bin/slow": SLOW, "www/index.html": b"up"}
     )
+
+
+@contextlib.contextmanager
+def small_lab() -> Iterator[tuple[swarm.Swarm, pathlib.Path]]:
+    """Yields a lab of one member and one worker that has the image, and an empty folder for the application."""
+    with tempfile.TemporaryDirectory(prefix="lab-") as temporary:
+        folder = pathlib.Path(temporary, "shop")
+        folder.mkdir()
+        options = "-size=1", "-workers=1", "-https", f"-preload={save_image(folder.parent)}"
+        with contextlib.closing(swarm.Swarm(*options)) as cluster:
+            yield cluster, folder
 
 
 def compose(version: int, replicas: int = 2, host: str = HOST) -> dict[str, Any]:
