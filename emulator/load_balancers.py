@@ -65,6 +65,13 @@ def target_group_of(backend: Any, balancer: Any) -> Any:
     return None
 
 
+def deregister_terminated(region: str, group: Any) -> None:
+    """moto keeps the targets that an Auto Scaling group has terminated."""
+    ec2 = ec2_backends[DEFAULT_ACCOUNT_ID][region]
+    instances = [each for each in group.targets if each.startswith("i-")]
+    group.deregister_terminated_instances([each for each in instances if ec2.get_instance(each).state == "terminated"])
+
+
 class Balancer:
     def __init__(self, folder: pathlib.Path, address: str, nodes: pathlib.Path, authority: Authority) -> None:
         self.folder, self.address, self.nodes, self.authority = folder, address, nodes, authority
@@ -187,6 +194,7 @@ class LoadBalancers:
         is_due, is_measured = now - self.synced >= SYNC_INTERVAL, now - self.measured >= METRICS_INTERVAL
         self.synced, self.measured = now if is_due else self.synced, now if is_measured else self.measured
         for arn, (region, balancer, group) in wanted.items():
+            deregister_terminated(region, group)
             played = self.balancers.get(arn) or self.add(arn)
             with contextlib.suppress(FileNotFoundError, ConnectionError):  # haproxy is starting
                 played.begin_draining(group)

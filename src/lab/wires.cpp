@@ -19,6 +19,8 @@ namespace {
 const std::string kBridge = "lab";
 // Without one of its own a bridge takes that of a cable, and nobody finds the API for a while when the cable goes.
 constexpr const char* kBridgeMac = "02:00:00:00:00:01";
+// The hub's connections to nodes come from here, so the load balancers work while the API's address is away.
+constexpr const char* kSourceAddress = "169.254.254.4";
 
 std::vector<std::string> words_of(const std::string& line) {
   std::istringstream stream(line);
@@ -58,9 +60,10 @@ Status<std::string> Wires::start() {
            std::string("link set lo up"),
            fmt::format("link add {} address {} type bridge", kBridge, kBridgeMac),
            fmt::format("address add {}/32 dev {}", kHubAddress, kBridge),
+           fmt::format("address add {}/32 dev {}", kSourceAddress, kBridge),
            "link set " + kBridge + " up",
            // Whatever address a node has, it is on this wire.
-           "route add default dev " + kBridge,
+           fmt::format("route add default dev {} src {}", kBridge, kSourceAddress),
        }) {
     const Status<std::string> done = run("creating the lab's bridge", words_of(line));
     if (!done.ok()) return done;
@@ -140,10 +143,8 @@ Status<std::string> Wires::set_api(bool reachable) {
   const std::string address = std::string(kHubAddress) + "/32";
   const Status<std::string> done =
       run("changing the API's network address", {"address", reachable ? "add" : "delete", address, "dev", kBridge});
-  if (!done.ok()) return done;
-  has_api_ = reachable;
-  // The route goes with the last address.
-  return reachable ? run("changing the API's network address", {"route", "replace", "default", "dev", kBridge}) : done;
+  if (done.ok()) has_api_ = reachable;
+  return done;
 }
 
 bool Wires::is_cut(const std::string& node) const {
