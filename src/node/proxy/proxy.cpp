@@ -123,12 +123,13 @@ Task<Status<std::string>> Proxy::observe() {
     const HttpResult response = co_await ask(query);
     if (response.ok()) health = ProxyHealth{response->status == 200, response->body};
   }
-  if (health && health->is_ready) {
+  if (health) {
     const std::string query = kProxyServersPath;
     const HttpResult response = co_await ask(query);
     unserved = response.ok() ? hosts_without_servers(response->body) : unserved_;
+    view_.lacks_servers = !response.ok() || !unserved.empty();
   }
-  unserved_ = std::move(unserved);
+  unserved_ = health && health->is_ready ? std::move(unserved) : std::set<std::string>();
   const auto state = [](const std::optional<ProxyHealth>& each) { return each ? 1 + int{each->is_ready} : 0; };
   const Duration now = parts_.loop.clock().monotonic();
   if (state(health) != state(view_.health)) changed_ = now;

@@ -22,6 +22,14 @@ ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view)
   return view.unchanged >= policy.balancer_delay ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
 }
 
+// A new proxy waits until it can serve every host. But one broken application must not take the node from the others.
+bool may_be_ready(const ProxyPolicy& policy, const ProxyView& view, const std::set<std::string>& wanted) {
+  const auto has_joined = [&](const std::string& each) { return view.networks.contains(each); };
+  const bool is_new = !(view.health && view.health->is_ready) && view.unchanged < policy.join_timeout;
+  if (is_new) return std::ranges::all_of(wanted, has_joined) && !view.lacks_servers;
+  return wanted.empty() || std::ranges::any_of(wanted, has_joined);
+}
+
 }  // namespace
 
 ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
@@ -31,9 +39,7 @@ ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
   if (!view.is_running || hangs) return {ProxyMove::kStart, {*view.routes, false}};
   if (!view.health) return {};
   const std::set<std::string> wanted = proxy_networks(*view.routes);
-  // One application's broken network must not take the node away from the others.
-  const bool has_any = std::ranges::any_of(wanted, [&](const auto& each) { return view.networks.contains(each); });
-  const ProxyConfig config{*view.routes, wanted.empty() || has_any};
+  const ProxyConfig config{*view.routes, may_be_ready(policy, view, wanted)};
   const bool is_loaded = view.health->config == config.id();
   if (!is_loaded && !policy.connect_first) return load(policy, view, config);
   for (const std::string& each : wanted) {

@@ -16,6 +16,8 @@ struct ProxyPolicy {
   // The load balancer changes its mind about a node after two health checks, five seconds apart.
   Duration balancer_delay = std::chrono::seconds(15);
   Duration silence_timeout = std::chrono::minutes(1);
+  // After a power cut, Docker can take half a minute to let a container join a network, and to list its tasks.
+  Duration join_timeout = std::chrono::minutes(1);
   // HAProxy 3.2 loses requests if it gets the signal for a reload during the last one. So the next reload waits for the
   // pause, and until the last one has taken effect or timed out.
   Duration reload_pause = std::chrono::seconds(2);
@@ -43,6 +45,7 @@ struct ProxyView {
   std::set<std::string> networks;         // of applications, that the container has joined
   std::set<std::string> failed_networks;  // that it could not join a moment ago
   std::optional<ProxyHealth> health;      // nullopt without a response
+  bool lacks_servers = false;             // for one of its hosts
   Duration unchanged{0};                  // since the health check last changed between ready, not ready and silent
   std::optional<ProxyReload> reload;      // the last one
 };
