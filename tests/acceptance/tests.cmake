@@ -16,6 +16,11 @@ set(extended_tests life adopt referee stock older_providers faulty_provider larg
 # These start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock recorded lives)
 
+set(timeout 1500)
+if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+  set(timeout 6000)
+endif()
+
 set(python ${PROJECT_SOURCE_DIR}/.venv/bin/python)
 set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced>
   TERRACE_TEST_EMULATOR=${CMAKE_CURRENT_BINARY_DIR}/emulator.port
@@ -43,7 +48,7 @@ function(acceptance_test test)
     set_tests_properties(acceptance/${test} PROPERTIES COST 400)
   endif()
   set_tests_properties(acceptance/${test} PROPERTIES
-    ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT 1500 SKIP_RETURN_CODE 77)
+    ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
 endfunction()
 
 function(acceptance_cases name script)

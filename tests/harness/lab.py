@@ -159,7 +159,8 @@ class Lab:
             os.killpg(self.client.pid, signal.SIGKILL)
             self.client.communicate()
         if self.directory.exists():
-            subprocess.run([TERRACE, "lab", "down", f"-dir={self.directory}"], env=environment(), capture_output=True, timeout=60)
+            # On a busy machine, deleting the nodes' images takes minutes.
+            subprocess.run([TERRACE, "lab", "down", f"-dir={self.directory}"], env=environment(), capture_output=True, timeout=600)
         self.folder.cleanup()
 
 
