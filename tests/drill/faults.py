@@ -11,6 +11,7 @@ from contextlib import AbstractContextManager
 
 import swarm
 from plan import Step
+from polling import until
 from scene import STREAMS, Scene
 
 HARMLESS_SILENCE = 40  # seconds
@@ -113,7 +114,7 @@ class Faults:
                 subprocess.run(["mkfs.ext4", "-q", "-m0", "-d", folder, image, DISK_SIZE], check=True)
                 mount = "mount", "-o", "loop", image, folder
                 subprocess.run(["nsenter", "--mount", "--pid", f"--target={self.lab.hub()}", *mount], check=True)
-            self.lab.until_joined(len(self.lab.nodes("etcd")))
+            until(f"{node} is back", lambda: self.lab.all_nodes()[node]["state"] == "well", 180)
         filler = self.scene.as_mounted() / disk / "filler"
         with self.scene.outage(STREAMS if node.startswith("worker") else [], 90):
             subprocess.run(["fallocate", "-l", DISK_SIZE, filler], capture_output=True)  # it takes what there is

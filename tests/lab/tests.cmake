@@ -12,6 +12,8 @@ set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repair
 # These emulate processors, and take three of ctest's slots.
 set(qemu_classes Machines SharedVolumes)
 
+set(lab_environment "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
+
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/*.py)
 foreach(script ${scripts})
   python_cases(${script} cases)
@@ -19,7 +21,7 @@ foreach(script ${scripts})
     string(REGEX REPLACE "\\..*" "" class ${case})
     add_test(NAME lab/${case} COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python -B ${script} ${case})
     set_tests_properties(lab/${case} PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77
-      ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
+      ENVIRONMENT "${lab_environment}")
     if(class IN_LIST ci_classes)
       set_tests_properties(lab/${case} PROPERTIES LABELS ci)
     endif()
@@ -30,3 +32,9 @@ foreach(script ${scripts})
     endif()
   endforeach()
 endforeach()
+
+# One seed of the drill: a broken and two good deploys, lost gossip, a frozen manager and a terminated node.
+add_test(NAME lab/Drill COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python -B ${PROJECT_SOURCE_DIR}/tests/drill/drill.py
+  6 -seed 1025)
+set_tests_properties(lab/Drill PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77 LABELS ci COST 10000
+  ENVIRONMENT "${lab_environment}")
