@@ -30,8 +30,8 @@ struct RollView {
   std::optional<std::vector<std::string>> routed;
   std::vector<std::string> short_of_tasks;  // applications that have lost tasks since the roll began
   std::vector<std::string> with_tasks;      // instances on which tasks run, as the same report has it
-  std::optional<std::set<std::string>>
-      prepared;  // instances on which the global services have started, if there are any
+  // The instances on which the global services have started, if there are any.
+  std::optional<std::set<std::string>> prepared;
   std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"
   std::vector<std::string> to_go;                // instances that are to be replaced though they are up to date
   std::vector<std::string> asked;  // instances whose end was already asked for, and that may still be listed

@@ -364,6 +364,11 @@ std::vector<std::string> instances_with_tasks(const DockerView& docker) {
 }
 
 std::optional<std::set<std::string>> prepared_instances(const DockerView& docker) {
+  std::vector<const Json*> global;
+  for (const Json& service : docker.services) {
+    if (is_global(service) && !is_job(service)) global.push_back(&service);
+  }
+  if (global.empty()) return std::nullopt;
   std::set<std::string> running;                          // services
   std::set<std::pair<std::string, std::string>> started;  // services and nodes
   for (const Json& task : docker.tasks) {
@@ -371,10 +376,7 @@ std::optional<std::set<std::string>> prepared_instances(const DockerView& docker
     if (is_running(task)) running.insert(service);
     if (is_running(task) || has_exited(task)) started.emplace(service, text_at(task, "NodeID"));
   }
-  std::vector<const Json*> global;
-  for (const Json& service : docker.services) {
-    if (is_global(service) && !is_job(service) && running.contains(text_at(service, "ID"))) global.push_back(&service);
-  }
+  std::erase_if(global, [&](const Json* service) { return !running.contains(text_at(*service, "ID")); });
   if (global.empty()) return std::nullopt;
   std::set<std::string> prepared;
   for (const Json& node : docker.nodes) {
