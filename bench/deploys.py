@@ -4,6 +4,7 @@ worker: the time until a new version answers, and until a crash is reported. It 
 program."""
 
 import importlib
+import itertools
 import json
 import pathlib
 import statistics
@@ -51,9 +52,10 @@ def seconds_until_failure(cluster: Any, words: list[str]) -> float:
 def main() -> None:
     with public_shop.small_lab() as (cluster, folder):
         seconds_until_answer(cluster, terrace_deploy(folder, 1), 1)
+        versions = itertools.count(2)
         for name, words_for in ("terrace apps deploy", terrace_deploy), ("docker service update", docker_update):
             answers, failures = [], []
-            for version in range(2, 2 + ROUNDS):
+            for version in itertools.islice(versions, ROUNDS):
                 answers.append(seconds_until_answer(cluster, words_for(folder, version), version))
                 failures.append(seconds_until_failure(cluster, words_for(folder, CRASH)))
             for what, times in ("first answer", answers), ("reported crash", failures):
