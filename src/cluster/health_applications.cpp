@@ -98,6 +98,7 @@ class AppJudge {
   void judge_service(const node::ServiceView& service) {
     static const std::map<std::string, const char*> kPredicates = {
         {node::warning_code::kCrashLoop, "keeps crashing"},
+        {node::warning_code::kIsolated, "has tasks on an isolated node"},
         {node::warning_code::kNoServers, "is not reached by all proxies"},
         {node::warning_code::kOneNode, "depends on one node"}};
     for (const auto& [code, cause] : service.warnings) {

@@ -5,6 +5,7 @@
 #include "base/json_fields.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
+#include "node/swarm/task_database.h"
 
 namespace terrace::node {
 
@@ -49,10 +50,11 @@ Containers::Containers(const Parts& parts)
           [this] { return metrics_text(parts_.node); }, [this] { return status_text(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  applications_.emplace(Applications::Parts{
-      effects.loop, effects.clock, effects.files, effects.random, processes_, parts.client, store_, parts.etcd, docker_,
-      parts.settings, parts.root, log_, parts.groups, parts.activity, *parts.watch,
-      [this] { return agent_.view().state_in_etcd; }, [this] { return swarm_name(agent_.view()); }});
+  applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
+                                            parts.client, store_, parts.etcd, docker_, parts.settings, parts.root, log_,
+                                            parts.groups, parts.activity, *parts.watch,
+                                            [this] { return agent_.view().state_in_etcd; },
+                                            [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
 }
 
 Task<void> Containers::run() {
@@ -75,6 +77,7 @@ Task<void> Containers::run() {
                                             [this] { return proxy_ ? proxy_->unserved() : std::set<std::string>(); },
                                             log_, parts_.settings.instance});
     parts_.effects.loop.spawn(reporter_->run());
+    parts_.effects.loop.spawn(keep_room_for_tasks());
   }
   parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());
@@ -130,6 +133,15 @@ Task<void> Containers::watch_for_termination() {
     bool empty = false;
     if (may_be_empty) empty = co_await is_empty(docker_);
     is_empty_ = empty && !(proxy_ && proxy_->is_running());
+    Duration pause = kPollInterval;
+    co_await parts_.effects.loop.sleep(pause);
+  }
+}
+
+Task<void> Containers::keep_room_for_tasks() {
+  while (!ended_) {
+    warnings_.check("reserving space for Docker's tasks",
+                    reserve_room_for_tasks(join_path(parts_.root, kTaskDatabase)));
     Duration pause = kPollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }

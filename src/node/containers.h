@@ -70,6 +70,7 @@ class Containers final : public Reporter {
   std::string status_text() const;
   Task<void> leave_swarm();
   Task<void> watch_for_termination();
+  Task<void> keep_room_for_tasks();
   Task<void> reconcile(bool became_leader);
 
   Parts parts_;

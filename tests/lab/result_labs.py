@@ -122,6 +122,7 @@ class Unwell(ResultCase):
         (other,) = (each["id"] for name, each in self.swarm.nodes("worker").items() if name not in before)
         self.assertIn(other, until("it is reported", lambda: self.problems().get("app_no_servers"), 120))
         lab.note("a proxy without servers is reported", None, time.monotonic() - began)
+        until("the lost gossip is reported", lambda: "app_isolated" in self.problems())
         until("the task is replaced", lambda: self.containers("shop_web") != before, 120)
         gossip("-D")
         until("all is well", lambda: not self.problems(), 120)

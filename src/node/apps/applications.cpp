@@ -26,7 +26,7 @@ Applications::Applications(const Parts& parts)
           parts.loop,
           {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
            observed_, volumes_.ledger(), stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
-          desired_, observed_),
+          desired_, observed_, parts.hurry),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm}),
       database_effects_({parts.client, parts.store, parts.processes, parts.random, *parts.activity, parts.settings,
@@ -34,6 +34,7 @@ Applications::Applications(const Parts& parts)
       databases_(parts.loop, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       routes_(parts.docker, observed_, parts.clock, parts.log),
+      gossip_(parts.docker, observed_, parts.clock),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
           [this] { return volumes_.read_all_volumes(); }, parts.log),
@@ -81,6 +82,7 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
   rebalancer_.observe();
   routes_.observe();
+  co_await run_stage("checking Docker's gossip", gossip_.observe());
   co_await run_stage("recording the volumes", volumes_.observe());
   if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
   if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
@@ -128,6 +130,7 @@ AppsReport Applications::report() const {
   logins_.add_to(report);
   rebalancer_.add_to(report);
   routes_.add_to(report);
+  gossip_.add_to(report);
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().domain;
   if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");

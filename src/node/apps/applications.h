@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/apps/deployer.h"
+#include "node/apps/gossip_watch.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/login_updater.h"
 #include "node/apps/node_databases.h"
@@ -43,6 +44,7 @@ class Applications {
     const BucketWatch& watch;
     std::function<bool()> has_old_agents = {};
     std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
+    std::function<void()> hurry = [] {};                                // asks for the next pass without a pause
   };
   explicit Applications(const Parts& parts);
 
@@ -76,6 +78,7 @@ class Applications {
   DatabaseKeeper databases_;
   Rebalancer rebalancer_;
   RouteWatch routes_;
+  GossipWatch gossip_;
   WorkerGroup workers_;
   StatusPublisher publisher_;
   LogResponder logs_;

@@ -139,6 +139,7 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
   const std::string version = found.ok() ? *found : desired.version;
   const Status<std::string> written = co_await desired_.set_version(app, desired.request, version);
   warnings_.check("deploying " + app, written);
+  if (written.ok()) hurry_();
 }
 
 Task<void> Deployer::deploy(std::string app, AppRecord record) {

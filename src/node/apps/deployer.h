@@ -1,6 +1,7 @@
 // Performs the steps that node/apps/step.h decides: rollouts, rollbacks and removals, for one application at a time.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -14,7 +15,9 @@ namespace terrace::node {
 
 class Deployer {
  public:
-  Deployer(Loop& loop, const AppDeployment::Parts& parts, DesiredState& desired, ObservedState& observed)
+  // It calls `hurry` when a step has ended, and the next one need not wait for Docker.
+  Deployer(Loop& loop, const AppDeployment::Parts& parts, DesiredState& desired, ObservedState& observed,
+           std::function<void()> hurry)
       : loop_(loop),
         client_(parts.client),
         store_(parts.store),
@@ -23,7 +26,8 @@ class Deployer {
         deployment_(parts),
         desired_(desired),
         observed_(observed),
-        log_(parts.log) {}
+        log_(parts.log),
+        hurry_(std::move(hurry)) {}
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
   // `runs` is null while the runs are unknown.
@@ -53,6 +57,7 @@ class Deployer {
   DesiredState& desired_;
   ObservedState& observed_;
   Log& log_;
+  std::function<void()> hurry_;
   WarnOnce warnings_{log_};
   std::map<std::string, std::string> errors_;  // of the attempts that are repeated, by application
   std::map<std::string, std::string> pinned_;  // the version that is known to have its images, by application

@@ -6,7 +6,7 @@ namespace terrace::node {
 
 namespace {
 
-constexpr Duration kNotificationInterval = std::chrono::seconds(3);
+constexpr Duration kNotificationInterval = std::chrono::seconds(3);  // after activity, it is read in each pass
 constexpr Duration kReloadInterval = std::chrono::minutes(1);
 // While the node sleeps. A released `terrace apps logs`, which cannot wake it, waits for two minutes.
 constexpr Duration kIdleNotificationInterval = std::chrono::seconds(100);
@@ -31,7 +31,7 @@ void DesiredState::reset() {
 Task<Result<bool, std::string>> DesiredState::refresh(std::map<std::string, AppRecord> records) {
   const Duration now = clock_.monotonic();
   const Duration interval = activity_.may_sleep() && loaded_ ? kIdleNotificationInterval : kNotificationInterval;
-  if (polled_ && now - *polled_ < interval) co_return false;
+  if (polled_ && now - *polled_ < interval && !activity_.is_recent()) co_return false;
   polled_ = now;
   const std::string key = kAppsNotification;
   const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);

@@ -14,7 +14,9 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kNodeSettleTime = std::chrono::minutes(1);
-constexpr Duration kMoveRetryDelay = std::chrono::minutes(30);
+// A move can fail for a passing reason, such as a full disk. The delay doubles with each attempt.
+constexpr Duration kFirstMoveRetry = std::chrono::minutes(1);
+constexpr Duration kLastMoveRetry = std::chrono::minutes(30);
 constexpr Duration kOneNodeLimit = std::chrono::minutes(3);  // for a new node to settle, and for a move
 
 std::string name_of_service(const nlohmann::json& service) {
@@ -50,8 +52,7 @@ void Rebalancer::observe() {
     if (imbalance.is_on_one_node) note_since(on_one_node, on_one_node_since_, name_of_service(*imbalance.service), now);
   }
   on_one_node_since_ = std::move(on_one_node);
-  std::erase_if(tried_,
-                [&](const auto& each) { return !open.contains(each.first) || now - each.second >= kMoveRetryDelay; });
+  std::erase_if(retries_, [&](const auto& each) { return !open.contains(each.first); });
 }
 
 Task<Status<std::string>> Rebalancer::reconcile() {
@@ -71,11 +72,14 @@ Task<Status<std::string>> Rebalancer::reconcile() {
     const auto view = std::ranges::find(views, name_in_stack(service), &ServiceView::name);
     // An update of the service would run its completed tasks again.
     if (view == views.end() || view->phase != ServicePhase::kRunning || view->has_ended_tasks) continue;
-    if ((record != nullptr && !has_ended(record->phase)) || tried_.contains(attempt_at(imbalance))) continue;
+    const Attempt attempt = attempt_at(imbalance);
+    const Retry retry = retries_.contains(attempt) ? retries_.at(attempt) : Retry{};
+    if ((record != nullptr && !has_ended(record->phase)) || clock_.monotonic() < retry.at) continue;
     if (clock_.monotonic() - schedulable_since_[imbalance.node] < kNodeSettleTime) continue;
     log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
     const Status<std::string> begun = co_await update_service(docker_, service, begin_move(service));
-    if (begun.ok()) tried_[attempt_at(imbalance)] = clock_.monotonic();
+    const Duration delay = std::clamp(2 * retry.delay, kFirstMoveRetry, kLastMoveRetry);
+    if (begun.ok()) retries_[attempt] = {delay, clock_.monotonic() + delay};
     co_return begun;
   }
   co_return Status<std::string>();

@@ -26,6 +26,10 @@ class Rebalancer {
 
  private:
   using Attempt = std::tuple<std::string, std::string, std::string>;  // the service, its rendering and the empty node
+  struct Retry {
+    Duration delay{0};
+    Duration at{0};  // monotonic
+  };
 
   DockerEngine& docker_;
   const ObservedState& observed_;
@@ -33,7 +37,7 @@ class Rebalancer {
   Log& log_;
   std::map<std::string, Duration> schedulable_since_;  // by node id; monotonic
   std::map<std::string, Duration> on_one_node_since_;  // by the service's name in Docker
-  std::map<Attempt, Duration> tried_;                  // when; forgotten once the imbalance is gone
+  std::map<Attempt, Retry> retries_;                   // forgotten once the imbalance is gone
 };
 
 }  // namespace terrace::node

@@ -17,6 +17,7 @@ namespace terrace::node {
 // The codes of ServiceView::warnings. A reader must accept codes that it does not know.
 namespace warning_code {
 inline constexpr const char* kCrashLoop = "crash_loop";
+inline constexpr const char* kIsolated = "isolated";     // a task's node has left Docker's gossip
 inline constexpr const char* kNoServers = "no_servers";  // a proxy does not find the running tasks
 inline constexpr const char* kOneNode = "one_node";      // has all replicas
 }  // namespace warning_code

@@ -24,8 +24,9 @@ DockerError no_response(std::string message) {
 }  // namespace
 
 std::string DockerError::last_line() const {
-  const std::string_view whole = trim(message);
-  return std::string(whole.substr(whole.rfind('\n') + 1));
+  std::string_view rest = trim(message);
+  for (const char* hint : {"\nRun 'docker ", "\nSee 'docker "}) rest = trim(rest.substr(0, rest.rfind(hint)));
+  return std::string(rest.substr(rest.rfind('\n') + 1));
 }
 
 std::string docker_path(const std::string& path, const std::map<std::string, std::vector<std::string>>& filters) {

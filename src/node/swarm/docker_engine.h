@@ -25,7 +25,7 @@ struct DockerError {
   Kind kind = kRejected;
   std::string message;  // Docker's own, if it sent one
 
-  // Returns the last line of the message. A command prints its progress before its error.
+  // Returns the line with the cause. A command prints its progress before it, and may refer to `--help` after it.
   std::string last_line() const;
 };
 

@@ -15,6 +15,11 @@ constexpr Duration kPauseAfterStep = std::chrono::milliseconds(200);
 constexpr Duration kAbsencePollInterval = std::chrono::seconds(5);
 constexpr int kMaxErrorsOfAPass = 3;  // each can take ten seconds, if Docker has lost its leader
 
+Task<void> set_after(Loop& loop, Duration delay, std::shared_ptr<Event> event) {
+  co_await loop.sleep(delay);
+  event->set();
+}
+
 }  // namespace
 
 SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address)
@@ -33,8 +38,10 @@ Task<void> SwarmAgent::run() {
     if (!stepped.ok()) check(stepped);
     const bool is_idle =
         step_.kind == Kind::kWait || step_.kind == Kind::kReconcile || step_.kind == Kind::kWorkers || !error_.empty();
-    Duration pause = is_idle ? kPollInterval : kPauseAfterStep;
-    co_await parts_.loop.sleep(pause);
+    parts_.loop.spawn(set_after(parts_.loop, is_idle ? kPollInterval : kPauseAfterStep, next_step_));
+    Event& due = *next_step_;
+    co_await due;
+    next_step_ = std::make_shared<Event>(parts_.loop);
   }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -57,6 +58,8 @@ class SwarmAgent {
   // Runs steps until end() is called.
   Task<void> run();
   void end() { ended_ = true; }
+  // Lets the next step begin without a pause.
+  void hurry() { next_step_->set(); }
   // Polls once and performs one step, which it returns.
   Task<SwarmStep> step();
 
@@ -85,6 +88,7 @@ class SwarmAgent {
   std::string instance_;
   std::string address_;
   bool ended_ = false;
+  std::shared_ptr<Event> next_step_ = std::make_shared<Event>(parts_.loop);  // a timer can outlast its pause
   Leaving leaving_ = Leaving::kNo;
   SwarmView view_;
   SwarmStep step_;

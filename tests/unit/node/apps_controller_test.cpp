@@ -234,11 +234,13 @@ class AppsController : public testing::Test {
   BucketWatch watch_{store_, clock_, activity_};
   StackSettings stacks_;
   test::MemoryFileSystem memory_;
+  int hurries_ = 0;
   Deployer deployer_{
       loop_,
       {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
       desired_,
-      observed_};
+      observed_,
+      [this] { ++hurries_; }};
 };
 
 TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
@@ -246,12 +248,15 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
   request("shop", "v1");
   EXPECT_FALSE(refresh_after(seconds(3)));
   fake_.bucket[kAppsNotification] = "1";
-  EXPECT_FALSE(refresh_after(seconds(2))) << "the notification is polled every three seconds";
-  EXPECT_TRUE(refresh_after(seconds(1)));
+  EXPECT_TRUE(refresh_after(seconds(1))) << "after activity, each pass polls the notification";
   EXPECT_EQ(desired_.apps().at("shop").version, "v1");
   request("shop", "v2");
   EXPECT_TRUE(refresh_after(minutes(1)));
   EXPECT_EQ(desired_.apps().at("shop").version, "v2");
+  EXPECT_FALSE(refresh_after(minutes(2)));
+  fake_.bucket[kAppsNotification] = "2";
+  EXPECT_FALSE(refresh_after(seconds(2))) << "without activity, it is polled every three seconds";
+  EXPECT_TRUE(refresh_after(seconds(1)));
 }
 
 TEST_F(AppsController, DesiredStateSkipsInvalidRequests) {
@@ -375,6 +380,18 @@ TEST_F(AppsController, TheSameFilesWithOtherImagesOrSecretsAreAnotherVersion) {
   EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images, first);
 }
 
+TEST_F(AppsController, TheDeployFollowsALookUpWithoutAPause) {
+  request("shop", "v1");
+  DesiredApp desired = parse_desired_app(fake_.bucket.at(desired_app_key("shop"))).value();
+  desired.looks_up = true;
+  fake_.bucket[desired_app_key("shop")] = to_text(desired);
+  deploy_pass();
+  EXPECT_EQ(hurries_, 1);
+  deploy_pass();
+  EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+  EXPECT_EQ(hurries_, 1);
+}
+
 TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {
   request("shop", "v1");
   fake_.deploy_status.code = 1;
@@ -439,7 +456,7 @@ TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
   EXPECT_TRUE(fake_.bucket.contains(version_key("shop", "v1")));
 }
 
-TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnceForEachImbalance) {
+TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRarely) {
   Rebalancer rebalancer(docker_, observed_, clock_, log_);
   const auto updates_after = [&](Duration later) {
     refresh_after(later);
@@ -456,7 +473,11 @@ TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesOnceForEachI
   fake_.etcd.clear();
   ASSERT_TRUE(loop_.run(observed_.write_record("blog", AppRecord{})).ok());
   EXPECT_EQ(updates_after(seconds(2)), 1U) << "another application's deploy does not matter";
-  EXPECT_EQ(updates_after(minutes(5)), 1U);
+  for (const int delay : {1, 2, 4, 8, 16, 30, 30}) {
+    fake_.docker_posts.clear();
+    EXPECT_EQ(updates_after(minutes(delay) - seconds(1)), 0U);
+    EXPECT_EQ(updates_after(seconds(1)), 1U);
+  }
   EXPECT_THAT(warnings_of(rebalancer), ElementsAre(testing::Key("one_node")));
   for (size_t round = 2; round < 6; ++round) {
     fake_.docker["/tasks"][0]["NodeID"] = "b";
@@ -502,6 +523,25 @@ TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {
   fake_.etcd["terrace/workers/i-b"].text = "damaged";
   updates_after(seconds(1));
   EXPECT_THAT(warnings_of(routes), IsEmpty());
+}
+
+TEST_F(AppsController, TasksOnANodeWithoutGossipAreReported) {
+  GossipWatch gossip(docker_, observed_, clock_);
+  const auto warns_after = [&](Duration later, const std::vector<std::string>& peers) {
+    fake_.docker["/networks/ingress"] = Json::object();
+    for (const std::string& peer : peers) fake_.docker["/networks/ingress"]["Peers"].push_back({{"IP", peer}});
+    refresh_after(later);
+    EXPECT_EQ(loop_.run(gossip.observe()).ok(), !peers.empty());
+    return warnings_of(gossip).contains("isolated");
+  };
+  run_on_one_of_two_nodes();
+  let_tasks_run();
+  for (Json& node : fake_.docker["/nodes"]) node["Status"]["Addr"] = node["ID"];
+  EXPECT_FALSE(warns_after(seconds(0), {"a"}) || warns_after(minutes(1), {"a"})) << "b has no task";
+  EXPECT_FALSE(warns_after(seconds(1), {"b"}) || warns_after(seconds(14), {"b"}));
+  EXPECT_TRUE(warns_after(seconds(1), {"b"}));
+  EXPECT_TRUE(warns_after(seconds(1), {})) << "Docker does not tell";
+  EXPECT_FALSE(warns_after(seconds(1), {"a", "b"}));
 }
 
 TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {

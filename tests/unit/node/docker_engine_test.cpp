@@ -2,6 +2,7 @@
 #include "node/swarm/docker_engine.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 
 #include "base/curl_network.h"
 #include "node/swarm/docker_swarm.h"
+#include "node/swarm/task_database.h"
 
 namespace terrace::node {
 namespace {
@@ -127,6 +129,29 @@ TEST_F(DockerEngineTest, DistinguishesATimeoutFromAFailedCommand) {
   processes.status.timed_out = true;
   EXPECT_EQ(run().error().kind, DockerError::kTimeout);
   EXPECT_EQ(run().error().message, "docker stack did not finish within 7 s and was stopped");
+}
+
+TEST(DockerError, TheCauseIsBetweenTheProgressAndAHint) {
+  for (const std::string hint :
+       {"", "\n\nRun 'docker run --help' for more information", "\nSee 'docker run --help'."}) {
+    const DockerError error{DockerError::kRejected, "Pulling\ndocker: no space left on device" + hint + "\n"};
+    EXPECT_EQ(error.last_line(), "docker: no space left on device");
+  }
+}
+
+TEST(TaskDatabase, GetsRoomAndKeepsItsContent) {
+  SystemFileSystem files;
+  const std::string path = testing::TempDir() + "tasks-" + std::to_string(::getpid());
+  EXPECT_TRUE(reserve_room_for_tasks(path).ok());
+  EXPECT_FALSE(files.exists(path));
+  ASSERT_TRUE(files.write_atomic(path, "states", 0600).ok());
+  EXPECT_TRUE(reserve_room_for_tasks(path).ok());
+  struct stat info {};
+  ASSERT_EQ(::stat(path.c_str(), &info), 0);
+  EXPECT_GT(info.st_blocks * 512, kRoomForTasks);
+  EXPECT_EQ(*files.read(path), "states");
+  EXPECT_FALSE(reserve_room_for_tasks(testing::TempDir()).ok());
+  EXPECT_TRUE(files.remove(path).ok());
 }
 
 TEST(DockerSwarm, ParsesAManagersInfo) {
