@@ -107,6 +107,7 @@ Task<Status<std::string>> Proxy::check_routes(Routes routes) {
 Task<Status<std::string>> Proxy::observe() {
   const std::string path = docker_path("/containers/json", {{"name", {fmt::format("^/{}$", kProxyContainer)}}});
   const DockerEngine::Response found = co_await parts_.docker.get(path + "&all=1");
+  view_.has_served = view_.has_served && found.ok();
   if (!found.ok()) co_return Failure{found.error().message};
   const nlohmann::json container = found->is_array() && !found->empty() ? found->front() : nlohmann::json();
   may_exist_ = view_.exists = !container.is_null();
@@ -129,7 +130,9 @@ Task<Status<std::string>> Proxy::observe() {
     unserved = response.ok() ? hosts_without_servers(response->body) : unserved_;
     view_.lacks_servers = !response.ok() || !unserved.empty();
   }
-  unserved_ = health && health->is_ready ? std::move(unserved) : std::set<std::string>();
+  const bool is_ready = health && health->is_ready;
+  view_.has_served = view_.has_served || is_ready;
+  unserved_ = is_ready ? std::move(unserved) : std::set<std::string>();
   const auto state = [](const std::optional<ProxyHealth>& each) { return each ? 1 + int{each->is_ready} : 0; };
   const Duration now = parts_.loop.clock().monotonic();
   if (state(health) != state(view_.health)) changed_ = now;

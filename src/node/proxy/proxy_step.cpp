@@ -22,11 +22,12 @@ ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view)
   return view.unchanged >= policy.balancer_delay ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
 }
 
-// A new proxy waits until it can serve every host. But one broken application must not take the node from the others.
+// After Docker's start, the proxy waits until it can serve every host. But one broken application must not take the
+// node from the others.
 bool may_be_ready(const ProxyPolicy& policy, const ProxyView& view, const std::set<std::string>& wanted) {
   const auto has_joined = [&](const std::string& each) { return view.networks.contains(each); };
-  const bool is_new = !(view.health && view.health->is_ready) && view.unchanged < policy.join_timeout;
-  if (is_new) return std::ranges::all_of(wanted, has_joined) && !view.lacks_servers;
+  if (!view.has_served && view.unchanged < policy.join_timeout)
+    return std::ranges::all_of(wanted, has_joined) && !view.lacks_servers;
   return wanted.empty() || std::ranges::any_of(wanted, has_joined);
 }
 

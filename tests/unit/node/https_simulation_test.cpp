@@ -144,6 +144,7 @@ class World {
     if (step.kind == Kind::kStop) view.health.reset();
     if (step.kind == Kind::kConnect) view.networks.insert(step.network);
     if (step.kind == Kind::kDisconnect) view.networks.erase(step.network);
+    view.has_served = view.health && (view.has_served || view.health->is_ready);
     // A new agent counts from its start.
     if (was_ready != (view.health && view.health->is_ready) || draw(200) == 0) worker.changed = now_;
     view.unchanged = seconds(now_ - worker.changed);

@@ -128,22 +128,23 @@ TEST(Https, ABrokenNetworkDoesNotTakeTheNodeFromOtherApplications) {
   EXPECT_FALSE(next_proxy_step({}, view).config.is_ready);
   view.networks = {"shop_https"};
   EXPECT_FALSE(next_proxy_step({}, view).config.is_ready) << "a new proxy tries again first";
-  view.health = ProxyHealth{true, "earlier routes"};
+  view.has_served = true;
   EXPECT_TRUE(next_proxy_step({}, view).config.is_ready);
-  view.health.emplace();
+  view.has_served = false;
   view.unchanged = ProxyPolicy().join_timeout;
   EXPECT_TRUE(next_proxy_step({}, view).config.is_ready);
 }
 
-TEST(Https, ANewProxyWaitsForAServerOfEachHost) {
+TEST(Https, TheFirstProxyWaitsForAServerOfEachHost) {
   ProxyView view;
   view.routes = Routes{{"a.example.com", {"shop", {}}}};
   view.exists = view.is_running = true;
   view.networks = {"shop_https"};
+  view.health.emplace();
   for (const bool was_ready : {false, true}) {
     for (const bool lacks_servers : {false, true}) {
       for (const bool has_waited : {false, true}) {
-        view.health = ProxyHealth{was_ready, "earlier"};
+        view.has_served = was_ready;
         view.lacks_servers = lacks_servers;
         view.unchanged = has_waited ? ProxyPolicy().join_timeout : Duration{0};
         EXPECT_EQ(next_proxy_step({}, view).config.is_ready, was_ready || !lacks_servers || has_waited);
