@@ -114,14 +114,17 @@ class Faults:
                 subprocess.run(["mkfs.ext4", "-q", "-m0", "-d", folder, image, DISK_SIZE], check=True)
                 mount = "mount", "-o", "loop", image, folder
                 subprocess.run(["nsenter", "--mount", "--pid", f"--target={self.lab.hub()}", *mount], check=True)
-            until(f"{node} is back", lambda: self.lab.all_nodes()[node]["state"] == "well", 180)
+            until(f"{node} is back", lambda: self.lab.all_nodes().get(node, {"state": "well"})["state"] == "well", 180)
+        if node not in self.lab.all_nodes():  # a roll or a resize has terminated it
+            yield
+            return
         filler = self.scene.as_mounted() / disk / "filler"
         with self.scene.outage(STREAMS if node.startswith("worker") else [], 90):
             subprocess.run(["fallocate", "-l", DISK_SIZE, filler], capture_output=True)  # it takes what there is
             if os.statvfs(filler).f_bavail > 0:
                 raise AssertionError(f"the disk of {node} could not be filled")
             yield
-            filler.unlink()
+            filler.unlink(missing_ok=True)
 
     @contextlib.contextmanager
     def terminate(self, step: Step) -> Iterator[None]:

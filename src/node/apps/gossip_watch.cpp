@@ -22,13 +22,11 @@ Task<Status<std::string>> GossipWatch::observe() {
   std::set<std::string> heard;
   for (const nlohmann::json& peer : list_at(*network, "Peers")) heard.insert(text_at(peer, "IP"));
   if (heard.empty()) co_return Failure{std::string("Docker lists no peers of the network ingress")};
-  std::map<std::string, Duration> silent;
+  std::set<std::string> silent;
   for (const nlohmann::json& node : observed_.docker().nodes) {
-    if (heard.contains(text_at(object_at(node, "Status"), "Addr"))) continue;
-    const std::string instance = instance_of_node(node);
-    silent[instance] = silent_since_.contains(instance) ? silent_since_[instance] : clock_.monotonic();
+    if (!heard.contains(text_at(object_at(node, "Status"), "Addr"))) silent.insert(instance_of_node(node));
   }
-  silent_since_ = std::move(silent);
+  silent_.observe(silent, clock_.monotonic());
   co_return Status<std::string>();
 }
 
@@ -37,9 +35,7 @@ void GossipWatch::add_to(AppsReport& report) const {
     for (ServiceView& service : app.services) {
       std::set<std::string> instances;
       for (const auto& [instance, container] : service.containers) {
-        const auto since = silent_since_.find(instance);
-        if (since != silent_since_.end() && clock_.monotonic() - since->second >= kGossipReportDelay)
-          instances.insert(instance);
+        if (silent_.has_lasted(instance, kGossipReportDelay, clock_.monotonic())) instances.insert(instance);
       }
       if (instances.empty()) continue;
       service.warnings[warning_code::kIsolated] = fmt::format(

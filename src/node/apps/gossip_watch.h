@@ -2,11 +2,11 @@
 // tasks and those of the other nodes no longer find each other by name. Runs on the swarm leader.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "node/apps/observed_state.h"
 #include "node/apps/report.h"
+#include "node/runtime/first_seen.h"
 
 namespace terrace::node {
 
@@ -23,7 +23,7 @@ class GossipWatch {
   DockerEngine& docker_;
   const ObservedState& observed_;
   const Clock& clock_;
-  std::map<std::string, Duration> silent_since_;  // by instance; monotonic
+  FirstSeen silent_;  // by instance
 };
 
 }  // namespace terrace::node

@@ -27,31 +27,25 @@ std::tuple<std::string, std::string, std::string> attempt_at(const Imbalance& im
   return {text_at(*imbalance.service, "ID"), text_at(spec_labels(*imbalance.service), kDeployLabel), imbalance.node};
 }
 
-// Keeps the time of a key that `before` has.
-void note_since(std::map<std::string, Duration>& next, const std::map<std::string, Duration>& before,
-                const std::string& key, Duration now) {
-  next[key] = before.contains(key) ? before.at(key) : now;
-}
-
 }  // namespace
 
 void Rebalancer::observe() {
   const DockerView& docker = observed_.docker();
   const Duration now = clock_.monotonic();
-  std::map<std::string, Duration> schedulable;
+  std::set<std::string> schedulable;
   for (const nlohmann::json& node : docker.nodes) {
-    if (is_schedulable(node)) note_since(schedulable, schedulable_since_, text_at(node, "ID"), now);
+    if (is_schedulable(node)) schedulable.insert(text_at(node, "ID"));
   }
-  schedulable_since_ = std::move(schedulable);
+  schedulable_.observe(schedulable, now);
   // The extra task of a move hides an imbalance.
   if (std::any_of(docker.services.begin(), docker.services.end(), is_moving)) return;
-  std::map<std::string, Duration> on_one_node;
+  std::set<std::string> on_one_node;
   std::set<Attempt> open;
   for (const Imbalance& imbalance : imbalances(docker)) {
     open.insert(attempt_at(imbalance));
-    if (imbalance.is_on_one_node) note_since(on_one_node, on_one_node_since_, name_of_service(*imbalance.service), now);
+    if (imbalance.is_on_one_node) on_one_node.insert(name_of_service(*imbalance.service));
   }
-  on_one_node_since_ = std::move(on_one_node);
+  on_one_node_.observe(on_one_node, now);
   std::erase_if(retries_, [&](const auto& each) { return !open.contains(each.first); });
 }
 
@@ -75,7 +69,7 @@ Task<Status<std::string>> Rebalancer::reconcile() {
     const Attempt attempt = attempt_at(imbalance);
     const Retry retry = retries_.contains(attempt) ? retries_.at(attempt) : Retry{};
     if ((record != nullptr && !has_ended(record->phase)) || clock_.monotonic() < retry.at) continue;
-    if (clock_.monotonic() - schedulable_since_[imbalance.node] < kNodeSettleTime) continue;
+    if (!schedulable_.has_lasted(imbalance.node, kNodeSettleTime, clock_.monotonic())) continue;
     log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
     const Status<std::string> begun = co_await update_service(docker_, service, begin_move(service));
     const Duration delay = std::clamp(2 * retry.delay, kFirstMoveRetry, kLastMoveRetry);
@@ -88,9 +82,8 @@ Task<Status<std::string>> Rebalancer::reconcile() {
 void Rebalancer::add_to(AppsReport& report) const {
   for (AppReport& app : report.applications) {
     for (ServiceView& service : app.services) {
-      const auto since = on_one_node_since_.find(app.name + "_" + service.name);
-      if (since == on_one_node_since_.end() || service.containers.size() != 1) continue;
-      if (clock_.monotonic() - since->second < kOneNodeLimit) continue;
+      if (service.containers.size() != 1) continue;
+      if (!on_one_node_.has_lasted(app.name + "_" + service.name, kOneNodeLimit, clock_.monotonic())) continue;
       service.warnings[warning_code::kOneNode] =
           fmt::format("All tasks of {} are on {}, although another node is ready. That node may lack room for one.",
                       service.name, service.containers.begin()->first);

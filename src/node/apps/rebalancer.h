@@ -9,6 +9,7 @@
 
 #include "node/apps/observed_state.h"
 #include "node/apps/report.h"
+#include "node/runtime/first_seen.h"
 
 namespace terrace::node {
 
@@ -35,9 +36,9 @@ class Rebalancer {
   const ObservedState& observed_;
   const Clock& clock_;
   Log& log_;
-  std::map<std::string, Duration> schedulable_since_;  // by node id; monotonic
-  std::map<std::string, Duration> on_one_node_since_;  // by the service's name in Docker
-  std::map<Attempt, Retry> retries_;                   // forgotten once the imbalance is gone
+  FirstSeen schedulable_;             // by node id
+  FirstSeen on_one_node_;             // by the service's name in Docker
+  std::map<Attempt, Retry> retries_;  // forgotten once the imbalance is gone
 };
 
 }  // namespace terrace::node
