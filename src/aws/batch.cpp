@@ -4,6 +4,7 @@
 #include <array>
 
 #include "aws/retry.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws {
 
@@ -132,13 +133,13 @@ void Batches::keep(const Kind& kind, json& object, Batch& batch) {
 }
 
 Task<ApiResult> Batches::share(std::string service, std::string operation, json params, std::string region) {
-  std::string key = service + " " + operation + " " + region + " " + params.dump();
+  std::string key = service + " " + operation + " " + region + " " + json_text(params);
   return share_call(std::move(key), std::move(service), std::move(operation), std::move(params), std::move(region),
                     false);
 }
 
 Task<ApiResult> Batches::share_all(std::string service, std::string operation, json params, std::string region) {
-  std::string key = service + " " + operation + "s " + region + " " + params.dump();
+  std::string key = service + " " + operation + "s " + region + " " + json_text(params);
   return share_call(std::move(key), std::move(service), std::move(operation), std::move(params), std::move(region),
                     true);
 }

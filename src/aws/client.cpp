@@ -252,6 +252,7 @@ struct Client::Impl {
     out.body = std::move(request.body);
     out.body_file = call.options.body_file;
     out.on_body = call.options.on_body;
+    out.max_body_bytes = call.options.max_body_bytes;
     out.timeout = config.timeout;
     out.connect_timeout = std::min(config.connect_timeout, config.timeout);
     return out;

@@ -96,6 +96,7 @@ struct CallOptions {
   std::string body_file;
   std::string body_sha256;
   std::function<void(std::string_view)> on_body;
+  std::size_t max_body_bytes = 0;  // cuts the answer off there; 0: no limit
 };
 
 class Client {

@@ -13,6 +13,7 @@
 
 #include "aws/endpoint.h"
 #include "base/encoding.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::aws {
@@ -202,7 +203,7 @@ class Evaluation {
       std::size_t hash = name.find('#');
       Json value = variable(name.substr(0, hash));
       if (hash != std::string_view::npos) value = attribute(value, name.substr(hash + 1));
-      out += value.is_string() ? value.get<std::string>() : value.dump();
+      out += value.is_string() ? value.get<std::string>() : json_text(value);
     }
     return out;
   }
@@ -301,7 +302,7 @@ Result<Json, std::string> evaluate_endpoint_rules(const Json& rules, const Json&
   Evaluation evaluation(settled, partitions);
   Json outcome = evaluation.first(rules.at("rules"));
   if (!evaluation.problem().empty()) return Failure(evaluation.problem());
-  if (outcome.is_null()) return Failure("no endpoint rule matches " + settled.dump());
+  if (outcome.is_null()) return Failure("no endpoint rule matches " + json_text(settled));
   if (auto error = outcome.find("error"); error != outcome.end()) return Failure(error->get<std::string>());
   for (const char* part : {"headers", "properties"}) {
     auto found = outcome.find(part);

@@ -425,7 +425,7 @@ std::string json_text_at(const Json& json, std::initializer_list<const char*> ke
     auto found = json.find(key);
     if (found == json.end()) continue;
     if (found->is_string()) return found->get<std::string>();
-    if (found->is_number()) return found->dump();
+    if (found->is_number()) return json_text(*found);
   }
   return {};
 }

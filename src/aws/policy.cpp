@@ -49,7 +49,7 @@ Json plain(Json statement) {
       for (auto& [variable, value] : variables.items()) {
         value = set_of(value, false);
         for (Json& each : value) {
-          if (!each.is_string()) each = each.dump();
+          if (!each.is_string()) each = json_text(each);
         }
       }
     }

@@ -80,7 +80,7 @@ HttpRequest post(std::string url, const Json& body) {
   request.method = "POST";
   request.url = std::move(url);
   request.headers.emplace_back("Content-Type", "application/json");
-  request.body = body.dump();
+  request.body = json_text(body);
   return request;
 }
 
@@ -165,7 +165,7 @@ std::string proof_of_key(const SignInEffects& effects, const std::string& pem, c
   const Json header = Json::object({{"typ", "dpop+jwt"}, {"alg", "ES256"}, {"jwk", jwk}});
   const int64_t now = whole_seconds(effects.loop.clock().wall());
   const Json claims = Json::object({{"htm", "POST"}, {"htu", url}, {"iat", now}, {"jti", effects.random.uuid()}});
-  const std::string text = base64_url(header.dump()) + "." + base64_url(claims.dump());
+  const std::string text = base64_url(json_text(header)) + "." + base64_url(json_text(claims));
   return text + "." + base64_url(signed_es256(key, text));
 }
 

@@ -19,4 +19,10 @@ std::string age_text(int64_t then_s, int64_t now_s) {
   return count_text(seconds / 86400, "day");
 }
 
+std::string elapsed_text(Duration elapsed) {
+  const auto seconds = whole_seconds(elapsed);
+  if (seconds < 60) return fmt::format("{}s", seconds);
+  return fmt::format("{}m{:02}s", seconds / 60, seconds % 60);
+}
+
 }  // namespace terrace

@@ -19,4 +19,7 @@ std::string count_text(int64_t number, std::string_view unit);
 // Returns the time from `then_s` to `now_s` (Unix seconds), such as "3 days" or "8 seconds"; "-" if `then_s` is unset.
 std::string age_text(int64_t then_s, int64_t now_s);
 
+// Formats a duration as "42s" or "3m07s".
+std::string elapsed_text(Duration elapsed);
+
 }  // namespace terrace

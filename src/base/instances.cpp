@@ -17,3 +17,4 @@ template class std::basic_string_view<char>;
 template class std::allocator<char>;
 template class terrace::Result<std::string, std::string>;
 template class terrace::Task<terrace::Status<std::string>>;
+template class terrace::Task<terrace::Status<>>;

@@ -30,3 +30,4 @@ extern template class std::basic_string_view<char>;
 extern template class std::allocator<char>;
 extern template class terrace::Result<std::string, std::string>;
 extern template class terrace::Task<terrace::Status<std::string>>;
+extern template class terrace::Task<terrace::Status<>>;

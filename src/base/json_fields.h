@@ -2,6 +2,7 @@
 // crashes the program.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -41,5 +42,10 @@ nlohmann::json need_object(const std::string& text);
 
 // Serializes the document, even if it holds invalid UTF-8. A negative `indent` writes one line.
 std::string json_text(const nlohmann::json& document, int indent = -1);
+// Keeps the order of the members. A template, so that a braced list is not ambiguous.
+template <std::same_as<nlohmann::ordered_json> Document>
+std::string json_text(const Document& document, int indent = -1) {
+  return document.dump(indent, ' ', false, Document::error_handler_t::replace);
+}
 
 }  // namespace terrace

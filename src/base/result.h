@@ -2,9 +2,12 @@
 #pragma once
 
 #include <cassert>
+#include <concepts>
 #include <new>
 #include <optional>
 #include <utility>
+
+#include "base/error.h"
 
 namespace terrace {
 
@@ -16,13 +19,21 @@ struct Failure {
 template <typename E>
 Failure(E) -> Failure<E>;
 
+// A plain message converts to an Error without a code.
+template <typename From, typename E>
+concept MessageFor = std::same_as<E, Error> && std::convertible_to<From, std::string>;
+
 // Holds either a T or an E. `ok()` tells which; `value()` and `error()` throw where it is the other one. A union,
 // because a std::variant for each of the many kinds of results is slow to compile.
-template <typename T, typename E>
+template <typename T, typename E = Error>
 class [[nodiscard]] Result {
  public:
   Result(T value) : value_(std::move(value)), ok_(true) {}
   Result(Failure<E> failure) : error_(std::move(failure.error)), ok_(false) {}
+  template <MessageFor<E> Message>
+  Result(Failure<Message> failure) : error_(std::move(failure.error)), ok_(false) {}
+  template <MessageFor<E> Message>
+  Result(Result<T, Message> other) : Result(other.ok() ? Result(std::move(*other)) : Failure{other.error()}) {}
   Result(const Result& other) { take(other); }
   Result(Result&& other) noexcept { take(std::move(other)); }
   Result& operator=(Result other) noexcept {
@@ -69,11 +80,17 @@ class [[nodiscard]] Result {
 };
 
 // A result without a value: success or an E.
-template <typename E>
+template <typename E = Error>
 class [[nodiscard]] Status {
  public:
   Status() = default;
   Status(Failure<E> failure) : error_(std::move(failure.error)) {}
+  template <MessageFor<E> Message>
+  Status(Failure<Message> failure) : error_(std::move(failure.error)) {}
+  template <MessageFor<E> Message>
+  Status(const Status<Message>& other) {
+    if (!other.ok()) error_ = other.error();
+  }
   bool ok() const { return !error_.has_value(); }
   explicit operator bool() const { return ok(); }
   const E& error() const { return error_.value(); }

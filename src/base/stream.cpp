@@ -23,6 +23,10 @@ std::string text_of(int code) {
   return std::strerror(code);
 }
 
+Failure<Error> connect_failure(int code) {
+  return {Error(code == ECONNREFUSED ? Error::kRefused : Error::kOther, text_of(code))};
+}
+
 std::string tls_reason() {
   const unsigned long code = ERR_get_error();
   ERR_clear_error();
@@ -179,25 +183,23 @@ int new_socket() {
   return ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
-Task<Result<std::unique_ptr<Stream>, std::string>> connect_stream(Readiness& readiness, SocketAddress to,
-                                                                  Duration timeout) {
+Task<Result<std::unique_ptr<Stream>>> connect_stream(Readiness& readiness, SocketAddress to, Duration timeout) {
   co_return co_await connect_stream(readiness, new_socket(), to, timeout);
 }
 
-Task<Result<std::unique_ptr<Stream>, std::string>> connect_stream(Readiness& readiness, int fd, SocketAddress to,
-                                                                  Duration timeout) {
+Task<Result<std::unique_ptr<Stream>>> connect_stream(Readiness& readiness, int fd, SocketAddress to, Duration timeout) {
   if (fd < 0) co_return Failure{text_of(errno)};
   auto stream = std::make_unique<Stream>(readiness, fd);
   sockaddr_in address;
   if (!fill(to, &address)) co_return Failure{to.host + " is not an IPv4 address"};
   const int result = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
-  if (result != 0 && errno != EINPROGRESS) co_return Failure{text_of(errno)};
+  if (result != 0 && errno != EINPROGRESS) co_return connect_failure(errno);
   const bool ready = co_await readiness.ready(fd, Want::kWrite, timeout);
-  if (!ready) co_return Failure{kTimedOut};
+  if (!ready) co_return Failure{Error(Error::kTimeout, kTimedOut)};
   int code = 0;
   socklen_t length = sizeof(code);
   ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &code, &length);
-  if (code != 0) co_return Failure{text_of(code)};
+  if (code != 0) co_return connect_failure(code);
   co_return std::move(stream);
 }
 

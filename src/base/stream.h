@@ -44,13 +44,13 @@ class Stream {
   std::unique_ptr<Impl> impl_;
 };
 
-Task<Result<std::unique_ptr<Stream>, std::string>> connect_stream(Readiness& readiness, SocketAddress to,
-                                                                  Duration timeout);
+// Fails with kRefused if nothing listens at the address.
+Task<Result<std::unique_ptr<Stream>>> connect_stream(Readiness& readiness, SocketAddress to, Duration timeout);
 // A socket for connect_stream() that belongs to the network namespace the thread is in now; -1 where there is none.
 int new_socket();
 // Takes a socket of new_socket().
-Task<Result<std::unique_ptr<Stream>, std::string>> connect_stream(Readiness& readiness, int socket, SocketAddress to,
-                                                                  Duration timeout);
+Task<Result<std::unique_ptr<Stream>>> connect_stream(Readiness& readiness, int socket, SocketAddress to,
+                                                     Duration timeout);
 
 // Listens on one address.
 class Listener {

@@ -19,12 +19,6 @@ constexpr Duration kMaxLineInterval = std::chrono::minutes(1);
 
 }  // namespace
 
-std::string elapsed_text(Duration elapsed) {
-  const auto seconds = whole_seconds(elapsed);
-  if (seconds < 60) return fmt::format("{}s", seconds);
-  return fmt::format("{}m{:02}s", seconds / 60, seconds % 60);
-}
-
 void Activity::begin(std::string text) {
   is_on_ = true;
   label_ = {std::move(text), now(), false};

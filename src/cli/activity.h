@@ -4,15 +4,13 @@
 
 #include <string>
 
+#include "base/age.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "cli/context.h"
 #include "cli/terminal.h"
 
 namespace terrace::cli {
-
-// Formats a duration as "42s" or "3m07s".
-std::string elapsed_text(Duration elapsed);
 
 // Draws the status line. A process has one.
 class Activity {

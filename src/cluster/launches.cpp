@@ -55,7 +55,7 @@ std::string to_text(const RollRecord& record) {
     text["before"]["architecture"] = node::to_string(record.before->architecture);
   if (record.usual) text["usual"] = size_json(*record.usual);
   if (record.grown) text["grown"] = size_json(*record.grown);
-  return text.dump();
+  return json_text(text);
 }
 
 RollRecord parse_roll_record(const std::string& text) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "aws/provider/table.h"
+#include "base/json_fields.h"
 #include "cluster/listed_applications.h"
 
 namespace terrace::cluster {
@@ -180,7 +181,7 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
 }
 
 std::size_t policy_size(const OrderedJson& policy) {
-  return policy.dump().size();
+  return json_text(policy).size();
 }
 
 std::vector<OrderedJson> split_policy(const OrderedJson& policy, std::size_t limit) {

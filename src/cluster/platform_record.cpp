@@ -25,7 +25,7 @@ PlatformText first_platform() {
 }
 
 std::string pack(const PlatformText& files) {
-  return gzip_compress(nlohmann::json(files).dump());
+  return gzip_compress(json_text(nlohmann::json(files)));
 }
 
 std::optional<PlatformText> unpack(std::string_view packed) {

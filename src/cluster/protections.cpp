@@ -137,7 +137,7 @@ bool set_force_destroy(state::State& state, const std::vector<Protection>& prote
       if (!is_meant) continue;
       attributes["force_destroy"] = true;
       auto object = std::make_shared<state::Object>(*instance.current);
-      object->attributes = attributes.dump();
+      object->attributes = json_text(attributes);
       instance.current = std::move(object);
       changed = true;
     }

@@ -9,7 +9,7 @@ using OrderedJson = nlohmann::ordered_json;
 
 std::string session_lock_json(const SessionLock& lock) {
   OrderedJson json = {{"id", lock.id}, {"who", lock.who}, {"created", lock.created}, {"why", lock.why}};
-  return json.dump(2) + "\n";
+  return json_text(json, 2) + "\n";
 }
 
 SessionLock parse_session_lock(std::string_view text) {

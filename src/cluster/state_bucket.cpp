@@ -21,7 +21,7 @@ std::string tls_only(const std::string& partition, const std::string& bucket) {
                           {"Action", "S3:*"},
                           {"Resource", {arn, arn + "/*"}},
                           {"Condition", {{"Bool", {{"aws:SecureTransport", "false"}}}}}};
-  return Json({{"Version", "2012-10-17"}, {"Statement", Json::array({statement})}}).dump();
+  return json_text(Json({{"Version", "2012-10-17"}, {"Statement", Json::array({statement})}}));
 }
 
 // The parameters of a call that sets one thing of a bucket.

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
+
 namespace terrace::config {
 
 std::string installed_modules_path(const std::string& data_directory) {
@@ -33,7 +35,7 @@ std::string to_text(const InstalledModules& modules) {
     each["Dir"] = module.directory;
     list.push_back(std::move(each));
   }
-  return nlohmann::ordered_json{{"Modules", std::move(list)}}.dump();
+  return json_text(nlohmann::ordered_json{{"Modules", std::move(list)}});
 }
 
 }  // namespace terrace::config

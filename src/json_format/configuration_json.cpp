@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/json_fields.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
 #include "plan/provider_table.h"
@@ -371,7 +372,7 @@ class Relevant {
       Json attribute = Json::array();
       for (std::size_t i = subject.steps; i < steps.size(); ++i) attribute.push_back(key_of(steps[i]));
       std::string address = (in.address.empty() ? "" : in.address + ".") + text_of(traversal, subject.steps);
-      found_.insert(Json({{"resource", address}, {"attribute", attribute}}).dump());
+      found_.insert(terrace::json_text(Json({{"resource", address}, {"attribute", attribute}})));
     } else if (subject.kind == Subject::Kind::kModuleOutput || subject.kind == Subject::Kind::kModule) {
       // A module as a whole, module.a[*] among them, stands for all of its outputs.
       bool one_output = subject.kind == Subject::Kind::kModuleOutput;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::lab {
@@ -13,7 +14,7 @@ using Json = nlohmann::json;
 namespace {
 
 node::Page json_page(const Json& document) {
-  return node::Page{200, "application/json", document.dump(2) + "\n"};
+  return node::Page{200, "application/json", json_text(document, 2) + "\n"};
 }
 
 node::Page bad_request(const std::string& message) {

@@ -50,7 +50,7 @@ void WiredMachine::describe_instance(const std::string& account, const std::stri
                          {"instanceType", instance().type},
                          {"privateIp", instance().address},
                          {"region", region}};
-  metadata_.set("dynamic/instance-identity/document", identity.dump(2));
+  metadata_.set("dynamic/instance-identity/document", json_text(identity, 2));
   metadata_.set("meta-data/instance-id", instance().id);
   metadata_.set("meta-data/instance-type", instance().type);
   metadata_.set("meta-data/ami-id", instance().image);
@@ -65,7 +65,7 @@ void WiredMachine::describe_instance(const std::string& account, const std::stri
                               {"AccessKeyId", role->key}, {"SecretAccessKey", role->secret},
                               {"Token", role->token},     {"Expiration", "2099-01-01T00:00:00Z"}};
     metadata_.set("meta-data/iam/security-credentials/", role->role);
-    metadata_.set("meta-data/iam/security-credentials/" + role->role, credentials.dump(2));
+    metadata_.set("meta-data/iam/security-credentials/" + role->role, json_text(credentials, 2));
   }
   if (instance().tags_in_metadata) metadata_.set_tags(instance().tags);
 }

@@ -284,7 +284,7 @@ state::ObjectPtr as_terraform_data(const state::Object& object) {
   }
   auto made = std::make_shared<state::Object>(object);
   made->schema_version = 0;
-  made->attributes = after.dump();
+  made->attributes = json_text(after);
   if (!made->sensitive_attributes.empty())
     made->sensitive_attributes = state::encode_paths({{lang::PathStep::attribute("triggers_replace")}});
   return made;

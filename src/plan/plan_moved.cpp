@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/json_fields.h"
+
 namespace terrace::plan {
 
 using lang::Path;
@@ -63,7 +65,8 @@ void Planner::check_moved_targets() {
   }
   if (options_.targets.empty() || missing.empty()) return;
   std::string options;
-  for (const std::string& address : missing) options += fmt::format("\n  -target={}", nlohmann::json(address).dump());
+  for (const std::string& address : missing)
+    options += fmt::format("\n  -target={}", json_text(nlohmann::json(address)));
   diagnostics_.error(
       "Moved resource instances excluded by targeting",
       fmt::format("Resource instances in your current state have moved to new addresses in the latest configuration. "

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "plan/ignored.h"
 #include "plan/import.h"
 
@@ -97,7 +98,7 @@ void Planner::warn_of_incomplete_replaces(uint32_t unit, const Expansion& expans
     for (const DesiredInstance& instance : expansion.instances) {
       ResourceAddress address{desired_.module_address(instance.module), desired.mode, desired.type, desired.name};
       if (address.instance_text({}) == replace)
-        meant.push_back(fmt::format("\n  -replace={}", nlohmann::json(address.instance_text(instance.key)).dump()));
+        meant.push_back(fmt::format("\n  -replace={}", json_text(nlohmann::json(address.instance_text(instance.key)))));
     }
     std::string detail =
         fmt::format("Your force-replace request for {} doesn't match any resource instances because ", replace);

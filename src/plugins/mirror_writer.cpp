@@ -25,7 +25,7 @@ Status<std::string> add_entry(FileSystem& files, const std::string& path, const 
   if (!document.is_object() || !document[list].is_object())
     return Failure{fmt::format("{} is not the index of a mirror. Remove it and try again", path)};
   document[list][name] = std::move(entry);
-  const Status<FileError> written = files.write_atomic(path, document.dump(2) + "\n");
+  const Status<FileError> written = files.write_atomic(path, json_text(document, 2) + "\n");
   if (!written.ok()) return Failure{written.error().message};
   return {};
 }

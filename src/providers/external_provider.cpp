@@ -30,7 +30,7 @@ std::string query_of(const Value& query) {
   for (std::size_t i = 0; query.has_content() && i < query.length(); ++i) {
     if (query.elements()[i].has_content()) object[query.keys()[i]] = query.elements()[i].as_string();
   }
-  return object.dump();
+  return json_text(object);
 }
 
 // Parses the program's output. Null becomes an empty string, as everywhere in this protocol.

@@ -393,7 +393,7 @@ void append(std::string& out, const Ordered& value, int level, bool indented) {
     new_line(level);
     out += '}';
   } else {
-    out += value.dump();
+    out += json_text(value);
   }
 }
 

@@ -607,7 +607,7 @@ Task<Checked<std::shared_ptr<Backend>>> ProviderPool::open(Json config) {
   for (auto argument = way.begin(); argument != way.end();)  // omitted and null are equivalent
     argument =
         argument->is_null() || (argument->is_structured() && argument->empty()) ? way.erase(argument) : ++argument;
-  std::string key = way.dump();
+  std::string key = json_text(way);
   std::shared_ptr<Entry>& slot = entries_[key];
   if (!slot) {
     slot = std::make_shared<Entry>(effects_.loop);

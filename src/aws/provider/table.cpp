@@ -285,7 +285,7 @@ Json coerced(const Json& value, const Shape& shape) {
     case ShapeType::kString:
     case ShapeType::kTimestamp:
       if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
-      if (value.is_number()) return value.dump();
+      if (value.is_number()) return json_text(value);
       return value;
     case ShapeType::kList: {
       if (value.is_object()) {
@@ -316,7 +316,7 @@ Json adapted(const Row& row, const Json& value) {
   if (row.type == "string" && value.is_number_float() && value.get<double>() == std::floor(value.get<double>()))
     return std::to_string(static_cast<int64_t>(value.get<double>()));
   if (row.type == "string" && !value.is_string() && !value.is_null())
-    return value.is_boolean() ? Json(value.get<bool>() ? "true" : "false") : Json(value.dump());
+    return value.is_boolean() ? Json(value.get<bool>() ? "true" : "false") : Json(json_text(value));
   if ((row.type == "list(string)" || row.type == "set(string)") && value.is_array()) {
     Json texts = Json::array();
     for (const Json& each : value) texts.push_back(each.is_object() && each.size() == 1 ? each.front() : each);

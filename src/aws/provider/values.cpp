@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/json_fields.h"
 #include "lang/convert.h"
 
 namespace terrace::aws {
@@ -74,7 +75,7 @@ Value from_json(const json& from, const Type& type) {
   Value value;
   if (from.is_string()) value = Value::string(from.get<std::string>());
   if (from.is_boolean()) value = Value::boolean(from.get<bool>());
-  if (from.is_number()) value = Value::number(*lang::Number::parse(from.dump()));
+  if (from.is_number()) value = Value::number(*lang::Number::parse(json_text(from)));
   Result<Value, lang::ConvertError> converted = lang::convert(value, type);
   return converted ? *std::move(converted) : Value::null(type);
 }

@@ -1,6 +1,7 @@
 // Data sources that find databases and file systems: aws_db_instance, aws_db_subnet_group, aws_efs_file_system.
 #include "aws/provider/table.h"
 #include "aws/types/found.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_data_storage {
 
@@ -135,7 +136,7 @@ Task<bool> read_database(Context& c) {
   if (const Json endpoint = instance.value("Endpoint", Json()); endpoint.is_object()) {
     c.state["address"] = text_at(endpoint, "Address");
     c.state["port"] = endpoint.value("Port", Json(0));
-    c.state["endpoint"] = text_at(endpoint, "Address") + ":" + c.state["port"].dump();
+    c.state["endpoint"] = text_at(endpoint, "Address") + ":" + json_text(c.state["port"]);
     c.state["hosted_zone_id"] = text_at(endpoint, "HostedZoneId");
   }
   fill_results(c);

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
+
 namespace terrace::aws::types {
 
 std::string setting_text(const Json& value) {
   if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
   if (value.is_string()) return value.get<std::string>();
-  return value.is_null() ? "" : value.dump();
+  return value.is_null() ? "" : json_text(value);
 }
 
 Json changed_settings(const Context& context, std::span<const Setting> settings) {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/run_flags.h"
@@ -44,7 +45,7 @@ int functions_command(Context& context, const Arguments& arguments) {
     signatures[name] = signature_of(name);
     signatures["core::" + name] = signatures[name];
   }
-  context.print(Json{{"format_version", "1.0"}, {"function_signatures", std::move(signatures)}}.dump() + "\n");
+  context.print(json_text(Json{{"format_version", "1.0"}, {"function_signatures", std::move(signatures)}}) + "\n");
   return 0;
 }
 
@@ -70,7 +71,7 @@ int modules_command(Context& context, const Arguments& arguments) {
   Json list = Json::array();
   add_calls(*loaded.value->root, "", list);
   if (json) {
-    context.print(Json{{"format_version", "1.0"}, {"modules", std::move(list)}}.dump() + "\n");
+    context.print(json_text(Json{{"format_version", "1.0"}, {"modules", std::move(list)}}) + "\n");
     return 0;
   }
   if (list.empty()) context.print("No modules found in configuration.\n");

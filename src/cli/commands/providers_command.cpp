@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/own_process.h"
 #include "cli/run/provider_setup.h"
@@ -162,7 +163,7 @@ int schema_subcommand(Context& context, const Arguments& arguments) {
     for (const lang::Function& function : lang::provider_functions(source))
       schemas[source]["functions"][function.name] = json_format::signature_json(function);
   }
-  context.print(Json{{"format_version", "1.0"}, {"provider_schemas", std::move(schemas)}}.dump() + "\n");
+  context.print(json_text(Json{{"format_version", "1.0"}, {"provider_schemas", std::move(schemas)}}) + "\n");
   return 0;
 }
 

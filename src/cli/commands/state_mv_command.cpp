@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/commands/state_edit.h"
 #include "state/address.h"
 
@@ -167,8 +168,8 @@ int state_mv(Context& context, const Arguments& arguments) {
   StateEdit& destination = other ? *other : source;
   const Planned moves = MovePlan(source.state(), destination.state(), *from, *to).make();
   if (!moves) return context.fail(moves.error().summary, moves.error().detail);
-  context.print(fmt::format("{} {} to {}\n", dry_run ? "Would move" : "Move", nlohmann::json(rest[0]).dump(),
-                            nlohmann::json(rest[1]).dump()));
+  context.print(fmt::format("{} {} to {}\n", dry_run ? "Would move" : "Move", json_text(nlohmann::json(rest[0])),
+                            json_text(nlohmann::json(rest[1]))));
   if (dry_run) return 0;
   apply_moves(*moves, source.state(), destination.state());
   // Save the destination first: after a crash in between, the objects are in both states instead of neither.

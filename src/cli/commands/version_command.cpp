@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/version.h"
 #include "plugins/lock_file.h"
@@ -27,7 +28,7 @@ int version_command(Context& context, const Arguments& arguments) {
                                         {"platform", plugins::platform()},
                                         {"provider_selections", std::move(selections)},
                                         {"terraform_outdated", false}};
-    context.print(object.dump(2) + "\n");
+    context.print(json_text(object, 2) + "\n");
   } else {
     context.print(
         fmt::format("Terraform v{} (terrace v{})\non {}\n", state::kTerraformVersion, kVersion, plugins::platform()));

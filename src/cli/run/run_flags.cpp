@@ -98,7 +98,7 @@ Diagnostics RunFlags::check(Context& context) {
                                   refresh_only ? "-refresh-only" : "-refresh=false"));
   for (std::string& replace : replaces) {
     Result<state::Address, std::string> address = state::parse_instance_address(replace);
-    std::string summary = "Invalid force-replace address " + nlohmann::json(replace).dump();
+    std::string summary = "Invalid force-replace address " + json_text(nlohmann::json(replace));
     if (!address)
       diagnostics.error(std::move(summary), address.error());
     else if (address->resource.mode != state::Mode::kManaged)

@@ -83,7 +83,7 @@ class Normalizer {
   }
 
   std::string text(const Json& value, const std::string& place) const {
-    if (value.is_number()) return value.dump();
+    if (value.is_number()) return json_text(value);
     if (!value.is_string()) invalid(place, "text", value);
     Result<std::string, std::string> result =
         interpolate(value.get_ref<const std::string&>(), context_.lookup, context_.budget);

@@ -13,6 +13,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include "base/encoding.h"
+#include "base/json_fields.h"
 
 namespace terrace::node::compose {
 
@@ -140,7 +141,7 @@ class Builder final : public YAML::EventHandler {
       frame.value.push_back(std::move(value));
     } else if (!frame.key) {
       if (!value.is_string() && !value.is_number()) reject(mark, "a key must be a string");
-      frame.key = value.is_string() ? value.get<std::string>() : value.dump();
+      frame.key = value.is_string() ? value.get<std::string>() : json_text(value);
       if (frame.key->size() > kMaxKeyBytes) reject(mark, fmt::format("a key has more than {} bytes", kMaxKeyBytes));
     } else {
       const std::string key = *std::exchange(frame.key, std::nullopt);

@@ -42,8 +42,7 @@ Task<std::shared_ptr<Stream>> Forwarder::reach(std::string protocol) {
   const std::vector<std::string> addresses = addresses_();
   for (const std::string& address : addresses) {
     SocketAddress to{address, kClientPort};
-    Result<std::unique_ptr<Stream>, std::string> connected =
-        co_await connect_stream(readiness_, to, kMemberConnectTimeout);
+    Result<std::unique_ptr<Stream>> connected = co_await connect_stream(readiness_, to, kMemberConnectTimeout);
     if (!connected.ok()) continue;
     std::shared_ptr<Stream> stream = std::move(*connected);
     const Status<std::string> secured = co_await stream->secure(tls_, address, protocol, kHandshakeTimeout);

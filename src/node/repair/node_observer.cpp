@@ -1,8 +1,6 @@
 #include "node/repair/node_observer.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <utility>
 
 #include <fmt/format.h>
@@ -162,10 +160,10 @@ Task<void> NodeObserver::probe(RepairNode* node) {
   const bool is_registered = std::exchange(node->works, false);
   node->disk_fault.clear();
   SocketAddress address{node->address, parts_.agent_port};
-  const Result<std::unique_ptr<Stream>, std::string> connected =
+  const Result<std::unique_ptr<Stream>> connected =
       co_await connect_stream(parts_.readiness, std::move(address), kProbeTimeout);
   if (!connected.ok()) {
-    if (connected.error() == std::strerror(ECONNREFUSED)) node->agent = AgentProbe::kRefused;
+    if (connected.error().code == Error::kRefused) node->agent = AgentProbe::kRefused;
     co_return;
   }
   (*connected)->abort();

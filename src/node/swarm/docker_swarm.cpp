@@ -127,8 +127,7 @@ Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, 
   Json living = Json::array();
   for (const std::string& address : addresses) {
     SocketAddress to{address, kPort};
-    const Result<std::unique_ptr<Stream>, std::string> stream =
-        co_await connect_stream(readiness_, std::move(to), kReachable);
+    const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, std::move(to), kReachable);
     if (stream.ok()) living.push_back(with_port(address));
   }
   if (living.empty()) co_return Failure{std::string("no manager of the swarm can be reached")};

@@ -3,6 +3,7 @@
 
 #include "aws/provider/unset.h"
 #include "aws/types/common.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_events {
 
@@ -204,7 +205,7 @@ Task<bool> create_rule(Context& c) {
 // JSON as hashicorp/aws keeps it in states.
 std::string plain_json(const std::string& text) {
   const Json json = checked_json(text);
-  return json.is_discarded() ? text : json.dump();
+  return json.is_discarded() ? text : json_text(json);
 }
 
 // One request tells all rules of a bus.

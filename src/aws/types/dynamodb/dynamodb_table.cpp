@@ -9,6 +9,7 @@
 #include "aws/types/dynamodb/dynamodb.h"
 #include "aws/types/s3/s3.h"
 #include "aws/types/together.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_dynamodb_table {
 
@@ -619,7 +620,8 @@ std::string capacity_problem(const Json& config, const char* capacity) {
     return fmt::format(
         "{} is only for tables with billing_mode = \"PROVISIONED\", and this table is billed per request.", capacity);
   if (units.is_number() && !on_demand && units < Json(1))
-    return fmt::format("{} is {}. It must be 1 or more, or billing_mode \"PAY_PER_REQUEST\".", capacity, units.dump());
+    return fmt::format("{} is {}. It must be 1 or more, or billing_mode \"PAY_PER_REQUEST\".", capacity,
+                       json_text(units));
   return "";
 }
 

@@ -5,6 +5,7 @@
 
 #include "aws/provider/table.h"
 #include "aws/types/found.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_data_ami {
 
@@ -77,7 +78,7 @@ Json text_map(const Json& object, std::initializer_list<std::pair<const char*, c
     if (found == object.end()) {
       map[name] = "";
     } else {
-      map[name] = found->is_string() ? *found : Json(found->dump());
+      map[name] = found->is_string() ? *found : Json(json_text(*found));
     }
   }
   return map;
@@ -180,7 +181,7 @@ Task<bool> read_ids(Context& c) {
   Json ids = Json::array();
   for (const Json& image : images) ids.push_back(image["ImageId"]);
   c.state["ids"] = std::move(ids);
-  c.state["id"] = std::to_string(crc32_of(c.config.dump()));
+  c.state["id"] = std::to_string(crc32_of(json_text(c.config)));
   co_return true;
 }
 

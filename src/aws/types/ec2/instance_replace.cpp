@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "aws/types/ec2/instance.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types {
 
@@ -26,7 +27,8 @@ Task<bool> number_of_version(Context& c, std::string id, std::string version, st
   number.clear();
   if (!found && found.error().code.starts_with("InvalidLaunchTemplateId.NotFound")) co_return true;
   if (!found) co_return c.fail(found.error(), "reading the launch template of");
-  for (const Json& each : found->value("LaunchTemplateVersions", Json::array())) number = each["VersionNumber"].dump();
+  for (const Json& each : found->value("LaunchTemplateVersions", Json::array()))
+    number = json_text(each["VersionNumber"]);
   co_return true;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "aws/types/common.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_launch_template {
 
@@ -391,7 +392,7 @@ Task<bool> update(Context& c) {
   if (!wanted.is_number() || wanted == c.prior["default_version"]) co_return true;
   Json params = Json::object();
   params["LaunchTemplateId"] = c.prior["id"];
-  params["DefaultVersion"] = wanted.dump();
+  params["DefaultVersion"] = json_text(wanted);
   ApiResult done = co_await c.call("ec2", "ModifyLaunchTemplate", params);
   if (!done) co_return c.fail(done.error(), "updating the default version of");
   co_return true;

@@ -14,6 +14,7 @@
 #include "aws/types/ec2/protocols.h"
 #include "aws/types/found.h"
 #include "aws/types/together.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::aws::types {
@@ -175,7 +176,7 @@ Task<bool> read(Context& c) {
 
 Task<bool> change_entry(Context& c, const char* operation, Json entry) {
   std::string what =
-      fmt::format("{} rule {} of", flag_at(entry, "Egress") ? "egress" : "ingress", entry["RuleNumber"].dump());
+      fmt::format("{} rule {} of", flag_at(entry, "Egress") ? "egress" : "ingress", json_text(entry["RuleNumber"]));
   const bool is_to_go = !entry.contains("RuleAction");
   entry["NetworkAclId"] = c.state["id"];
   ApiResult done = co_await c.call("ec2", operation, std::move(entry));
@@ -384,7 +385,8 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 std::string ports_problem(const Json& rule) {
   const bool has_ports = rule["from_port"] != Json(0) || rule["to_port"] != Json(0);
   return protocol_number(text_at(rule, "protocol")) == "-1" && has_ports
-             ? fmt::format("Rule {} is for all protocols, so from_port and to_port must be 0.", rule["rule_no"].dump())
+             ? fmt::format("Rule {} is for all protocols, so from_port and to_port must be 0.",
+                           json_text(rule["rule_no"]))
              : "";
 }
 

@@ -8,6 +8,7 @@
 #include "aws/provider/forms.h"
 #include "aws/provider/table.h"
 #include "aws/types/ec2/protocols.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::aws::types::aws_network_acl_rule {
@@ -39,9 +40,9 @@ Json inline_rule(Json attributes) {
 
 // As hashicorp/aws makes it.
 std::string id_of(const Json& rule) {
-  return fmt::format("nacl-{}",
-                     crc32_of(fmt::format("{}-{}-{}-{}-", text_at(rule, "network_acl_id"), rule["rule_number"].dump(),
-                                          flag_at(rule, "egress"), text_at(rule, "protocol"))));
+  return fmt::format(
+      "nacl-{}", crc32_of(fmt::format("{}-{}-{}-{}-", text_at(rule, "network_acl_id"), json_text(rule["rule_number"]),
+                                      flag_at(rule, "egress"), text_at(rule, "protocol"))));
 }
 
 // The API's entry under the rule's number, or null.
@@ -62,8 +63,9 @@ Task<bool> create(Context& c) {
   Result<Json, ApiError> there = co_await find_entry(c, c.planned);
   if (!there) co_return c.fail(there.error(), "looking for");
   if (!there->is_null())
-    co_return c.fail("creating", fmt::format("{} already has a rule {}. Import it, or choose another rule_number",
-                                             text_at(c.planned, "network_acl_id"), c.planned["rule_number"].dump()));
+    co_return c.fail("creating",
+                     fmt::format("{} already has a rule {}. Import it, or choose another rule_number",
+                                 text_at(c.planned, "network_acl_id"), json_text(c.planned["rule_number"])));
   Json params = acl_entry(inline_rule(c.planned), flag_at(c.planned, "egress"));
   params["NetworkAclId"] = c.planned["network_acl_id"];
   ApiResult done = co_await c.call("ec2", "CreateNetworkAclEntry", std::move(params));

@@ -5,6 +5,7 @@
 
 #include "aws/types/common.h"
 #include "aws/types/ec2/protocols.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_security_group_rule_set {
 
@@ -87,7 +88,7 @@ std::string id_of(const Json& attributes) {
   Json permission = permission_of(attributes);
   std::string text = text_at(attributes, "security_group_id") + "-";
   for (const char* port : {"FromPort", "ToPort"}) {
-    if (permission.contains(port) && permission[port].get<int64_t>() > 0) text += permission[port].dump() + "-";
+    if (permission.contains(port) && permission[port].get<int64_t>() > 0) text += json_text(permission[port]) + "-";
   }
   text += protocol_of(attributes) + "-" + text_at(attributes, "type") + "-";
   for (const Sources& kind : kSources) {

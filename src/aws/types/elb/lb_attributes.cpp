@@ -3,6 +3,7 @@
 
 #include "aws/provider/unset.h"
 #include "aws/types/elb/lb.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types {
 
@@ -25,7 +26,7 @@ const Row& row_of(const Context& context, const char* attribute) {
 std::string text_of(const Json& value) {
   if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
   if (value.is_string()) return value.get<std::string>();
-  return value.is_null() ? "" : value.dump();
+  return value.is_null() ? "" : json_text(value);
 }
 
 // The key that an error says is not known or not possible here; empty where it says something else.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "aws/types/elb/elb.h"
+#include "base/json_fields.h"
 
 namespace terrace::aws::types::aws_lb_ssl_negotiation_policy {
 
@@ -21,7 +22,7 @@ constexpr const char* kTable = R"(
 )";
 
 std::string id_for(const Context& c) {
-  return text_at(c.planned, "load_balancer") + ":" + c.planned["lb_port"].dump() + ":" + text_at(c.planned, "name");
+  return text_at(c.planned, "load_balancer") + ":" + json_text(c.planned["lb_port"]) + ":" + text_at(c.planned, "name");
 }
 
 Json listener_params(const Json& attributes, Json policies) {

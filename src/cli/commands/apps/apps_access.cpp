@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/run/own_process.h"
 #include "cli/run/wake_nodes.h"
 #include "cluster/health_facts.h"
@@ -155,7 +156,7 @@ std::optional<std::string> AppsAccess::update_desired(const std::string& app,
 }
 
 bool AppsAccess::notify_leader() {
-  const std::string text = nlohmann::json{{"id", context_.random.uuid()}}.dump();
+  const std::string text = json_text(nlohmann::json{{"id", context_.random.uuid()}});
   const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
   if (!written.ok()) return refuse("Sending the request", written.error());
   // Once is enough: each notification keeps the leader awake.

@@ -6,6 +6,7 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/commands/apps/apps_access.h"
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/commands.h"
@@ -128,7 +129,7 @@ int status(Context& context, const Arguments& arguments) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
       if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;
     }
-    context.print(document.dump(2) + "\n");
+    context.print(json_text(document, 2) + "\n");
   } else {
     print_status(access, *app, *versions);
   }

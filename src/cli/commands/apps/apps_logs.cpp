@@ -112,7 +112,8 @@ class LogsCommand {
       for (const node::LogLine& line : response->lines) {
         width = std::max(width, line.task.size());
         context_.print(options_.json
-                           ? nlohmann::json{{"time", line.time}, {"task", line.task}, {"text", line.text}}.dump() + "\n"
+                           ? json_text(nlohmann::json{{"time", line.time}, {"task", line.task}, {"text", line.text}}) +
+                                 "\n"
                            : fmt::format("{:<{}} | {}\n", visible(line.task), width, visible(line.text)));
       }
       // A node that is down must not end the following of the others.

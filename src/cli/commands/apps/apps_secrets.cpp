@@ -159,7 +159,7 @@ int list(Context& context, const Arguments& arguments) {
     rows.push_back({key, age_text(whole_seconds(when), access.now()) + " ago"});
   }
   if (json) {
-    context.print(secrets.dump(2) + "\n");
+    context.print(json_text(secrets, 2) + "\n");
   } else {
     context.print(secrets.empty() ? fmt::format("{} has no secrets.\n", rest[0])
                                   : table_text(rows, context.terminal.color()));

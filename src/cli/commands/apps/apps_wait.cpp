@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/commands/apps/apps_logs.h"
 
 namespace terrace::cli {
@@ -63,7 +64,7 @@ class Wait {
     }
     if (desired->is_removed && !exists && !report.time.empty()) {
       clear();
-      context_.print(options_.json ? nlohmann::json{{"name", app_}, {"state", "removed"}}.dump(2) + "\n"
+      context_.print(options_.json ? json_text(nlohmann::json{{"name", app_}, {"state", "removed"}}, 2) + "\n"
                                    : fmt::format("{} is removed. Its volumes stay on the nodes.\n", app_));
       return 0;
     }
@@ -188,7 +189,7 @@ class Wait {
   static std::string report_json(const node::AppReport& app) {
     node::AppsReport alone;
     alone.applications.push_back(app);
-    return nlohmann::json::parse(to_text(alone))["applications"][0].dump(2) + "\n";
+    return json_text(nlohmann::json::parse(to_text(alone))["applications"][0], 2) + "\n";
   }
 
   // Prints a line for each service that became ready and for each task that failed.
@@ -294,7 +295,7 @@ int await_app(AppsAccess& access, const std::string& app, const std::string& req
   if (!options.json) access.context().print(heading);
   if (!options.detach) return Wait(access, app, request, options, signals).run();
   access.context().print(options.json
-                             ? nlohmann::json{{"name", app}, {"request", request}}.dump(2) + "\n"
+                             ? json_text(nlohmann::json{{"name", app}, {"request", request}}, 2) + "\n"
                              : fmt::format("Requested. To see the progress, run \"terrace apps status {}\".\n", app));
   return 0;
 }

@@ -7,6 +7,7 @@
 
 #include "aws/objects.h"
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
@@ -147,7 +148,7 @@ void print_repairs_json(const Context& context, const RepairAccess& access, cons
                      {"replacements", std::move(replacements)},
                      {"volumes", record.volumes},
                      {"problems", verdict_json(verdict)["problems"]}};
-  context.print(json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
+  context.print(json_text(json, 2) + "\n");
 }
 
 int repair_status_command(Context& context, const Arguments& arguments) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "aws/objects.h"
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
@@ -335,7 +336,7 @@ void Certs::print_json() {
                  {"etcd_ca", {{"parameter", parameter()}, {"published", to_string(published())}}},
                  {"stored", stored_.has_value()},
                  {"local_copy", to_string(local_copy())}};
-  context_.print(report.dump(2) + "\n");
+  context_.print(json_text(report, 2) + "\n");
 }
 
 void Certs::print_table() {

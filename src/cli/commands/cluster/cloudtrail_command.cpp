@@ -76,7 +76,7 @@ int show(Context& context, const Arguments& arguments) {
                        {"is_logging", status->value("IsLogging", false)},
                        {"last_error", status->value("LatestDeliveryError", "")}};
   if (json) {
-    context.print(answer.dump(2) + "\n");
+    context.print(json_text(answer, 2) + "\n");
     return 0;
   }
   const std::string error = answer["last_error"];

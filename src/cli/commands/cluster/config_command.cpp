@@ -184,7 +184,7 @@ int diff(Context& context, const Arguments& arguments) {
                          {"differs", differs},
                          {"stored", checked_json<Json>(before)},
                          {"wanted", checked_json<Json>(*wanted)}};
-    context.print(answer.dump(2) + "\n");
+    context.print(json_text(answer, 2) + "\n");
   } else if (!differs) {
     context.print(as_the_files(config.url()));
   } else {

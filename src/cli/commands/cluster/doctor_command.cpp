@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/activity.h"
@@ -170,7 +171,7 @@ int doctor_command(Context& context, const Arguments& arguments) {
     for (const cluster::Finding& each : findings)
       report["findings"].push_back(
           {{"level", word_of(each.level)}, {"name", each.name}, {"text", each.text}, {"fix", each.fix}});
-    context.print(report.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+    context.print(json_text(report, 2) + "\n");
   } else {
     print(context, findings);
   }

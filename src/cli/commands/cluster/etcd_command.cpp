@@ -10,6 +10,7 @@
 #include "aws/objects.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
@@ -105,7 +106,7 @@ cluster::Verdict etcd_verdict(const cluster::HealthFacts& facts) {
 int check_etcd(EtcdAccess& access, bool json) {
   if (!access.cluster.connect()) return 1;
   const cluster::Verdict verdict = etcd_verdict(read_etcd_facts(access));
-  access.context.print(json ? nlohmann::ordered_json{{"health", verdict_json(verdict)}}.dump(2) + "\n"
+  access.context.print(json ? json_text(nlohmann::ordered_json{{"health", verdict_json(verdict)}}, 2) + "\n"
                             : verdict_text(verdict, access.context.terminal.color()));
   return verdict.exit_code();
 }
@@ -186,7 +187,7 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
       context.loop.run(request_snapshot(context.loop, *access.store, context.random.uuid()));
   if (!snapshot.ok()) return access.context.fail_action("Taking a snapshot", snapshot.error());
   const std::string url = fmt::format("s3://{}/{}", access.cluster.bucket("cloudinit"), *snapshot);
-  context.print(json ? nlohmann::json{{"snapshot", url}}.dump(2) + "\n" : url + "\n");
+  context.print(json ? json_text(nlohmann::json{{"snapshot", url}}, 2) + "\n" : url + "\n");
   return 0;
 }
 
@@ -201,7 +202,7 @@ int snapshots_subcommand(Context& context, const Arguments& arguments) {
   if (!keys.ok()) return access.context.fail_action("Listing snapshots", keys.error());
   std::sort(keys->begin(), keys->end(), std::greater<>());
   if (json) {
-    context.print(nlohmann::json(*keys).dump(2) + "\n");
+    context.print(json_text(nlohmann::json(*keys), 2) + "\n");
     return 0;
   }
   for (const std::string& key : *keys) context.print(key + "\n");

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/json_fields.h"
 #include "cli/activity.h"
 #include "cli/commands/cluster/etcd_command.h"
 #include "cli/commands/cluster/etcd_upgrade_checks.h"
@@ -78,7 +79,7 @@ class EtcdUpgrade {
   }
 
   void print_event(const Json& event, const std::string& text) const {
-    context_.print(options_.json ? event.dump() + "\n" : text + "\n");
+    context_.print(options_.json ? json_text(event) + "\n" : text + "\n");
   }
 
   // A lock that this user took with `terrace session lock` stays theirs. That of an upgrade in this directory is taken

@@ -5,6 +5,7 @@
 
 #include "aws/objects.h"
 #include "base/encoding.h"
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -248,7 +249,7 @@ int Keys::exists() {
                                      {"stored", places_.stored.has_value()},
                                      {"stored_is_same", places_.stored && places_.local && !stored_is_other()},
                                      {"fingerprint", half ? pki::openssh_sha256(*half) : ""}};
-    context_.print(report.dump(2) + "\n");
+    context_.print(json_text(report, 2) + "\n");
     return all ? 0 : 1;
   }
   std::string pair = places_.pair_id.empty() ? "missing" : places_.pair_id;

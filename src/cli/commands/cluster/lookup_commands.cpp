@@ -81,7 +81,7 @@ int elb_name_command(Context& context, const Arguments& arguments) {
     Json list = Json::array();
     for (const LoadBalancer& one : found)
       list.push_back({{"stack", one.stack}, {"name", one.name}, {"dns_name", one.dns_name}});
-    context.print(list.dump(2) + "\n");
+    context.print(json_text(list, 2) + "\n");
     return 0;
   }
   if (found.empty() && !only.empty() && !access.was_created(only)) return access.never_created(only);
@@ -111,7 +111,7 @@ int vpc_id_command(Context& context, const Arguments& arguments) {
   if (!id.is_string()) return access.never_created("vpc");
   if (json) {
     Json object = {{"vpc_id", id}, {"vpc_cidr", cluster::output_of(access.state("vpc"), "vpc_cidr")}};
-    context.print(object.dump(2) + "\n");
+    context.print(json_text(object, 2) + "\n");
   } else {
     context.print(id.get<std::string>() + "\n");
   }
@@ -151,7 +151,7 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
                       {"password", one.secret.empty() ? Json() : Json(one.password)},
                       {"endpoint", one.endpoint},
                       {"secret_arn", one.secret}});
-    context.print(list.dump(2) + "\n");
+    context.print(json_text(list, 2) + "\n");
     return 0;
   }
   if (found.empty() && access.was_created("rds"))
@@ -220,7 +220,7 @@ int image_command(Context& context, const Arguments& arguments) {
                                   {"configured", group.image_id},
                                   {"running", running(group)},
                                   {"newest", images[group.architecture()].id}});
-    context.print(object.dump(2) + "\n");
+    context.print(json_text(object, 2) + "\n");
     return 0;
   }
   for (const auto& [architecture, image] : images)

@@ -5,6 +5,7 @@
 #include "aws/objects.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
@@ -110,7 +111,7 @@ int machines_command(Context& context, const Arguments& arguments) {
       for (const node::NodeProblem& each : condition.problems)
         whole["problems"].push_back({{"id", id}, {"code", each.code}, {"message", each.message}});
     }
-    context.print(whole.dump(2) + "\n");
+    context.print(json_text(whole, 2) + "\n");
     return 0;
   }
   if (object->has_value()) {

@@ -65,7 +65,7 @@ int show_console(Context& context, ClusterAccess& access, std::string id, bool j
                                     access.values().region));
   if (!console) return access.fail("Reading the console of " + id, console.error());
   if (json) {
-    context.print(nlohmann::ordered_json{{"id", id}, {"output", *console}}.dump(2) + "\n");
+    context.print(json_text(nlohmann::ordered_json{{"id", id}, {"output", *console}}, 2) + "\n");
   } else if (console->empty()) {
     context.terminal.print_error(fmt::format("EC2 has no console output of {} yet. Try again in a minute.\n", id));
   } else {
@@ -139,7 +139,7 @@ int nodes_command(Context& context, const Arguments& arguments) {
     for (const cluster::Group& group : *groups) {
       for (const cluster::Node& node : group.nodes) list.push_back(node_json(node));
     }
-    context.print(list.dump(2) + "\n");
+    context.print(json_text(list, 2) + "\n");
     return 0;
   }
   if (groups->empty()) return no_nodes(context, access, role);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "aws/endpoint.h"
+#include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cluster/operator_policy.h"
@@ -26,7 +27,7 @@ int write_documents(Context& context, const std::string& directory, const std::s
   for (std::size_t i = 0; i < documents.size(); ++i) {
     std::string path =
         join_path(directory, documents.size() == 1 ? name + ".json" : fmt::format("{}-{}.json", name, i + 1));
-    Status<FileError> written = context.files.write_atomic(path, documents[i].dump(2) + "\n");
+    Status<FileError> written = context.files.write_atomic(path, json_text(documents[i], 2) + "\n");
     if (!written) return context.fail("Cannot write the policy", written.error().message);
     context.print(path + "\n");
   }
@@ -63,7 +64,7 @@ int permissions_command(Context& context, const Arguments& arguments) {
   if (split || !out.empty()) documents = cluster::split_policy(policy.value);
   if (!out.empty())
     return write_documents(context, out, access.values().name + (read_only ? "-plan" : "-operator"), documents);
-  for (const OrderedJson& document : documents) context.print(document.dump(2) + "\n");
+  for (const OrderedJson& document : documents) context.print(json_text(document, 2) + "\n");
   std::size_t size = cluster::policy_size(policy.value);
   if (!split && size > cluster::kManagedPolicyLimit) {
     context.terminal.print_error(

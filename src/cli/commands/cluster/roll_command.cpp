@@ -10,6 +10,7 @@
 
 #include "aws/provider/advice.h"
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/commands/cluster/roll_architecture.h"
 #include "cli/commands/cluster/roll_observer.h"
 #include "cli/commands/commands.h"
@@ -188,7 +189,7 @@ class Roll {
   }
 
   void print_event(const Json& event, const std::string& text) {
-    context_.print(options_.json ? event.dump() + "\n" : text + "\n");
+    context_.print(options_.json ? json_text(event) + "\n" : text + "\n");
   }
 
   void print_plan(const std::vector<cluster::Node>& outdated, const node::NodeVolumes& volumes) {

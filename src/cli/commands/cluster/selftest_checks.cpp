@@ -220,7 +220,7 @@ CheckResult SelftestChecks::conditional_write() {
         aws::write_object(cluster_.aws(), cluster_.bucket(), "selftest", context_.random.uuid(), condition));
     if (!written) return failed(written.error());
     if (written->has_value() != holds)
-      return failed(fmt::format("S3 {} a write with {}", holds ? "rejected" : "accepted", condition.dump()));
+      return failed(fmt::format("S3 {} a write with {}", holds ? "rejected" : "accepted", json_text(condition)));
   }
   return passed("S3 rejects writes whose conditions do not hold");
 }
@@ -335,7 +335,7 @@ CheckResult SelftestChecks::two_workers() {
 CheckResult SelftestChecks::proxy() {
   const Json settings = {{"domain", cluster::kSelftestDomain}};
   const Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(
-      aws::write_object(cluster_.aws(), cluster_.bucket(), node::kHttpsSettings, settings.dump(), Json::object()));
+      aws::write_object(cluster_.aws(), cluster_.bucket(), node::kHttpsSettings, json_text(settings), Json::object()));
   if (!written) return failed(written.error());
   app_.is_public = true;
   if (auto failure = deploy()) return *failure;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/json_fields.h"
 #include "cli/commands/cluster/status_checks.h"
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
@@ -157,7 +158,7 @@ void print_json(const Context& context, const ClusterStatus& status) {
                                     {"not_after", pki::moment_text(report.certificate->validity.not_after)},
                                     {"days_left", report.days_left}});
   }
-  context.print(json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
+  context.print(json_text(json, 2) + "\n");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <ncurses.h>
 
+#include "base/json_fields.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/views/table.h"
 #include "node/runtime/reason.h"
@@ -126,7 +127,7 @@ int lab_status_command(Context& context, const Arguments& arguments) {
   if (watching) return watch(context, lab);
   const Result<Json, std::string> status = lab.control("GET", "/status");
   if (!status.ok()) return context.fail("The lab is not responding", status.error() + "\nIts log: " + lab.log());
-  context.print(json ? status->dump(2) + "\n" : lab_status_text(*status, context.terminal.color()));
+  context.print(json ? json_text(*status, 2) + "\n" : lab_status_text(*status, context.terminal.color()));
   return 0;
 }
 

@@ -305,7 +305,7 @@ class Up {
     if (!started.ok()) return context_.refuse("The lab cannot be started", started.error());
     const Json record = {{"pid", *started}, {"start", lab::start_of(*started)}};
     const Status<FileError> written =
-        context_.files.write_atomic(lab::record_path(lab_.directory()), record.dump() + "\n", 0600);
+        context_.files.write_atomic(lab::record_path(lab_.directory()), json_text(record) + "\n", 0600);
     if (!written.ok()) {
       ::kill(*started, SIGKILL);
       return context_.refuse("The lab cannot be started", written.error().message);
