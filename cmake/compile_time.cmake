@@ -23,6 +23,9 @@ set(separate_groups
   "tests/unit/node/(apps_.*|certificates|membership|etcd_client)_test"
   "tests/unit/providers/tls_test"
   "tests/unit/schema/sameness_test"
+  # The sub-folders of these are too small for a group each.
+  "src/cluster/.*"
+  "src/node/apps/.*"
   # These are compiled alone for another reason: ncurses has macros with common names.
   "src/cli/commands/cluster/menu_command"
   "src/cli/commands/lab/lab_status")

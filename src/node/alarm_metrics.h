@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/report.h"
+#include "node/apps/state/report.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::node {

@@ -2,7 +2,7 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/apps/stack_settings.h"
+#include "node/apps/versions/stack_settings.h"
 #include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 

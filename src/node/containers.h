@@ -9,7 +9,7 @@
 
 #include "aws/client.h"
 #include "node/apps/applications.h"
-#include "node/apps/handover.h"
+#include "node/apps/placement/handover.h"
 #include "node/apps/worker_reporter.h"
 #include "node/exporter.h"
 #include "node/program.h"

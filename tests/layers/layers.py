@@ -2,7 +2,7 @@
 """Recomputes the include edges between the folders of src/ and fails on one that points the wrong way.
 
 CMakeLists.txt says, with terrace_library, which folders the files of each folder may include; what those may include is allowed too.
-Inside node and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
+Inside node, cluster and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
 import pathlib
 import re
 import sys
@@ -11,7 +11,9 @@ import unittest
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
-    "node": ["runtime", "boot", "etcd", "swarm", "repair", "compose", "proxy", "database", "apps", ""],
+    "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
+             "apps/state", "apps/registry", "apps/runs", "apps/deploy", "apps/placement", "apps", ""],
+    "cluster": ["", "directory", "secrets", "account", "edits", "states", "health", "etcd", "nodes", "selftest"],
     "cli": ["", "views", "run", "commands", "commands/apps", "commands/lab", "commands/cluster"],
 }
 NOT_IN_AGENT = {"aws_provider", "diag", "hcl", "lang", "schema"}
@@ -104,10 +106,10 @@ class SelfTest(unittest.TestCase):
         def count(path, target):
             return len(violations({path: f'#include "{target}"\n'}, {"node": []}))
 
-        self.assertEqual(count("node/apps/step.cpp", "node/runtime/store.h"), 0)
-        self.assertEqual(count("node/program.cpp", "node/apps/step.h"), 0)
+        self.assertEqual(count("node/apps/logs.cpp", "node/runtime/store.h"), 0)
+        self.assertEqual(count("node/program.cpp", "node/apps/deploy/step.h"), 0)
         self.assertEqual(count("node/runtime/store.h", "node/etcd/agent.h"), 1)
-        self.assertEqual(count("node/apps/step.cpp", "node/program.h"), 1)
+        self.assertEqual(count("node/apps/logs.cpp", "node/program.h"), 1)
         self.assertEqual(count("node/misc/x.cpp", "node/runtime/store.h"), 1)
 
     def test_the_client_of_aws_does_not_include_the_provider(self):

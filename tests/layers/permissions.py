@@ -169,7 +169,7 @@ class PermissionsTest(unittest.TestCase):
     def test_the_operators_commands_name_what_they_send(self):
         # Said by variables. (What down does to databases is in the policy of whoever has some.)
         sent = {("service-quotas", "GetServiceQuota"), ("service-quotas", "GetAWSDefaultServiceQuota")}
-        for path in [SRC / "aws" / "objects.cpp", *(path for folder in ("backends", "cluster", "cli") for path in (SRC / folder).rglob("*.cpp"))]:
+        for path in [SRC / "aws" / "objects.cpp", *(path for folder in ("backends", "cluster", "cli", "records") for path in (SRC / folder).rglob("*.cpp"))]:
             if path.name not in ("operator_policy.cpp", "bucket_modules.cpp"):  # modules are in buckets that no cluster owns
                 sent |= set(re.findall(r'(?:call(?:_all)?|ask|list)\(\s*"([a-z0-9]+)",\s*"(\w+)"', path.read_text()))
                 sent |= {("s3", name) for name in re.findall(r'call_s3\([^,]+,\s*"(\w+)"', path.read_text())}
@@ -179,7 +179,7 @@ class PermissionsTest(unittest.TestCase):
         sent.add(("s3", "GetObjectVersion"))  # IAM's name for GetObject with a version
         sent = {each for each in sent if each[0] != "dynamodb"}  # locks of states that others set up; a cluster has none there
         self.assertGreater(len(sent), 10)
-        code = (SRC / "cluster" / "operator_policy.cpp").read_text()
+        code = (SRC / "cluster/account/operator_policy.cpp").read_text()
         said = " ".join(re.findall(r"kCommand(?:Reads|Changes) =((?:\s*" + LITERAL + r")+);", code)).replace('"', " ")
         self.assertEqual(sorted(":".join(each) for each in sent), sorted(said.split()))
 

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <set>
 
-#include "node/apps/runs.h"
+#include "node/apps/runs/runs.h"
 #include "simulation/scenario.h"
 
 namespace terrace::simulation {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/apps/balance.h"
-#include "node/apps/capacity.h"
-#include "node/apps/placement.h"
-#include "node/apps/render.h"
+#include "node/apps/deploy/render.h"
+#include "node/apps/tasks/balance.h"
+#include "node/apps/tasks/capacity.h"
+#include "node/apps/tasks/placement.h"
 
 namespace terrace::simulation {
 

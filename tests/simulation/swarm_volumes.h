@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/volumes.h"
+#include "node/apps/tasks/volumes.h"
 #include "simulation/swarm_world.h"
 
 namespace terrace::simulation {

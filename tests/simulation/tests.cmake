@@ -22,11 +22,11 @@ terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.
 terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp swarm_effects.cpp
   swarm_changeover.cpp swarm_scale.cpp swarm_volumes.cpp
   AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp swarm/swarm_store.cpp swarm/swarm_peers.cpp
-  swarm/swarm_documents.cpp apps/balance.cpp apps/capacity.cpp apps/changes.cpp apps/placement.cpp apps/slots.cpp
-  apps/tasks.cpp apps/volume_lock.cpp apps/volumes.cpp repair/volume_watch.cpp)
+  swarm/swarm_documents.cpp apps/tasks/balance.cpp apps/tasks/capacity.cpp apps/versions/changes.cpp apps/tasks/placement.cpp apps/tasks/slots.cpp
+  apps/tasks/tasks.cpp apps/tasks/volume_lock.cpp apps/tasks/volumes.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
   AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
-terrace_simulation(simulate-runs MODEL simulate_runs.cpp AGENT apps/runs.cpp compose/cron.cpp)
+terrace_simulation(simulate-runs MODEL simulate_runs.cpp AGENT apps/runs/runs.cpp ../compose/cron.cpp)
 terrace_simulation(simulate-databases MODEL simulate_databases.cpp
   AGENT database/rotation.cpp database/database_documents.cpp database/database_keeper.cpp)
 

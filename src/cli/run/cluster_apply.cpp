@@ -9,7 +9,7 @@
 #include "cli/run/stack_run.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/progress.h"
-#include "cluster/applied_values.h"
+#include "cluster/edits/applied_values.h"
 #include "plan/approval.h"
 
 namespace terrace::cli {

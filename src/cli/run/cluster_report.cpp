@@ -17,10 +17,10 @@
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/table.h"
-#include "cluster/leftovers.h"
-#include "cluster/node_changes.h"
-#include "cluster/prices.h"
+#include "cluster/edits/node_changes.h"
+#include "cluster/edits/prices.h"
 #include "cluster/state_values.h"
+#include "cluster/states/leftovers.h"
 
 namespace terrace::cli {
 

@@ -4,8 +4,8 @@
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/run_flags.h"
-#include "cluster/data_holders.h"
-#include "cluster/protections.h"
+#include "cluster/edits/data_holders.h"
+#include "cluster/edits/protections.h"
 #include "node/repair/repair_record.h"
 
 namespace terrace::cli {

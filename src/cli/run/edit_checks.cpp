@@ -9,11 +9,11 @@
 #include "cli/run/data_loss.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
-#include "cluster/etcd_versions.h"
-#include "cluster/fixed_values.h"
-#include "cluster/refusals.h"
+#include "cluster/edits/fixed_values.h"
+#include "cluster/edits/refusals.h"
+#include "cluster/edits/uses.h"
+#include "cluster/etcd/etcd_versions.h"
 #include "cluster/state_values.h"
-#include "cluster/uses.h"
 #include "lang/members.h"
 
 namespace terrace::cli {

@@ -7,8 +7,8 @@
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/run_flags.h"
+#include "cluster/edits/stack_order.h"
 #include "cluster/plans.h"
-#include "cluster/stack_order.h"
 
 namespace terrace::cli {
 

@@ -12,7 +12,7 @@
 #include "cli/views/run_view.h"
 #include "cluster/console.h"
 #include "cluster/emulation.h"
-#include "cluster/health.h"
+#include "cluster/health/health.h"
 
 namespace terrace::cli {
 

@@ -8,11 +8,11 @@
 #include "cli/run/nodes.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"
-#include "cluster/ignored_files.h"
+#include "cluster/directory/ignored_files.h"
 #include "cluster/parameters.h"
-#include "cluster/site_certificate.h"
+#include "cluster/secrets/site_certificate.h"
+#include "cluster/secrets/stored_key.h"
 #include "cluster/state_values.h"
-#include "cluster/stored_key.h"
 #include "pki/openssh.h"
 
 namespace terrace::cli {

@@ -9,8 +9,8 @@
 
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
-#include "cluster/certificates.h"
-#include "cluster/protections.h"
+#include "cluster/edits/protections.h"
+#include "cluster/secrets/certificates.h"
 
 namespace terrace::cli {
 

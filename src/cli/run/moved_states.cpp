@@ -7,7 +7,7 @@
 #include "aws/objects.h"
 #include "base/text.h"
 #include "cli/run/signals.h"
-#include "cluster/state_bucket.h"
+#include "cluster/states/state_bucket.h"
 #include "stacks/state_places.h"
 
 namespace terrace::cli {

@@ -7,7 +7,7 @@
 
 #include "base/json_fields.h"
 #include "cli/run/stored_apps.h"
-#include "node/apps/volumes.h"
+#include "node/apps/tasks/volumes.h"
 
 namespace terrace::cli {
 

@@ -14,11 +14,11 @@
 #include "base/text.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/nodes.h"
-#include "cluster/agent_archives.h"
-#include "cluster/ignored_files.h"
-#include "cluster/site_certificate.h"
+#include "cluster/directory/agent_archives.h"
+#include "cluster/directory/ignored_files.h"
+#include "cluster/secrets/site_certificate.h"
+#include "cluster/secrets/stored_key.h"
 #include "cluster/state_values.h"
-#include "cluster/stored_key.h"
 #include "cluster/values.h"
 
 namespace terrace::cli {

@@ -11,7 +11,7 @@
 #include "cli/run/own_process.h"
 #include "cli/run/providers.h"
 #include "cli/run/signals.h"
-#include "cluster/strays.h"
+#include "cluster/states/strays.h"
 #include "plan/import.h"
 #include "state/value_json.h"
 

@@ -9,7 +9,7 @@
 #include "apply/operation.h"
 #include "base/loop.h"
 #include "cli/views/run_view.h"
-#include "cluster/stack_order.h"
+#include "cluster/edits/stack_order.h"
 #include "diag/diagnostic.h"
 
 namespace terrace::cli {

@@ -10,7 +10,7 @@
 #include "cli/run/folderless_states.h"
 #include "cli/run/moved_states.h"
 #include "cli/run/signals.h"
-#include "cluster/strays.h"
+#include "cluster/states/strays.h"
 
 namespace terrace::cli {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "aws/objects.h"
-#include "node/apps/deployment.h"
+#include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
 
@@ -22,14 +22,14 @@ bool StoredApps::refuse_damaged(const std::string& key, const std::string& why) 
 }
 
 std::optional<std::vector<RunningVersion>> StoredApps::running_versions(const node::AppsReport& report) {
-  const node::Variables variables =
+  const Variables variables =
       node::platform_variables(access_.values().name, access_.account(), access_.values().region);
   std::vector<RunningVersion> versions;
   for (const node::AppReport& app : report.applications) {
     std::optional<node::AppVersion> version;
     if (!read(node::version_key(app.name, app.version), node::parse_app_version, &version)) return std::nullopt;
     if (!version) continue;
-    Result<node::Composition, node::AppProblem> parsed = node::read_composition(app.name, version->files, variables);
+    Result<node::Composition, AppProblem> parsed = node::read_composition(app.name, version->files, variables);
     if (parsed.ok()) versions.push_back({app.name, std::move(*version), std::move(*parsed)});
   }
   return versions;

@@ -7,7 +7,7 @@
 
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
-#include "node/apps/report.h"
+#include "node/apps/state/report.h"
 
 namespace terrace::cli {
 

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "cluster/health.h"
+#include "cluster/health/health.h"
 
 namespace terrace::cli {
 

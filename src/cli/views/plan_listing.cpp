@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "cli/terminal.h"
-#include "cluster/node_changes.h"
+#include "cluster/edits/node_changes.h"
 
 namespace terrace::cli {
 

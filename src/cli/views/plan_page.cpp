@@ -10,7 +10,7 @@
 #include "cli/views/plan_listing.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
-#include "cluster/node_changes.h"
+#include "cluster/edits/node_changes.h"
 
 namespace terrace::cli {
 

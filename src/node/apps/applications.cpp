@@ -1,9 +1,9 @@
 #include "node/apps/applications.h"
 
 #include "node/apps/announcement.h"
-#include "node/apps/public_services.h"
-#include "node/apps/secret_users.h"
-#include "node/apps/stalled_updates.h"
+#include "node/apps/runs/secret_users.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/tasks/stalled_updates.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/files.h"
-#include "node/apps/render.h"
+#include "compose/files.h"
+#include "node/apps/deploy/render.h"
 
 namespace terrace::node {
 

@@ -6,7 +6,7 @@
 
 #include "base/loop.h"
 #include "node/apps/logs.h"
-#include "node/apps/observed_state.h"
+#include "node/apps/state/observed_state.h"
 #include "node/runtime/bucket_store.h"
 
 namespace terrace::node {

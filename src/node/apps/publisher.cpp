@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "base/json_fields.h"
-#include "node/apps/placement.h"
-#include "node/apps/volume_lock.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/volume_lock.h"
 
 namespace terrace::node {
 

@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/desired_state.h"
-#include "node/apps/observed_state.h"
-#include "node/apps/report.h"
-#include "node/apps/volumes.h"
+#include "node/apps/state/desired_state.h"
+#include "node/apps/state/observed_state.h"
+#include "node/apps/state/report.h"
+#include "node/apps/tasks/volumes.h"
 #include "node/runtime/activity.h"
 
 namespace terrace::node {

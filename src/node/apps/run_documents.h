@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/result.h"
-#include "node/apps/runs.h"
+#include "node/apps/runs/runs.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/loop.h"
-#include "node/apps/worker_report.h"
+#include "node/apps/tasks/worker_report.h"
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"

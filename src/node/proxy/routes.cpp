@@ -3,7 +3,7 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
-#include "node/compose/https_label.h"
+#include "compose/https_label.h"
 
 namespace terrace::node {
 

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/json_fields.h"
+#include "compose/labels.h"
 
 namespace terrace::node {
 
@@ -21,7 +22,8 @@ bool is_local_volume(const Json& mount) {
   const std::string name = text_at(driver, "Name");
   const std::string type = text_at(object_at(driver, "Options"), "type");
   const bool is_elsewhere = type == "nfs" || type == "nfs4" || type == "efs" || type == "cifs" || type == "tmpfs";
-  if (text_at(object_at(object_at(mount, "VolumeOptions"), "Labels"), kDisposableLabel) == "true") return false;
+  if (text_at(object_at(object_at(mount, "VolumeOptions"), "Labels"), compose::kDisposableLabel) == "true")
+    return false;
   // A plugin may keep its data on the node, too.
   return !(name.empty() || name == "local") || !is_elsewhere;
 }

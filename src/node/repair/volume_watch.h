@@ -24,9 +24,6 @@ struct SwarmSurvey {
   NodeVolumes volumes;
 };
 
-// The label of a volume whose data may be lost, such as a cache.
-inline constexpr const char* kDisposableLabel = "terrace.disposable";
-
 // Returns the local volumes and the writable bind mounts in a task's spec, or in a service's TaskTemplate.
 std::set<std::string> data_mounts(const nlohmann::json& spec);
 

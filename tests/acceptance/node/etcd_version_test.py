@@ -24,7 +24,7 @@ class Version(unittest.TestCase):
         ((self.version,),) = files.values()
 
     def test_its_minor_version_is_the_one_whose_upgrade_guide_terrace_follows(self):
-        """Another one needs its requirements in src/cluster/etcd_versions.cpp."""
+        """Another one needs its requirements in src/cluster/etcd/etcd_versions.cpp."""
         self.assertRegex(self.version, r"^3\.6\.\d+$")
 
     def test_the_lab_runs_it(self):

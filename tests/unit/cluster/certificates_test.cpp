@@ -1,4 +1,4 @@
-#include "cluster/certificates.h"
+#include "cluster/secrets/certificates.h"
 
 #include <functional>
 

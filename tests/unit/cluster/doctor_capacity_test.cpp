@@ -1,4 +1,4 @@
-#include "cluster/doctor_capacity.h"
+#include "cluster/account/doctor_capacity.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "cluster/etcd_versions.h"
+#include "cluster/etcd/etcd_versions.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

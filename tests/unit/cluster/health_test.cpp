@@ -1,4 +1,4 @@
-#include "cluster/health.h"
+#include "cluster/health/health.h"
 
 #include <functional>
 #include <set>

@@ -1,11 +1,11 @@
 // Tests the verdict on public HTTPS, and the check of the domain's delegation.
-#include "cluster/https.h"
+#include "cluster/account/https.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/health_https.h"
-#include "cluster/roll.h"
+#include "cluster/health/health_https.h"
+#include "cluster/nodes/roll.h"
 #include "unit/aws/scripted_aws.h"
 
 namespace terrace::cluster {

@@ -1,4 +1,4 @@
-#include "cluster/launches.h"
+#include "cluster/nodes/launches.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/new_cluster.h"
+#include "cluster/directory/new_cluster.h"
 
 #include <cstdlib>
 
@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
-#include "cluster/platform_record.h"
+#include "cluster/directory/platform_record.h"
 
 namespace terrace::cluster {
 namespace {

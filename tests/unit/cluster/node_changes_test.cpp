@@ -1,5 +1,5 @@
 // Tests which running nodes a plan affects, and the text about them.
-#include "cluster/node_changes.h"
+#include "cluster/edits/node_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

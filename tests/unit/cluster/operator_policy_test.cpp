@@ -1,5 +1,5 @@
 // Policies in documents of the size that AWS takes.
-#include "cluster/operator_policy.h"
+#include "cluster/account/operator_policy.h"
 
 #include <set>
 

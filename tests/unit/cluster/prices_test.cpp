@@ -1,4 +1,4 @@
-#include "cluster/prices.h"
+#include "cluster/edits/prices.h"
 
 #include <cmath>
 #include <cstdlib>
@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/platform_record.h"
+#include "cluster/directory/platform_record.h"
 
 namespace terrace::cluster {
 namespace {

@@ -1,4 +1,4 @@
-#include "cluster/roll.h"
+#include "cluster/nodes/roll.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

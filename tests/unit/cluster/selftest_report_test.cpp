@@ -1,4 +1,4 @@
-#include "cluster/selftest_report.h"
+#include "cluster/selftest/selftest_report.h"
 
 #include <gtest/gtest.h>
 

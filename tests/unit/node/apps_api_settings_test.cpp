@@ -1,12 +1,12 @@
 // Tests the way of the settings that `docker stack deploy` drops, from a Compose file to a service's Spec.
 // tests/lab/settings_labs.py shows what Docker does with them.
-#include "node/apps/api_settings.h"
+#include "node/apps/deploy/api_settings.h"
 
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/package.h"
-#include "node/apps/render.h"
+#include "node/apps/deploy/render.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::node::api_settings_test {
 

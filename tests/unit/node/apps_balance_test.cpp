@@ -1,5 +1,5 @@
 // Tests which service is rebalanced, and how one of its tasks moves.
-#include "node/apps/balance.h"
+#include "node/apps/tasks/balance.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

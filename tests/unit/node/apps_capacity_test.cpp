@@ -1,11 +1,11 @@
 // Tests how many workers the services need.
-#include "node/apps/capacity.h"
+#include "node/apps/tasks/capacity.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
-#include "node/apps/workers.h"
+#include "node/apps/placement/workers.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "support/scripted_network.h"

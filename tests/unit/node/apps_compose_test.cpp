@@ -1,5 +1,5 @@
 // Tests the reading of stored versions, whose meaning never changes, and the files of an application.
-#include "node/apps/compose.h"
+#include "node/apps/compat/compose.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -9,9 +9,9 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/repository.h"
-#include "node/apps/variables.h"
-#include "node/compose/yaml.h"
+#include "compose/yaml.h"
+#include "node/apps/compat/variables.h"
+#include "node/apps/versions/repository.h"
 
 namespace terrace::node {
 namespace {

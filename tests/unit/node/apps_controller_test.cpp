@@ -10,7 +10,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/applications.h"
-#include "node/apps/ecr_login.h"
+#include "node/apps/registry/ecr_login.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "support/memory_file_system.h"

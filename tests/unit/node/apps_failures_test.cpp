@@ -3,11 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/apps/report.h"
-#include "node/apps/run_services.h"
-#include "node/apps/stalled_updates.h"
-#include "node/apps/step.h"
-#include "node/apps/task_causes.h"
+#include "node/apps/deploy/step.h"
+#include "node/apps/runs/run_services.h"
+#include "node/apps/state/report.h"
+#include "node/apps/tasks/stalled_updates.h"
+#include "node/apps/tasks/task_causes.h"
 #include "node/proxy/haproxy_config.h"
 
 namespace terrace::node::failures_test {

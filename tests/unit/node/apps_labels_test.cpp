@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/apps/package.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::node::labels_test {
 

@@ -1,6 +1,6 @@
 // Tests how a folder becomes a version: what is translated, warned of and refused. acceptance/compose compares the
 // reading itself with docker compose.
-#include "node/apps/package.h"
+#include "node/apps/versions/package.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

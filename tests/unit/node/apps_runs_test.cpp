@@ -1,17 +1,17 @@
 // Tests cron lines, what a Compose file says about runs, and the decisions about them.
-#include "node/apps/runs.h"
+#include "node/apps/runs/runs.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "node/apps/migrations.h"
-#include "node/apps/package.h"
+#include "compose/cron.h"
+#include "node/apps/deploy/step.h"
 #include "node/apps/run_documents.h"
-#include "node/apps/run_services.h"
-#include "node/apps/step.h"
-#include "node/compose/cron.h"
+#include "node/apps/runs/run_services.h"
+#include "node/apps/versions/migrations.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::node {
 namespace runs_test {

@@ -1,5 +1,5 @@
 // Sweeps the status of a service over the tasks that a failed update leaves in its slots.
-#include "node/apps/slots.h"
+#include "node/apps/tasks/slots.h"
 
 #include <algorithm>
 #include <random>
@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "node/apps/tasks.h"
+#include "node/apps/tasks/tasks.h"
 
 namespace terrace::node::slots_test {
 

@@ -1,5 +1,5 @@
 // Tests the rendering, the status of services, and the steps of a rollout.
-#include "node/apps/step.h"
+#include "node/apps/deploy/step.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -7,8 +7,8 @@
 
 #include "base/json_fields.h"
 #include "node/apps/logs.h"
-#include "node/apps/report.h"
-#include "node/apps/repository.h"
+#include "node/apps/state/report.h"
+#include "node/apps/versions/repository.h"
 
 namespace terrace::node {
 namespace {

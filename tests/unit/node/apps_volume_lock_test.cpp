@@ -1,11 +1,11 @@
 // Tests which services get a lock, and its port. tests/lab/silence_labs.py shows that Docker waits for it.
-#include "node/apps/volume_lock.h"
+#include "node/apps/tasks/volume_lock.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/apps/lock_ports.h"
+#include "node/apps/deploy/lock_ports.h"
 
 namespace terrace::node::volume_lock_test {
 

@@ -1,13 +1,13 @@
 // Tests the ledger of volumes, the constraints that hold tasks, and the changes that a deploy refuses.
-#include "node/apps/volumes.h"
+#include "node/apps/tasks/volumes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/changes.h"
-#include "node/apps/package.h"
-#include "node/apps/placement.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/versions/changes.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::node {
 namespace volumes_test {

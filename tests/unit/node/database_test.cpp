@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "base/age.h"
+#include "compose/files.h"
 #include "node/alarm_metrics.h"
-#include "node/apps/files.h"
-#include "node/apps/secret_users.h"
+#include "node/apps/runs/secret_users.h"
 #include "node/database/database_keeper.h"
 #include "node/swarm/departures.h"
 

@@ -1,14 +1,14 @@
 // Fuzzes the agent's inputs: documents in the bucket and in etcd, its configuration, applications, and client calls.
 #include <gtest/gtest.h>
 
+#include "compose/env_file.h"
+#include "node/apps/compat/variables.h"
+#include "node/apps/deploy/render.h"
 #include "node/apps/documents.h"
 #include "node/apps/logs.h"
-#include "node/apps/package.h"
-#include "node/apps/render.h"
-#include "node/apps/report.h"
-#include "node/apps/variables.h"
+#include "node/apps/state/report.h"
+#include "node/apps/versions/package.h"
 #include "node/boot/ignition.h"
-#include "node/compose/env_file.h"
 #include "node/etcd/cluster_report.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/etcd_calls.h"

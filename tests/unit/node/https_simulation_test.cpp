@@ -7,8 +7,8 @@
 
 #include "base/json_fields.h"
 #include "base/random.h"
-#include "node/apps/public_services.h"
-#include "node/apps/render.h"
+#include "node/apps/deploy/render.h"
+#include "node/apps/tasks/public_services.h"
 #include "node/proxy/proxy_step.h"
 
 namespace terrace::node {

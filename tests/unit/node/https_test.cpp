@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/package.h"
-#include "node/apps/public_services.h"
-#include "node/apps/render.h"
+#include "node/apps/deploy/render.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/versions/package.h"
 #include "node/proxy/proxy_step.h"
 
 namespace terrace::node {

@@ -1,4 +1,4 @@
-#include "node/apps/image_fit.h"
+#include "node/apps/tasks/image_fit.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

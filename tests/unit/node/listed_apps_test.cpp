@@ -4,10 +4,10 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/confinement.h"
-#include "node/apps/ecr_login.h"
-#include "node/apps/listing.h"
-#include "node/apps/package.h"
+#include "node/apps/registry/ecr_login.h"
+#include "node/apps/versions/confinement.h"
+#include "node/apps/versions/listing.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::node {
 namespace listed_apps_test {

@@ -11,9 +11,9 @@
 #include "base/json_fields.h"
 #include "cli/run/own_process.h"
 #include "cli/run/wake_nodes.h"
-#include "cluster/health_facts.h"
+#include "cluster/health/health_facts.h"
 #include "cluster/parameters.h"
-#include "node/apps/deployment.h"
+#include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
 
@@ -35,7 +35,7 @@ bool AppsAccess::read_settings() {
   return read.ok() || is_denial(read.error()) || refuse("Reading the cluster's settings", read.error());
 }
 
-node::Variables AppsAccess::variables(const std::string& app) {
+Variables AppsAccess::variables(const std::string& app) {
   const node::ListedApp* entry = listed(app);
   return node::platform_variables(cluster_.values().name, cluster_.aws().account_id, cluster_.values().region,
                                   entry == nullptr ? "" : entry->bucket);

@@ -9,10 +9,10 @@
 
 #include "cli/commands/apps/apps_cluster.h"
 #include "cli/context.h"
-#include "node/apps/parameters.h"
-#include "node/apps/report.h"
-#include "node/apps/stack_settings.h"
-#include "node/apps/versions.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/state/report.h"
+#include "node/apps/versions/stack_settings.h"
+#include "node/apps/versions/versions.h"
 #include "node/runtime/bucket_store.h"
 
 namespace terrace::cli {
@@ -29,7 +29,7 @@ class AppsAccess {
   // These need read_settings(). The settings are nullopt if the credentials may not read them.
   const std::optional<node::StackSettings>& settings() const { return settings_; }
   const node::ListedApp* listed(const std::string& app) const { return settings_ ? settings_->find(app) : nullptr; }
-  node::Variables variables(const std::string& app);
+  Variables variables(const std::string& app);
 
   // Returns the swarm leader's latest report. Prints the error and returns nullopt if it cannot be read.
   std::optional<node::AppsReport> report();
@@ -76,9 +76,9 @@ class AppsAccess {
                                              const std::string& description, bool exists);
 
   int fail(const std::string& what, const std::string& error) { return cluster_.fail(what, error); }
-  int fail(const node::AppProblem& problem) const { return context_.fail(problem.summary, problem.detail); }
+  int fail(const AppProblem& problem) const { return context_.fail(problem.summary, problem.detail); }
   bool refuse(const std::string& what, const std::string& error);
-  bool refuse(const node::AppProblem& problem) const { return context_.refuse(problem.summary, problem.detail); }
+  bool refuse(const AppProblem& problem) const { return context_.refuse(problem.summary, problem.detail); }
 
   Context& context() { return context_; }
   AppsCluster& cluster() { return cluster_; }

@@ -6,14 +6,14 @@
 #include "cli/commands/apps/apps_cluster.h"
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/run/cluster_access.h"
-#include "node/apps/deployment.h"
+#include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
 
 namespace {
 
 // Returns the platform's variables. What is unknown without AWS, or outside a cluster directory, is a placeholder.
-std::optional<node::Variables> variables_without_aws(Context& context, const std::string& cluster_name) {
+std::optional<Variables> variables_without_aws(Context& context, const std::string& cluster_name) {
   constexpr const char* kNoAccount = "000000000000";
   constexpr const char* kNoBucket = "bucket";
   if (!cluster_name.empty() && !check_cluster_flag(context, cluster_name)) return std::nullopt;
@@ -33,7 +33,7 @@ std::vector<std::string> stored_secrets(const LocalApp& app) {
   return keys;
 }
 
-nlohmann::json check_result(const Result<LocalApp, node::AppProblem>& app) {
+nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
   if (!app.ok())
     return {{"valid", false}, {"error", {{"summary", app.error().summary}, {"detail", app.error().detail}}}};
   return {{"valid", true},
@@ -62,10 +62,9 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > 1) return context.fail("Too many folders", "Check one folder at a time.");
-  const std::optional<node::Variables> variables = variables_without_aws(context, cluster_name);
+  const std::optional<Variables> variables = variables_without_aws(context, cluster_name);
   if (!variables) return 1;
-  const Result<LocalApp, node::AppProblem> app =
-      AppFolder(context, rest.empty() ? "." : rest[0], folder).read(*variables);
+  const Result<LocalApp, AppProblem> app = AppFolder(context, rest.empty() ? "." : rest[0], folder).read(*variables);
   if (json) {
     context.print(json_text(check_result(app), 2) + "\n");
     return app.ok() ? 0 : 1;

@@ -13,11 +13,11 @@
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/apps/apps_rotate.h"
 #include "cli/views/line_diff.h"
-#include "node/apps/changes.h"
-#include "node/apps/confinement.h"
-#include "node/apps/parameters.h"
-#include "node/apps/public_services.h"
-#include "node/compose/stack.h"
+#include "compose/stack.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/versions/changes.h"
+#include "node/apps/versions/confinement.h"
 
 namespace terrace::cli {
 
@@ -29,10 +29,10 @@ class Deploy {
   explicit Deploy(AppsAccess& access) : context_(access.context()), access_(access) {}
 
   bool prepare(const AppFolder& folder, bool changes) {
-    if (const Status<node::AppProblem> checked = folder.check(); !checked.ok()) return access_.refuse(checked.error());
+    if (const Status<AppProblem> checked = folder.check(); !checked.ok()) return access_.refuse(checked.error());
     if (!access_.open(changes) || !access_.read_settings()) return false;
     variables_ = access_.variables(folder.name());
-    Result<LocalApp, node::AppProblem> app = folder.read(variables_);
+    Result<LocalApp, AppProblem> app = folder.read(variables_);
     if (!app.ok()) return access_.refuse(app.error());
     app_ = std::move(*app);
     print_warnings(context_, app_);
@@ -120,7 +120,7 @@ class Deploy {
     if (desired_.is_removed) return true;  // its scales are forgotten
     node::SecretVersions secret_versions;
     for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
-    const Result<node::Rendering, node::AppProblem> rendering =
+    const Result<node::Rendering, AppProblem> rendering =
         render(app_.name, app_.version, app_.package.composition, desired_.scales, secret_versions);
     return rendering.ok() || context_.refuse(rendering.error().summary,
                                              fmt::format("{} First run \"terrace apps scale {} SERVICE=file\".",
@@ -130,7 +130,7 @@ class Deploy {
   // The swarm leader repeats this check. It alone makes it if the credentials may not read the settings.
   bool check_listing() {
     if (!access_.settings()) return true;
-    const Status<node::AppProblem> checked =
+    const Status<AppProblem> checked =
         node::check_listed(app_.name, app_.package.composition, access_.listed(app_.name));
     return checked.ok() || access_.refuse(checked.error());
   }
@@ -172,7 +172,7 @@ class Deploy {
     for (const node::AppReport& other : report_.applications) {
       for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
     }
-    Status<node::AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
+    Status<AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
     if (checked.ok() && access_.settings()) checked = node::check_certificate(composition, access_.settings()->domain);
     return checked.ok() || access_.refuse(checked.error());
   }
@@ -208,21 +208,20 @@ class Deploy {
     std::optional<node::StoredVersion> stored;
     if (!access_.read_version(app_.name, running_name_, &stored)) return false;
     if (!stored) return true;
-    Result<node::Composition, node::AppProblem> composition =
+    Result<node::Composition, AppProblem> composition =
         node::read_composition(app_.name, stored->version.files, variables_);
     if (!composition.ok()) return true;
     running_ = RunningVersion{std::move(*stored), std::move(*composition)};
     warn_of_shared_volumes(running_->composition);
-    const Status<node::AppProblem> checked =
-        node::check_change(app_.name, running_->composition, app_.package.composition);
+    const Status<AppProblem> checked = node::check_change(app_.name, running_->composition, app_.package.composition);
     return checked.ok() || access_.refuse(checked.error());
   }
 
   void warn_of_shared_volumes(const node::Composition& running) {
     const nlohmann::json& before = object_at(running.document, "volumes");
     for (const auto& [name, volume] : object_at(app_.package.composition.document, "volumes").items()) {
-      const bool is_shared = node::compose::is_shared_volume(volume);
-      if (!before.contains(name) || node::compose::is_shared_volume(before[name]) == is_shared) continue;
+      const bool is_shared = compose::is_shared_volume(volume);
+      if (!before.contains(name) || compose::is_shared_volume(before[name]) == is_shared) continue;
       app_.package.warnings.push_back(fmt::format("The volume {} becomes {}. Its data is not moved, and stays on {}.",
                                                   name, is_shared ? "shared" : "local",
                                                   is_shared ? "its nodes" : "the file system"));
@@ -286,7 +285,7 @@ class Deploy {
 
   Context& context_;
   AppsAccess& access_;
-  node::Variables variables_;
+  Variables variables_;
   LocalApp app_;
   node::AppsReport report_;
   node::DesiredApp desired_;  // before this deploy

@@ -54,22 +54,22 @@ void append_yaml(const nlohmann::json& value, const std::string& indent, std::st
 }
 
 // The errors never show a value.
-Status<node::AppProblem> check_assignment(const std::string& assignment) {
+Status<AppProblem> check_assignment(const std::string& assignment) {
   static const RE2 kVariableName(R"([A-Za-z_]\w*)");
   const size_t equals = assignment.find('=');
   if (equals == std::string::npos)
-    return Failure{node::AppProblem{"The -set option has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
+    return Failure{AppProblem{"The -set option has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
   const std::string name = assignment.substr(0, equals);
   if (!RE2::FullMatch(name, kVariableName))
-    return Failure{node::AppProblem{fmt::format("Invalid variable name \"{}\"", to_utf8(name)),
-                                    "A name has letters, digits and underscores, and does not begin with a digit."}};
+    return Failure{AppProblem{fmt::format("Invalid variable name \"{}\"", to_utf8(name)),
+                              "A name has letters, digits and underscores, and does not begin with a digit."}};
   if (name.starts_with("TERRACE_") || name == "COMPOSE_PROJECT_NAME")
-    return Failure{node::AppProblem{fmt::format("-set can't set {}", name),
-                                    "COMPOSE_PROJECT_NAME and the TERRACE_ variables are set by terrace. Use another "
-                                    "name."}};
+    return Failure{AppProblem{fmt::format("-set can't set {}", name),
+                              "COMPOSE_PROJECT_NAME and the TERRACE_ variables are set by terrace. Use another "
+                              "name."}};
   if (to_utf8(assignment) != assignment)
-    return Failure{node::AppProblem{fmt::format("The value of {} is not UTF-8 text", name),
-                                    "Encode it, for example with base64."}};
+    return Failure{
+        AppProblem{fmt::format("The value of {} is not UTF-8 text", name), "Encode it, for example with base64."}};
   return {};
 }
 
@@ -96,37 +96,37 @@ AppFolder::AppFolder(Context& context, const std::string& path, AppFolderOptions
   if (name_.empty()) name_ = std::filesystem::canonical(folder_, error).filename().string();
 }
 
-Status<node::AppProblem> AppFolder::check() const {
+Status<AppProblem> AppFolder::check() const {
   if (!context_.files.exists(folder_))
-    return Failure{node::AppProblem{fmt::format("No application in {}", folder_), "There is no such folder."}};
+    return Failure{AppProblem{fmt::format("No application in {}", folder_), "There is no such folder."}};
   for (const std::string& each : assignments_) {
-    if (Status<node::AppProblem> checked = check_assignment(each); !checked.ok()) return checked;
+    if (Status<AppProblem> checked = check_assignment(each); !checked.ok()) return checked;
   }
-  const Status<node::AppProblem> name = node::check_app_name(name_);
+  const Status<AppProblem> name = node::check_app_name(name_);
   if (name.ok()) return {};
-  return Failure{node::AppProblem{name.error().summary, name.error().detail + " Choose another name with -name."}};
+  return Failure{AppProblem{name.error().summary, name.error().detail + " Choose another name with -name."}};
 }
 
-Result<LocalApp, node::AppProblem> AppFolder::read(node::Variables variables) const {
-  if (const Status<node::AppProblem> checked = check(); !checked.ok()) return Failure{checked.error()};
+Result<LocalApp, AppProblem> AppFolder::read(Variables variables) const {
+  if (const Status<AppProblem> checked = check(); !checked.ok()) return Failure{checked.error()};
   std::set<std::string> intended;  // warnings
   for (const std::string& each : assignments_) {
     const std::string name = each.substr(0, each.find('='));
     variables[name] = each.substr(name.size() + 1);
     intended.insert(name + " in .env is not used.");
   }
-  node::FolderReader reader(context_.files, folder_);
-  const node::FileReader read = [&reader](const std::string& path) { return reader.read(path); };
-  Result<node::AppPackage, node::AppProblem> package = node::package_application(name_, read, variables, file_);
+  FolderReader reader(context_.files, folder_);
+  const FileReader read = [&reader](const std::string& path) { return reader.read(path); };
+  Result<node::AppPackage, AppProblem> package = node::package_application(name_, read, variables, file_);
   if (!package.ok()) return Failure{package.error()};
   std::erase_if(package->warnings, [&](const std::string& each) { return intended.contains(each); });
-  Result<std::map<std::string, std::string>, node::AppProblem> secrets = node::read_secret_values(*package, read);
+  Result<std::map<std::string, std::string>, AppProblem> secrets = node::read_secret_values(*package, read);
   if (!secrets.ok()) return Failure{secrets.error()};
   for (const char* name : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
     if (!context_.environment.get(name).empty())
       package->warnings.push_back(fmt::format("{} from your shell is ignored. Set it in the file .env instead.", name));
   }
-  const std::string version = node::version_of(package->files);
+  const std::string version = version_of(package->files);
   return LocalApp{name_, version, std::move(*package), std::move(*secrets)};
 }
 

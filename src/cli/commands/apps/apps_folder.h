@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/context.h"
-#include "node/apps/package.h"
+#include "node/apps/versions/package.h"
 
 namespace terrace::cli {
 
@@ -34,9 +34,9 @@ class AppFolder {
 
   const std::string& name() const { return name_; }
   // Checks what needs no variables: that the folder exists, and the flags.
-  Status<node::AppProblem> check() const;
+  Status<AppProblem> check() const;
   // Makes every check that needs no cluster.
-  Result<LocalApp, node::AppProblem> read(node::Variables variables) const;
+  Result<LocalApp, AppProblem> read(Variables variables) const;
 
  private:
   Context& context_;

@@ -145,7 +145,7 @@ bool find_log_sources(AppsAccess& access, const std::string& app, const std::str
   std::optional<node::StoredVersion> stored;
   if (!access.read_version(app, version, &stored)) return false;
   if (!stored) return true;
-  const Result<node::Composition, node::AppProblem> composition =
+  const Result<node::Composition, AppProblem> composition =
       node::read_composition(app, stored->version.files, access.variables(app));
   if (!composition.ok()) return true;
   for (const auto& [name, service] : object_at(composition->document, "services").items()) {

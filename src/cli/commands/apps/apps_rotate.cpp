@@ -8,8 +8,8 @@
 
 #include "base/json_fields.h"
 #include "cli/run/signals.h"
-#include "node/apps/compose.h"
-#include "node/apps/stack_settings.h"
+#include "node/apps/compat/compose.h"
+#include "node/apps/versions/stack_settings.h"
 #include "node/database/database_documents.h"
 
 namespace terrace::cli {
@@ -161,7 +161,7 @@ int apps_rotate_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 2) return context.fail("Which secret?", "Usage: terrace apps secret rotate NAME database_url.");
   const std::string& app = rest[0];
-  if (const Status<node::AppProblem> name = node::check_app_name(app); !name.ok()) return access.fail(name.error());
+  if (const Status<AppProblem> name = node::check_app_name(app); !name.ok()) return access.fail(name.error());
   if (rest[1] != node::kDatabaseSecret)
     return context.fail(fmt::format("Only {} can be rotated", node::kDatabaseSecret),
                         fmt::format("To change another secret, run \"terrace apps secret set {} KEY\".", app));

@@ -14,10 +14,10 @@
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/parameters.h"
-#include "node/apps/compose.h"
-#include "node/apps/logins.h"
-#include "node/apps/parameters.h"
-#include "node/apps/stack_settings.h"
+#include "node/apps/compat/compose.h"
+#include "node/apps/registry/logins.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/versions/stack_settings.h"
 
 namespace terrace::cli {
 
@@ -66,7 +66,7 @@ std::optional<std::string> store(AppsAccess& access, const std::string& paramete
 }
 
 bool uses_secret(AppsAccess& access, const std::string& app, const node::AppVersion& version, const std::string& key) {
-  const Result<node::Composition, node::AppProblem> composition =
+  const Result<node::Composition, AppProblem> composition =
       node::read_composition(app, version.files, access.variables(app));
   return !composition.ok() ||
          std::ranges::any_of(composition->secrets, [&](const auto& each) { return each.second.parameter == key; });
@@ -106,9 +106,9 @@ int deploy_secret(AppsAccess& access, const std::string& app, const std::string&
 
 // Prints the error and returns false if the argument NAME or KEY is invalid.
 bool check_names(AppsAccess& access, const Arguments& names) {
-  const Status<node::AppProblem> app = node::check_app_name(names[0]);
+  const Status<AppProblem> app = node::check_app_name(names[0]);
   if (!app.ok()) return access.refuse(app.error());
-  const Status<node::AppProblem> key = names.size() < 2 ? Status<node::AppProblem>() : node::check_secret_key(names[1]);
+  const Status<AppProblem> key = names.size() < 2 ? Status<AppProblem>() : node::check_secret_key(names[1]);
   return key.ok() || access.refuse(key.error());
 }
 

@@ -9,7 +9,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
-#include "cluster/alarms.h"
+#include "cluster/account/alarms.h"
 
 namespace terrace::cli {
 

@@ -15,8 +15,8 @@
 #include "cli/run/own_process.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
-#include "cluster/etcd_data.h"
-#include "cluster/health_nodes.h"
+#include "cluster/etcd/etcd_data.h"
+#include "cluster/health/health_nodes.h"
 
 namespace terrace::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/run/local_files.h"
 #include "cli/run/moved_states.h"
 #include "cli/run/own_process.h"
-#include "cluster/state_bucket.h"
+#include "cluster/states/state_bucket.h"
 #include "stacks/state_places.h"
 
 namespace terrace::cli {

@@ -10,9 +10,9 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/views/table.h"
-#include "cluster/certificates.h"
 #include "cluster/parameters.h"
-#include "cluster/stored_certificates.h"
+#include "cluster/secrets/certificates.h"
+#include "cluster/secrets/stored_certificates.h"
 
 namespace terrace::cli {
 

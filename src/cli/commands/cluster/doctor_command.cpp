@@ -12,7 +12,7 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/moved_states.h"
-#include "cluster/doctor.h"
+#include "cluster/account/doctor.h"
 #include "cluster/state_values.h"
 #include "cluster/value_checks.h"
 #include "diag/location.h"

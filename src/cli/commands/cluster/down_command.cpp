@@ -13,7 +13,7 @@
 #include "cli/run/local_files.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
-#include "cluster/protections.h"
+#include "cluster/edits/protections.h"
 #include "state/session.h"
 
 namespace terrace::cli {

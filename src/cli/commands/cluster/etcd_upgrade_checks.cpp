@@ -8,8 +8,8 @@
 #include "cli/activity.h"
 #include "cli/run/cluster_run.h"
 #include "cli/run/signals.h"
-#include "cluster/etcd_versions.h"
-#include "cluster/health.h"
+#include "cluster/etcd/etcd_versions.h"
+#include "cluster/health/health.h"
 #include "lang/members.h"
 
 namespace terrace::cli {

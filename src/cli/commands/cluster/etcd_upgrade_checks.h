@@ -1,4 +1,5 @@
-// What must hold before `terrace etcd upgrade` changes anything. cluster/etcd_versions.h has the rules for versions.
+// What must hold before `terrace etcd upgrade` changes anything. cluster/etcd/etcd_versions.h has the rules for
+// versions.
 #pragma once
 
 #include <string>

@@ -9,7 +9,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
-#include "cluster/stored_key.h"
+#include "cluster/secrets/stored_key.h"
 #include "pki/openssh.h"
 
 namespace terrace::cli {

@@ -10,7 +10,7 @@
 #include "cli/run/cluster_access.h"
 #include "cli/run/nodes.h"
 #include "cli/views/table.h"
-#include "cluster/health_facts.h"
+#include "cluster/health/health_facts.h"
 #include "node/swarm/machines.h"
 
 namespace terrace::cli {

@@ -8,8 +8,8 @@
 #include "aws/provider/advice.h"
 #include "cli/commands/commands.h"
 #include "cli/run/own_process.h"
-#include "cluster/new_cluster.h"
-#include "cluster/prices.h"
+#include "cluster/directory/new_cluster.h"
+#include "cluster/edits/prices.h"
 
 namespace terrace::cli {
 

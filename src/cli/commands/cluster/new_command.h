@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/context.h"
-#include "cluster/agent_archives.h"
+#include "cluster/directory/agent_archives.h"
 
 namespace terrace::cli {
 

@@ -5,7 +5,7 @@
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_access.h"
-#include "cluster/operator_policy.h"
+#include "cluster/account/operator_policy.h"
 
 namespace terrace::cli {
 

@@ -5,7 +5,7 @@
 
 #include "base/json_fields.h"
 #include "cli/run/stored_apps.h"
-#include "node/apps/image_fit.h"
+#include "node/apps/tasks/image_fit.h"
 
 namespace terrace::cli {
 

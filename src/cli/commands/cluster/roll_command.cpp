@@ -21,9 +21,9 @@
 #include "cli/run/signals.h"
 #include "cli/views/table.h"
 #include "cluster/activities.h"
-#include "cluster/etcd_versions.h"
-#include "cluster/launches.h"
-#include "cluster/roll.h"
+#include "cluster/etcd/etcd_versions.h"
+#include "cluster/nodes/launches.h"
+#include "cluster/nodes/roll.h"
 
 namespace terrace::cli {
 

@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 
 #include "aws/objects.h"
+#include "cluster/edits/node_changes.h"
 #include "cluster/emulation.h"
-#include "cluster/etcd_data.h"
-#include "cluster/health_facts.h"
-#include "cluster/node_changes.h"
-#include "node/apps/report.h"
+#include "cluster/etcd/etcd_data.h"
+#include "cluster/health/health_facts.h"
+#include "node/apps/state/report.h"
 #include "node/etcd/cluster_report.h"
 #include "node/swarm/machines.h"
 

@@ -8,8 +8,8 @@
 #include "aws/objects.h"
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
-#include "cluster/launches.h"
-#include "cluster/roll.h"
+#include "cluster/nodes/launches.h"
+#include "cluster/nodes/roll.h"
 
 namespace terrace::cli {
 

@@ -14,8 +14,8 @@
 #include "cli/activity.h"
 #include "cluster/console.h"
 #include "cluster/emulation.h"
-#include "cluster/leftovers.h"
-#include "node/apps/stack_settings.h"
+#include "cluster/states/leftovers.h"
+#include "node/apps/versions/stack_settings.h"
 
 namespace terrace::cli {
 

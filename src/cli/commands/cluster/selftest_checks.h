@@ -9,7 +9,7 @@
 
 #include "cli/commands/cluster/selftest_cluster.h"
 #include "cluster/groups.h"
-#include "cluster/selftest_app.h"
+#include "cluster/selftest/selftest_app.h"
 
 namespace terrace::cli {
 

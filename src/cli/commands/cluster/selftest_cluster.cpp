@@ -14,15 +14,15 @@
 #include "cli/run/child.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/signals.h"
-#include "cluster/certificates.h"
 #include "cluster/console.h"
-#include "cluster/leftovers.h"
-#include "cluster/new_cluster.h"
+#include "cluster/directory/new_cluster.h"
 #include "cluster/parameters.h"
-#include "cluster/selftest_app.h"
+#include "cluster/secrets/certificates.h"
+#include "cluster/selftest/selftest_app.h"
+#include "cluster/states/leftovers.h"
 #include "lang/quote.h"
-#include "node/apps/parameters.h"
-#include "node/apps/stack_settings.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/versions/stack_settings.h"
 
 namespace terrace::cli {
 

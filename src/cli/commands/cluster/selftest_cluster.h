@@ -7,7 +7,7 @@
 
 #include "cli/context.h"
 #include "cli/run/aws_access.h"
-#include "cluster/selftest_report.h"
+#include "cluster/selftest/selftest_report.h"
 #include "cluster/values.h"
 
 namespace terrace::cli {

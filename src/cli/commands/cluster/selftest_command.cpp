@@ -18,9 +18,9 @@
 #include "cli/run/signals.h"
 #include "cli/version.h"
 #include "cluster/console.h"
+#include "cluster/directory/new_cluster.h"
+#include "cluster/edits/prices.h"
 #include "cluster/emulation.h"
-#include "cluster/new_cluster.h"
-#include "cluster/prices.h"
 
 namespace terrace::cli {
 

@@ -3,7 +3,7 @@
 
 #include "cli/context.h"
 #include "cli/run/cluster_access.h"
-#include "cluster/health_facts.h"
+#include "cluster/health/health_facts.h"
 
 namespace terrace::cli {
 

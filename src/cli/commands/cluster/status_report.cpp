@@ -14,8 +14,8 @@
 #include "cli/run/local_files.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
-#include "cluster/node_changes.h"
-#include "cluster/roll.h"
+#include "cluster/edits/node_changes.h"
+#include "cluster/nodes/roll.h"
 #include "node/boot/bootstrap.h"
 
 namespace terrace::cli {

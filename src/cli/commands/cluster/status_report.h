@@ -8,8 +8,8 @@
 
 #include "cli/context.h"
 #include "cli/run/run_flags.h"
-#include "cluster/health.h"
-#include "cluster/prices.h"
+#include "cluster/edits/prices.h"
+#include "cluster/health/health.h"
 #include "cluster/session_lock.h"
 
 namespace terrace::cli {

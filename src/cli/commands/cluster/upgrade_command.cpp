@@ -12,9 +12,9 @@
 #include "cli/commands/text_merge.h"
 #include "cli/run/cluster_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cluster/etcd_versions.h"
-#include "cluster/new_cluster.h"
-#include "cluster/platform_record.h"
+#include "cluster/directory/new_cluster.h"
+#include "cluster/directory/platform_record.h"
+#include "cluster/etcd/etcd_versions.h"
 #include "hcl/parser.h"
 #include "stacks/state_places.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "cli/views/line_diff.h"
-#include "cluster/agent_archives.h"
+#include "cluster/directory/agent_archives.h"
 #include "diag/render.h"
 
 namespace terrace::cli {

@@ -12,7 +12,7 @@
 #include "base/processes.h"
 #include "base/text.h"
 #include "cli/run/own_process.h"
-#include "cluster/new_cluster.h"
+#include "cluster/directory/new_cluster.h"
 #include "lab/stand_in.h"
 
 namespace terrace::cli {

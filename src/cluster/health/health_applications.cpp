@@ -1,0 +1,163 @@
+#include "cluster/health/health_applications.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/age.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+using Level = Problem::Level;
+
+constexpr size_t kSwarmMessagesShown = 5;  // of each severity
+constexpr int64_t kLongestPublicGap_s = 45;
+
+class AppJudge {
+ public:
+  AppJudge(const node::AppReport& app, int64_t now_s, std::vector<Problem>& problems)
+      : app_(app), now_s_(now_s), problems_(problems) {}
+
+  void run() {
+    judge_state();
+    judge_schedules();
+    for (const node::ServiceView& service : app_.services) judge_service(service);
+    for (const std::string& key : app_.rejected_secrets)
+      add(Level::kNotice, "app_secret_rejected", "runs with an earlier value of the secret " + key,
+          "A deploy with the latest value failed. Set the secret again.");
+  }
+
+ private:
+  void add(Level level, const std::string& code, const std::string& predicate, const std::string& cause) {
+    problems_.push_back({level, HealthArea::kApplications, code,
+                         fmt::format("The application {} {}", app_.name, predicate), cause,
+                         "terrace apps status " + app_.name});
+  }
+
+  std::string cause_or(const char* otherwise) const {
+    std::string cause = app_.why;
+    for (const node::ServiceView& each : app_.services) {
+      if (cause.empty() && !each.why.empty()) cause = each.name + ": " + each.why;
+    }
+    return cause.empty() ? otherwise : cause;
+  }
+
+  // Returns a public service that has no task, or null.
+  const node::ServiceView* unserved() const {
+    const auto found = std::ranges::find_if(app_.services, [](const node::ServiceView& each) {
+      return !each.hosts.empty() && each.desired > 0 && each.running == 0;
+    });
+    return found == app_.services.end() ? nullptr : &*found;
+  }
+
+  void judge_state() {
+    const bool is_deploying = app_.state == "deploying";
+    const Level level = app_.running() == 0 && app_.state != "removing" ? Level::kCritical : Level::kWarning;
+    if (app_.is_overdue(now_s_)) {
+      add(level, "app_stuck", fmt::format("has been {} for {}", app_.state, age_text(app_.since, now_s_)),
+          cause_or("The swarm leader should have ended that by now."));
+    } else if (is_deploying && unserved() != nullptr && now_s_ - app_.since > kLongestPublicGap_s) {
+      add(Level::kWarning, "app_degraded", fmt::format("is being deployed, and {} has no task", unserved()->name),
+          cause_or("Its requests get 503."));
+    } else if (is_deploying) {
+      add(Level::kNotice, "app_deploying", app_.failed.empty() ? "is being deployed" : "is being rolled back",
+          cause_or("Its new tasks are starting."));
+    } else if (app_.state == "failed") {
+      add(level, "app_failed", "has failed", cause_or("No version of the application has run yet."));
+    } else if (app_.is_degraded() && app_.running() >= app_.desired()) {
+      add(Level::kWarning, "app_degraded", "may not be able to start new tasks",
+          cause_or("The application's status shows the cause."));
+    } else if (app_.is_degraded()) {
+      add(level, "app_degraded", fmt::format("runs {} of {} tasks", app_.running(), app_.desired()),
+          cause_or("Tasks have stopped."));
+    } else if (app_.state == "rolled back") {
+      add(Level::kNotice, "app_rolled_back", "was rolled back to " + app_.version, cause_or("A new version failed."));
+    }
+  }
+
+  void judge_schedules() {
+    std::map<std::string, node::Run> last;  // by service
+    for (const node::Run& run : app_.runs.value_or(std::vector<node::Run>())) {
+      if (run.kind == node::RunKind::kSchedule && !run.is_active() && run.state != node::RunState::kSkipped)
+        last[run.service] = run;
+    }
+    for (const node::ServiceView& each : app_.services) {
+      const auto run = last.find(each.name);
+      if (each.schedule.empty() || run == last.end() || run->second.state == node::RunState::kSucceeded) continue;
+      problems_.push_back({Level::kWarning, HealthArea::kApplications, "app_run_failed",
+                           fmt::format("The last scheduled run of {} in {} failed", each.name, app_.name),
+                           run->second.why + ".", fmt::format("terrace apps logs {} {}", app_.name, run->second.id)});
+    }
+  }
+
+  void judge_service(const node::ServiceView& service) {
+    static const std::map<std::string, const char*> kPredicates = {
+        {node::warning_code::kCrashLoop, "keeps crashing"},
+        {node::warning_code::kIsolated, "has tasks on an isolated node"},
+        {node::warning_code::kNoServers, "is not reached by all proxies"},
+        {node::warning_code::kOneNode, "depends on one node"}};
+    for (const auto& [code, cause] : service.warnings) {
+      const auto known = kPredicates.find(code);
+      add(Level::kWarning, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
+    }
+    if (!service.volume_loss.empty())
+      add(Level::kWarning, "app_volume_empty", "has started without its data",
+          service.volume_loss +
+              " Restore it. The next deploy, rollback or scale of the application clears this warning.");
+    if (!service.hosts.empty() && service.desired == 0)
+      add(Level::kNotice, "app_scaled_to_zero", "has no task for " + service.hosts.front(),
+          service.name + " has 0 replicas, so its requests get 503.");
+  }
+
+  const node::AppReport& app_;
+  int64_t now_s_;
+  std::vector<Problem>& problems_;
+};
+
+// Released agents give their sentences no severity, so these beginnings are part of the report's format. Any other
+// sentence needs an operator.
+bool is_only_news(const std::string& sentence) {
+  constexpr std::array kBeginnings = {"Scaling the workers from ", "The workers grow from ", "The workers shrink from ",
+                                      "An older agent has deployed ", "The secret database_url of "};
+  return sentence.ends_with(" is down.") ||  // a node that has left its group
+         std::ranges::any_of(kBeginnings, [&](const char* beginning) { return sentence.starts_with(beginning); });
+}
+
+void add_swarm_messages(Level level, const char* code, const char* summary, std::vector<std::string> sentences,
+                        std::vector<Problem>& problems) {
+  if (const size_t all = sentences.size(); all > kSwarmMessagesShown) {
+    sentences.resize(kSwarmMessagesShown);
+    sentences.push_back(fmt::format("{} of {} are shown.", kSwarmMessagesShown, all));
+  }
+  for (const std::string& sentence : sentences)
+    problems.push_back({level, HealthArea::kApplications, code, summary, sentence, "terrace apps"});
+}
+
+}  // namespace
+
+std::vector<Problem> application_problems(const HealthFacts& facts, const node::AppsReport& report) {
+  std::vector<Problem> problems;
+  std::set<std::string> judged;  // of the report's sentences
+  for (const node::AppReport& app : report.applications) {
+    AppJudge(app, facts.now_s, problems).run();
+    for (const node::ServiceView& service : app.services) judged.insert(service.volume_loss);
+  }
+  for (const Group& group : facts.groups) {
+    for (const Node& node : group.nodes)
+      judged.insert({node::node_down_text(node.id, false), node::node_down_text(node.id, true)});
+  }
+  std::vector<std::string> news, failures;
+  for (const std::string& sentence : report.problems) {
+    if (!judged.contains(sentence)) (is_only_news(sentence) ? news : failures).push_back(sentence);
+  }
+  add_swarm_messages(Level::kWarning, "swarm_problem", "The swarm reports a problem", std::move(failures), problems);
+  add_swarm_messages(Level::kNotice, "swarm_message", "The swarm reports a change", std::move(news), problems);
+  return problems;
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,135 @@
+// The facts behind the verdict on a cluster's health, and how they are read from AWS.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/account/alarms.h"
+#include "cluster/account/https.h"
+#include "cluster/activities.h"
+#include "cluster/groups.h"
+#include "cluster/health/additions.h"
+#include "cluster/health/stack_status.h"
+#include "cluster/images.h"
+#include "cluster/secrets/certificates.h"
+#include "cluster/values.h"
+#include "node/apps/state/report.h"
+#include "node/etcd/cluster_report.h"
+#include "node/etcd/membership.h"
+#include "node/repair/repair_record.h"
+#include "node/swarm/machines.h"
+
+namespace terrace::cluster {
+
+// Leaders report within seconds of a change, and at least every 75 seconds. With this timeout a monitor learns of a
+// missing report within two minutes.
+inline constexpr int64_t kReportTimeout_s = 100;
+// Returns whether a report with this RFC 3339 time is within the timeout, by AWS's clock.
+bool is_recent_report(const std::string& time, aws::Backend& backend);
+
+// The first three areas decide whether the cluster has formed.
+enum class HealthArea : uint8_t { kEtcd, kNodes, kSwarm, kEtcdUpkeep, kApplications, kUpkeep };
+
+// A part that could not be read or parsed. The verdict leaves out everything that depends on it.
+struct Unreadable {
+  enum class Part : uint8_t {
+    kGroups,
+    kActivities,
+    kEtcd,
+    kMachines,
+    kSwarm,
+    kSnapshots,
+    kCa,
+    kImages,
+    kConditions,
+    kRepairs,
+    kAlarms,
+    kHttps
+  };
+  Part part = Part::kGroups;
+  std::string why;
+  bool is_denied = false;  // a retry will not help
+};
+
+// A state with objects, whose stack has no configuration in the cluster directory.
+struct FolderlessState {
+  std::string name;
+  std::string place;  // a path or an s3:// URL
+  std::size_t objects = 0;
+  std::vector<std::string> needs;  // the stacks that it depended on
+  std::string destroy_command;
+  std::string keep_command;  // moves the state out of terrace's sight
+  state::State state;
+};
+
+struct HealthFacts {
+  int64_t now_s = 0;  // by AWS's clock
+  std::vector<Unreadable> unreadable;
+
+  std::vector<Group> groups;
+  std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
+  std::map<std::string, Image> images;                             // those that are still published, by ID
+
+  std::optional<node::Marker> marker;
+  std::optional<node::ClusterReport> etcd;
+  int64_t etcd_stored_s = 0;  // when S3 stored the report
+  std::vector<node::Machine> machines;
+  std::optional<int64_t> machines_stored_s;                      // nullopt without a registry
+  std::map<std::string, node::NodeCondition> member_conditions;  // from the bucket, by instance
+  std::optional<node::RepairRecord> repairs;                     // nullopt unless it was read
+  std::vector<std::string> snapshots;                            // keys in the bucket
+  bool is_ca_published = false;
+
+  std::vector<std::string> alarm_emails;  // empty unless the recipients were asked for
+  AlarmRecipients alarm_recipients;
+
+  bool wants_https = false;  // false unless the targets were asked for
+  HttpsTargets https_targets;
+
+  bool wants_containers = false;
+  std::optional<node::AppsReport> swarm;
+  int64_t swarm_stored_s = 0;
+
+  // These come from the cluster directory. read_health_facts() leaves them empty.
+  std::vector<CertificateReport> certificates;
+  std::vector<StackStatus> stacks;
+  struct Message {
+    std::string summary;
+    std::string detail;
+  };
+  std::vector<Message> refused_edits;  // why `plan` refuses the files
+  std::vector<FolderlessState> folderless_states;
+  std::vector<Message> unread_states;  // where the search for those failed
+  Additions additions;
+  std::string additions_skipped;  // why nothing was searched for; empty if it was
+
+  bool has(Unreadable::Part part) const;  // whether the part was read without an error
+  const Group* group(std::string_view role) const;
+};
+
+// Returns whether the stack has changes that wait for a refused edit to be undone.
+inline bool is_refused(const HealthFacts& facts, const StackStatus& stack) {
+  return !facts.refused_edits.empty() && stack.condition == Condition::kChanged;
+}
+
+enum class HealthDepth : uint8_t {
+  kFormation,  // groups and reports: enough to tell whether the cluster has formed, cheap enough to poll
+  kEtcd,       // etcd's group, reports, snapshots and CA; neither images nor the swarm
+  kAll,
+};
+
+// Returns the problems that etcd's nodes have stored in the bucket, by instance. Some of these may no longer exist.
+Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
+                                                                                               std::string bucket);
+
+// Reads only the reports of etcd, the registry and the swarm. With `groups`, they give the stages of its nodes.
+Task<HealthFacts> read_node_reports(aws::Backend& backend, const Values& values, std::string bucket,
+                                    std::vector<Group> groups);
+
+// Never fails: parts that cannot be read are listed in `unreadable`. `bucket` is the cloudinit bucket.
+Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values, std::string bucket, HealthDepth depth);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,53 @@
+#include "compose/https_label.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/text.h"
+
+namespace terrace::compose {
+
+namespace {
+
+constexpr size_t kMaxHostLength = 253;
+constexpr size_t kMaxHostsOfAService = 100;
+constexpr int kMaxPort = 65535;
+
+Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
+  static const RE2 kHostAndPort(R"(([^:]*?)\.? *: *(\d{1,5}))");
+  PublicHost host;
+  if (entry.find('/') != std::string_view::npos)
+    return Failure{std::string("The value must not have a scheme or a path")};
+  if (!RE2::FullMatch(ascii_lower(entry), kHostAndPort, &host.name, &host.port))
+    return Failure{std::string("Each host needs the port that the container listens on")};
+  if (host.port < 1 || host.port > kMaxPort) return Failure{fmt::format("A port must be from 1 to {}", kMaxPort)};
+  if (!is_host_name(host.name))
+    return Failure{
+        std::string("A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard")};
+  return host;
+}
+
+}  // namespace
+
+bool is_host_name(std::string_view text) {
+  static const RE2 kName(R"((?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)");
+  return text.size() <= kMaxHostLength && RE2::FullMatch(re2::StringPiece(text.data(), text.size()), kName);
+}
+
+Result<std::vector<PublicHost>, std::string> parse_https_label(const std::string& text) {
+  std::vector<PublicHost> hosts;
+  for (const std::string& entry : split(text, ',')) {
+    if (trim(entry).empty()) continue;
+    if (hosts.size() == kMaxHostsOfAService)
+      return Failure{fmt::format("A service can have up to {} hosts", kMaxHostsOfAService)};
+    Result<PublicHost, std::string> host = parse_public_host(trim(entry));
+    if (!host.ok()) return Failure{host.error()};
+    if (std::ranges::count(hosts, host->name, &PublicHost::name) > 0) return Failure{host->name + " is named twice"};
+    hosts.push_back(std::move(*host));
+  }
+  return hosts;
+}
+
+}  // namespace terrace::compose

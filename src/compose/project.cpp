@@ -1,0 +1,310 @@
+#include "compose/project.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/loader.h"
+#include "compose/normalize.h"
+#include "compose/stack.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+using FileNames = std::array<const char*, 4>;
+
+// In the order in which Compose looks for them.
+constexpr FileNames kMainFiles = {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"};
+constexpr FileNames kOverrideFiles = {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
+                                      "docker-compose.override.yaml"};
+constexpr std::array kResourceParts = {"networks", "volumes", "configs", "secrets"};
+constexpr size_t kMaxConfigBytes = 1000 * 1024;  // Docker's limit
+
+// Adds the names of the top-level entries in `part` that a service refers to.
+void add_references(const Json& service, const std::string& part, std::set<std::string>& names) {
+  for (const auto& [name, attachment] : object_at(service, part.c_str()).items()) names.insert(name);
+  for (const Json& each : list_at(service, part.c_str())) names.insert(text_at(each, "source"));
+}
+
+class ProjectReader {
+ public:
+  ProjectReader(const std::string& name, const FileReader& read, const Variables& variables, Budget& budget)
+      : budget_(budget), folder_(read, budget), loader_(name, folder_, budget), platform_{nullptr, variables} {
+    project_.name = name;
+    platform_.own["COMPOSE_PROJECT_NAME"] = name;
+  }
+
+  Project read(const std::string& file) {
+    read_dot_env(".env", platform_, dot_env_);
+    const std::vector<std::string> files = compose_files(file);
+    const std::string directory = directory_of(files[0]);
+    if (directory != ".") read_dot_env(join_path(directory, ".env"), dot_env_, scope_);
+    Json& document = project_.document = loader_.load(files, "COMPOSE_FILE", directory, scope_);
+    if (object_at(document, "services").empty())
+      throw AppProblem{fmt::format("{} has no services", files[0]),
+                       "Add each container under \"services\", with its image."};
+    for (const char* part : kResourceParts) document.emplace(part, Json::object());
+    warn_of_settings();
+    select_profiles();
+    for (auto& [name, service] : document["services"].items()) {
+      read_environment(name, service);
+      read_labels(name, service);
+    }
+    require_variables(project_.name, "", document);
+    for (auto& [key, config] : document["configs"].items()) take_config(key, config);
+    for (auto& [key, secret] : document["secrets"].items()) take_secret(key, secret);
+    project_.sources = folder_.used();
+    return std::move(project_);
+  }
+
+ private:
+  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  void read_dot_env(const std::string& path, const Scope& outer, Scope& scope) {
+    if (folder_.has(path)) folder_.read_variables(path, project_.name, loader_.lookup_in(outer), scope.own);
+  }
+
+  std::string setting(const std::string& name) const {
+    const std::string* value = scope_.find(name);
+    if (value != nullptr) require_variables(project_.name, name, *value);
+    return value == nullptr ? "" : *value;
+  }
+
+  std::vector<std::string> listed_files() const {
+    const std::string listed = setting("COMPOSE_FILE"), separator = setting("COMPOSE_PATH_SEPARATOR");
+    std::vector<std::string> files;
+    if (listed.empty()) return files;
+    for (const std::string& each : split(listed, separator.empty() ? ':' : separator[0])) {
+      budget_.spend(Budget::kValueBytes);
+      if (!each.empty()) files.push_back(clean_path(each));
+    }
+    return files;
+  }
+
+  std::vector<std::string> compose_files(const std::string& named) {
+    std::vector<std::string> files = named.empty() ? listed_files() : std::vector{named};
+    const bool is_chosen = !files.empty();
+    if (!named.empty() && !setting("COMPOSE_FILE").empty())
+      warn(fmt::format("COMPOSE_FILE is not used, because the command names {}.", named));
+    for (const FileNames* names : {&kMainFiles, &kOverrideFiles}) {
+      std::string first;
+      for (const std::string name : *names) {
+        if (!folder_.has(name)) continue;
+        if (is_chosen) {
+          if (names == &kOverrideFiles && std::find(files.begin(), files.end(), name) == files.end())
+            warn(fmt::format("{} is not used, because {}.", name,
+                             named.empty() ? "COMPOSE_FILE does not name it" : "the command names " + named));
+        } else if (first.empty()) {
+          files.push_back(first = name);
+        } else {
+          warn(fmt::format("{} is not used, because the folder also has {}.", name, first));
+        }
+      }
+      if (files.empty())
+        throw AppProblem{fmt::format("No application in {}", project_.name), "It needs a compose.yaml."};
+    }
+    return files;
+  }
+
+  void warn_of_settings() {
+    const auto warn_of_name = [&](const std::string& title, const std::string& where) {
+      if (!title.empty() && title != project_.name && !first_gap(title))
+        warn(fmt::format("The application is called {}: {} is not used.", project_.name, where));
+    };
+    const std::string title = text_at(project_.document, "name");
+    warn_of_name(title, fmt::format("name: {} in the file", title));
+    project_.document.erase("name");
+    project_.document.erase("version");
+    for (const auto& [name, value] : dot_env_.own) {
+      if (name == "COMPOSE_PROJECT_NAME") {
+        warn_of_name(value, "COMPOSE_PROJECT_NAME in .env");
+      } else if (name == "COMPOSE_ENV_FILES" || name == "COMPOSE_DISABLE_ENV_FILE" || platform_.own.contains(name)) {
+        warn(fmt::format("{} in .env is not used.", name));
+      }
+    }
+  }
+
+  // Removes the services whose profiles are not selected, and what only they use.
+  void select_profiles() {
+    std::set<std::string> selected;
+    for (const std::string& each : split(setting("COMPOSE_PROFILES"), ',')) selected.emplace(trim(each));
+    Json kept = Json::object(), skipped = Json::object();
+    for (auto& [name, service] : project_.document["services"].items()) {
+      const Json profiles = list_at(service, "profiles");
+      require_variables(project_.name, fmt::format("services.{}.profiles", name), profiles);
+      const bool is_selected = profiles.empty() || is_scheduled(service) || selected.contains("*") ||
+                               std::any_of(profiles.begin(), profiles.end(), [&](const Json& profile) {
+                                 return selected.contains(profile.get<std::string>());
+                               });
+      if (!is_selected) warn(name + " is skipped, because COMPOSE_PROFILES in .env selects none of its profiles.");
+      service.erase("profiles");
+      (is_selected ? kept : skipped)[name] = std::move(service);
+    }
+    if (kept.empty())
+      throw AppProblem{fmt::format("{} has no service to run", project_.name),
+                       "Every service has profiles. Select one with COMPOSE_PROFILES=NAME in .env."};
+    for (const char* part : kResourceParts) {
+      std::set<std::string> needed, spare;
+      for (const Json& service : kept) add_references(service, part, needed);
+      for (const Json& service : skipped) add_references(service, part, spare);
+      for (const std::string& name : spare) {
+        if (!needed.contains(name) && name != "default") project_.document[part].erase(name);
+      }
+    }
+    for (auto& [name, service] : kept.items()) check_dependencies(name, service, kept, skipped);
+    project_.document["services"] = std::move(kept);
+  }
+
+  void check_dependencies(const std::string& name, Json& service, const Json& kept, const Json& skipped) const {
+    Json dependencies = object_at(service, "depends_on");
+    for (const Json& link : list_at(service, "links"))
+      dependencies.emplace(split(link.get<std::string>() + ":", ':')[0], Json::object());
+    require_variables(project_.name, fmt::format("services.{}.depends_on", name), dependencies);
+    for (const auto& [other, dependency] : dependencies.items()) {
+      if (kept.contains(other)) continue;
+      if (!skipped.contains(other))
+        throw AppProblem{fmt::format("{} depends on {}, which is not defined", name, other),
+                         "Add it under \"services\", or remove it from depends_on and links."};
+      if (dependency.value("required", true))
+        throw AppProblem{fmt::format("{} depends on {}, which is skipped", name, other),
+                         "Select one of its profiles with COMPOSE_PROFILES in .env, or set required: false."};
+      service["depends_on"].erase(other);
+    }
+  }
+
+  // `environment` overrides the env files. A variable that it names without a value is unset.
+  void read_environment(const std::string& name, Json& service) {
+    const Json own = object_at(service, "environment");
+    const Lookup project = loader_.lookup_in(scope_);
+    const Lookup outer = [&](const std::string& variable) {
+      const std::string* value = project(variable);
+      const auto found = own.find(variable);
+      return value != nullptr || found == own.end() ? value : found->get_ptr<const std::string*>();
+    };
+    Variables variables;
+    require_variables(project_.name, fmt::format("services.{}.env_file", name), list_at(service, "env_file"));
+    for (const Json& each : list_at(service, "env_file")) {
+      const std::string path = text_at(each, "path");
+      if (!each.value("required", true) && !folder_.has(path)) {
+        if (path.find_first_of("/~") == 0 || path.starts_with("../"))
+          warn(fmt::format("{} runs without {}, which is not in the application's folder.", name, path));
+        continue;
+      }
+      folder_.read_variables(path, name, outer, variables,
+                             text_at(each, "format") == "raw" ? EnvFormat::kRaw : EnvFormat::kCompose);
+    }
+    std::vector<std::string> unset;
+    for (const auto& [variable, value] : own.items()) {
+      variables.erase(variable);
+      if (value.is_string()) variables[variable] = value.get<std::string>();
+      if (value.is_null()) require_variables(project_.name, fmt::format("services.{}.environment", name), variable);
+      if (value.is_null()) unset.push_back(variable);
+    }
+    if (!unset.empty()) warn(fmt::format("{} runs without {}, which .env does not set.", name, joined(unset)));
+    service.erase("env_file");
+    service.erase("environment");
+    deployed_.insert(variables.begin(), variables.end());
+    if (!variables.empty()) service["environment"] = variables;
+  }
+
+  void read_labels(const std::string& name, Json& service) {
+    require_variables(project_.name, fmt::format("services.{}.label_file", name), list_at(service, "label_file"));
+    Variables labels;
+    const Lookup earlier = [&](const std::string& label) {
+      const auto found = labels.find(label);
+      return found == labels.end() ? nullptr : &found->second;
+    };
+    for (const Json& path : list_at(service, "label_file")) {
+      Variables more;
+      folder_.read_variables(path.get<std::string>(), name, earlier, more);
+      for (auto& [label, value] : more) labels[label] = std::move(value);
+    }
+    service.erase("label_file");
+    for (auto& [label, value] : labels) service["labels"].emplace(label, std::move(value));
+  }
+
+  static void require_one_source(const std::string& subject, const Json& entry) {
+    std::vector<std::string> sources;
+    for (const char* key : {"file", "content", "environment"}) {
+      if (entry.contains(key)) sources.emplace_back(key);
+    }
+    if (flag_at(entry, "external")) sources.emplace_back("external");
+    if (sources.size() > 1)
+      throw AppProblem{fmt::format("{} has both {} and {}", subject, sources[0], sources[1]), "Remove one of them."};
+  }
+
+  void take_config(const std::string& key, Json& config) {
+    const std::string subject = "The config " + key;
+    require_one_source(subject, config);
+    if (flag_at(config, "external")) return;
+    if (config.contains("environment") && !config.contains("text"))
+      throw AppProblem{fmt::format("{} needs ${{{}}}", subject, text_at(config, "environment")),
+                       "Variables get their values from the file .env next to the Compose file."};
+    std::string text = config.contains("file") ? folder_.read(text_at(config, "file"), subject)
+                                               : text_at(config, config.contains("text") ? "text" : "content");
+    if (text.empty())
+      throw AppProblem{subject + " is empty",
+                       "Docker rejects an empty config. Give it a file, content or environment that is not empty."};
+    if (text.size() > kMaxConfigBytes)
+      throw AppProblem{subject + " is too large",
+                       fmt::format("It has {} bytes, and Docker's limit is {}. Put the file into the image.",
+                                   text.size(), kMaxConfigBytes)};
+    budget_.spend(text.size());
+    project_.configs[key] = std::move(text);
+    for (const char* source : {"file", "content", "environment", "text"}) config.erase(source);
+  }
+
+  bool is_deployed_in_clear(const std::string& variable, const std::string& value) const {
+    return loader_.used_variables().contains(variable) || deployed_.contains({variable, value});
+  }
+
+  void take_secret(const std::string& key, Json& secret) {
+    const std::string subject = "The secret " + key;
+    require_one_source(subject, secret);
+    const std::string file = text_at(secret, "file"), variable = text_at(secret, "environment");
+    if (folder_.was_used(file))
+      throw AppProblem{fmt::format("{} would be stored unencrypted", subject),
+                       fmt::format("The application also reads {} for its variables, configs or services, which are "
+                                   "not encrypted. Give the secret a file of its own.",
+                                   file)};
+    if (!file.empty()) budget_.spend(kMaxSecretBytes);
+    if (!file.empty()) project_.secrets[key].file = file;
+    if (secret.contains("value")) {
+      const std::string value = text_at(secret, "value");
+      if (!value.empty() && is_deployed_in_clear(variable, value))
+        throw AppProblem{fmt::format("{} would be stored unencrypted", subject),
+                         fmt::format("The application also uses {} as a variable, which is not encrypted. Use it for "
+                                     "the secret alone, and don't name .env under env_file.",
+                                     variable)};
+      project_.secrets[key].value = value;
+    } else if (!variable.empty()) {
+      warn(fmt::format("{} uses the value from \"terrace apps secret set\", because .env does not set {}.", subject,
+                       variable));
+    }
+    for (const char* source : {"file", "environment", "value"}) secret.erase(source);
+  }
+
+  Budget& budget_;
+  Folder folder_;
+  Loader loader_;
+  Scope platform_;
+  Scope dot_env_{&platform_, {}};  // of the application's folder
+  Scope scope_{&dot_env_, {}};     // of the first Compose file's folder, if that is another one
+  std::set<std::pair<std::string, std::string>> deployed_;  // the environments of all services
+  Project project_;
+};
+
+}  // namespace
+
+Project read_project(const std::string& name, const FileReader& read, const Variables& variables,
+                     const std::string& file, Budget& budget) {
+  return ProjectReader(name, read, variables, budget).read(file);
+}
+
+}  // namespace terrace::compose

@@ -1,0 +1,150 @@
+#include "compose/stack.h"
+
+#include <set>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/keys.h"
+#include "compose/merge.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kMaxNameInDocker = 63;
+
+// "networks" -> "network"
+std::string singular(const std::string& part) {
+  return part.substr(0, part.size() - 1);
+}
+
+// Removes the ignored keys below `mapping`, and adds their paths to `ignored`. Throws AppProblem for a refused key.
+void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, const std::string& prefix,
+                      std::set<std::string>& ignored) {
+  for (auto each = mapping.begin(); each != mapping.end();) {
+    const Key* child = key.child(each.key());
+    if (child == nullptr) {
+      ++each;
+      continue;
+    }
+    const std::string path = prefix + each.key();
+    if (child->support == Support::kUsed) {
+      if (child->form == Form::kMapping) drop_unsupported(*child, *each, owner, path + ".", ignored);
+      if (child->form == Form::kList || child->form == Form::kNamed) {
+        for (Json& entry : *each) drop_unsupported(*child, entry, owner, path + ".", ignored);
+      }
+      if (child->form == Form::kPairs) {
+        for (Json& value : *each) value = value.is_null() ? Json("") : std::move(value);
+      }
+      // An empty value, often that of a variable, means the default.
+      const bool is_empty = each->is_null() || (child->form == Form::kText && *each == "") ||
+                            (child->form == Form::kMapping && each->empty());
+      each = is_empty ? mapping.erase(each) : std::next(each);
+      continue;
+    }
+    const bool is_set = *each != false && !each->empty();
+    if (is_set && child->support == Support::kRefused)
+      throw AppProblem{fmt::format("{} can't use {}", owner, path), child->reason};
+    if (is_set) ignored.insert(path);
+    each = mapping.erase(each);
+  }
+}
+
+void drop_unsupported_keys(Project& project) {
+  for (auto& [part, entries] : project.document.items()) {
+    const Key& key = *compose_keys().child(part);
+    if (key.support == Support::kRefused && !entries.empty())
+      throw AppProblem{fmt::format("{} can't use {}", project.name, part), key.reason};
+    for (auto& [name, entry] : entries.items()) {
+      const bool is_service = part == "services";
+      const std::string owner = is_service ? name : fmt::format("The {} {}", singular(part), name);
+      std::set<std::string> ignored;
+      drop_unsupported(key, entry, owner, "", ignored);
+      if (!ignored.empty())
+        project.warnings.push_back(fmt::format("{} {} without {}, which terrace does not support.", owner,
+                                               is_service ? "runs" : "is created", fmt::join(ignored, ", ")));
+    }
+  }
+  project.document.erase("models");
+}
+
+void check_external_entries(Project& project) {
+  for (const std::string part : {"networks", "volumes", "configs"}) {
+    for (auto& [name, entry] : project.document[part].items()) {
+      if (!flag_at(entry, "external")) {
+        entry.erase("external");
+        continue;
+      }
+      std::vector<std::string> others;
+      for (const auto& [key, value] : entry.items()) {
+        if (key != "external" && key != "name") others.push_back(key);
+      }
+      for (const std::string& key : others) entry.erase(key);
+      if (!others.empty())
+        project.warnings.push_back(
+            fmt::format("The {} {} is external, so its {} is not used.", singular(part), name, joined(others)));
+    }
+  }
+}
+
+void check_configs_and_secrets(Project& project) {
+  for (const std::string part : {"configs", "secrets"}) {
+    for (const auto& [name, service] : project.document["services"].items()) {
+      for (const Json& each : list_at(service, part.c_str()))
+        definition_of(project, part, text_at(each, "source"), name);
+    }
+    for (auto& [name, entry] : project.document[part].items()) {
+      const bool is_external = flag_at(entry, "external");
+      if (!is_external && !take_member(entry, "name").is_null())
+        project.warnings.push_back(fmt::format(
+            "The {} {} does not use its \"name\" setting: terrace generates a new name whenever it changes.",
+            singular(part), name));
+      if (is_external && part == "configs")
+        project.warnings.push_back(fmt::format(
+            "The config {} is external: terrace does not create it, so a new swarm will not have it. Give it a file.",
+            name));
+    }
+  }
+}
+
+}  // namespace
+
+const Json& definition_of(const Project& project, const std::string& part, const std::string& entry,
+                          const std::string& service) {
+  const Json& entries = project.document.at(part);
+  if (entry.empty())
+    throw AppProblem{fmt::format("{} uses a {} without a name", service, singular(part)), "Set \"source\"."};
+  if (!entries.contains(entry))
+    throw AppProblem{fmt::format("{} uses the {} {}, which is not defined", service, singular(part), entry),
+                     fmt::format("Add it under \"{}\" at the top level of the Compose file.", part)};
+  return entries[entry];
+}
+
+void check_name_in_docker(const Project& project, const std::string& kind, const std::string& name) {
+  static const RE2 kValidEnd("[a-zA-Z0-9_-]*[a-zA-Z0-9]");
+  const size_t longest = kMaxNameInDocker - project.name.size() - 1;
+  if (name.size() <= longest && RE2::FullMatch(name, kValidEnd)) return;
+  throw AppProblem{fmt::format("Invalid {} name \"{}\"", kind, name),
+                   fmt::format("In swarm mode a name can have up to {} letters, digits, hyphens and underscores, and "
+                               "must end with a letter or digit.",
+                               longest)};
+}
+
+void translate_to_stack(Project& project, Budget& budget) {
+  drop_unsupported_keys(project);
+  check_external_entries(project);
+  check_labels(project);
+  translate_services(project, budget);
+  translate_https(project);
+  translate_ports(project, budget);
+  translate_networks(project);
+  translate_mounts(project, budget);
+  check_configs_and_secrets(project);
+}
+
+}  // namespace terrace::compose

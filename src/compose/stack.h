@@ -1,0 +1,51 @@
+// Translates a Compose project into a stack that `docker stack deploy` accepts. What it lacks is translated, left
+// to node/apps/deploy/api_settings.h, dropped with a warning, or refused.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "compose/labels.h"
+#include "compose/project.h"
+
+namespace terrace::compose {
+
+// Changes the project's document, and adds warnings. Throws AppProblem.
+void translate_to_stack(Project& project, Budget& budget);
+
+// Its steps, each in a file of its own.
+// Returns whether the service has a schedule. Profiles do not apply to it.
+bool is_scheduled(const nlohmann::json& service);
+// Checks schedules. Labels those of the `awaited` services that are migrations, and returns them.
+std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
+
+void check_labels(Project& project);
+void translate_services(Project& project, Budget& budget);
+void translate_https(Project& project);
+void translate_ports(Project& project, Budget& budget);
+void translate_mounts(Project& project, Budget& budget);
+void translate_networks(Project& project);
+
+// Returns whether the nodes' own programs use a port.
+bool is_node_port(int port, std::string_view protocol);
+
+// The label that carries a service's dns_opt, separated by spaces. Older agents would fail at the key itself.
+inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
+
+bool is_shared_volume(const nlohmann::json& volume);
+Status<AppProblem> check_shared_volume(const std::string& name, const nlohmann::json& volume);
+
+// Returns whether a volume has data that matters on the disk of the node that mounts it.
+bool is_local_volume(const nlohmann::json& volume);
+
+// Returns the definition of `entry` in `part`, such as "volumes". Throws AppProblem if `service` names an undefined
+// one.
+const nlohmann::json& definition_of(const Project& project, const std::string& part, const std::string& entry,
+                                    const std::string& service);
+
+// Throws AppProblem unless Docker accepts APPLICATION_NAME as the name of a service or network.
+void check_name_in_docker(const Project& project, const std::string& kind, const std::string& name);
+
+}  // namespace terrace::compose

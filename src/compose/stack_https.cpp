@@ -1,0 +1,112 @@
+// Translates the label terrace.https: a public service joins the proxies' network, starts new tasks first, and
+// lets old ones finish their requests.
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/cron.h"
+#include "compose/https_label.h"
+#include "compose/stack.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kMaxLabelShown = 100;
+constexpr const char* kTimeForOpenRequests = "70s";  // a response may begin after a minute
+
+// Returns the hosts of a service, and writes its label in its plain form. An empty label, as from a variable, is
+// removed.
+std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
+  if (!object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel)) return {};
+  Json& labels = service["deploy"]["labels"];
+  const std::string text = text_at(labels, kHttpsLabel);
+  Result<std::vector<PublicHost>, std::string> hosts = parse_https_label(text);
+  if (!hosts.ok())
+    throw AppProblem{fmt::format("{} has the invalid {} \"{}\"", name, kHttpsLabel, text.substr(0, kMaxLabelShown)),
+                     hosts.error() + ". Write HOST:PORT, such as shop.example.com:8080."};
+  std::vector<std::string> entries;
+  for (const PublicHost& each : *hosts) entries.push_back(fmt::format("{}:{}", each.name, each.port));
+  labels[kHttpsLabel] = joined(entries, ",");
+  if (entries.empty()) labels.erase(kHttpsLabel);
+  return std::move(*hosts);
+}
+
+void check_public_service(const std::string& name, const Json& service) {
+  const Json& deploy = object_at(service, "deploy");
+  const Json& labels = object_at(deploy, "labels");
+  if (labels.contains(kScheduleLabel) || labels.contains(kMigrationLabel) || text_at(deploy, "mode").ends_with("-job"))
+    throw AppProblem{name + " can't be public",
+                     fmt::format("It runs to completion. Remove its label {}.", kHttpsLabel)};
+  if (text_at(service, "network_mode") == "host" || object_at(service, "networks").contains("host"))
+    throw AppProblem{name + " can't be public on the host network",
+                     "The proxies reach it through an overlay network. Remove network_mode."};
+}
+
+// Returns why two tasks of the service must not run on one node, or an empty string.
+std::string reason_for_stop_first(const Project& project, const Json& service) {
+  for (const Json& port : list_at(service, "ports")) {
+    if (text_at(port, "mode") == "host" && port.contains("published")) return "a port in host mode";
+  }
+  const Json& volumes = object_at(project.document, "volumes");
+  for (const Json& mount : list_at(service, "volumes")) {
+    const std::string type = text_at(mount, "type");
+    if (type == "bind" && !flag_at(mount, "read_only")) return "a writable bind mount";
+    if (type == "volume" && is_local_volume(object_at(volumes, text_at(mount, "source").c_str())))
+      return "a local volume";
+  }
+  return object_at(object_at(service, "deploy"), "placement").contains("max_replicas_per_node")
+             ? "max_replicas_per_node"
+             : "";
+}
+
+void keep_available(Project& project, const std::string& name, Json& service) {
+  const auto warn = [&](const std::string& predicate) {
+    project.warnings.push_back(fmt::format("{} is public and {}.", name, predicate));
+  };
+  Json& deploy = service["deploy"];
+  if (!object_at(deploy, "update_config").contains("order")) {
+    const std::string reason = reason_for_stop_first(project, service);
+    if (reason.empty()) deploy["update_config"]["order"] = "start-first";
+    if (!reason.empty()) warn(fmt::format("has {}, so a deploy stops each task before it starts the next", reason));
+  }
+  // With stop-first, a program that ignores SIGTERM would be down for that long.
+  if (text_at(object_at(deploy, "update_config"), "order") == "start-first")
+    service.emplace("stop_grace_period", kTimeForOpenRequests);
+  const Json& check = object_at(service, "healthcheck");
+  if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
+    warn("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
+  if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
+    warn("has one replica, so it is down for up to two minutes if its node fails");
+}
+
+}  // namespace
+
+void translate_https(Project& project) {
+  std::map<std::string, std::string> owners;  // services by host
+  for (auto& [name, service] : project.document["services"].items()) {
+    const std::vector<PublicHost> hosts = take_hosts(name, service);
+    if (hosts.empty()) continue;
+    for (const PublicHost& host : hosts) {
+      if (const auto [owner, is_new] = owners.emplace(host.name, name); !is_new)
+        throw AppProblem{fmt::format("Both {} and {} have the host {}", owner->second, name, host.name),
+                         "A host can route to only one service. Change one of them."};
+    }
+    check_public_service(name, service);
+    keep_available(project, name, service);
+    if (object_at(service, "networks").empty()) service["networks"]["default"] = Json::object();
+    service["networks"][kHttpsNetwork] = Json::object();
+  }
+  if (owners.empty()) return;
+  if (project.document["networks"].contains(kHttpsNetwork))
+    throw AppProblem{fmt::format("{} can't have a network named {}", project.name, kHttpsNetwork),
+                     "terrace creates that network for the public services. Rename yours."};
+  project.document["networks"][kHttpsNetwork] = {{"attachable", true}};
+}
+
+}  // namespace terrace::compose

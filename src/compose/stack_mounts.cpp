@@ -1,0 +1,180 @@
+// Translates volumes, bind mounts, tmpfs and shm_size into mounts, and warns of data that lives on one node only.
+#include <set>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/labels.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
+#include "compose/syntax.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+class MountTranslator {
+ public:
+  MountTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
+
+  void translate(const std::string& name, Json& service) {
+    name_ = name;
+    dropped_.clear();
+    Json mounts = take_member(service, "volumes");
+    for (const Json& each : take_member(service, "tmpfs")) mounts.push_back(tmpfs_mount(each.get<std::string>()));
+    std::set<std::string> targets;
+    for (Json& mount : mounts) {
+      check_mount(mount);
+      if (!targets.insert(clean_path(text_at(mount, "target"))).second)
+        throw AppProblem{fmt::format("{} has two mounts at {}", name, text_at(mount, "target")), "Remove one of them."};
+    }
+    const Json shared_memory = take_member(service, "shm_size");
+    if (!shared_memory.is_null() && targets.contains("/dev/shm")) dropped_.insert("shm_size");
+    if (!shared_memory.is_null() && !targets.contains("/dev/shm")) {
+      mounts.push_back(tmpfs_mount("/dev/shm:size=" + shared_memory.get<std::string>()));
+      check_mount(mounts.back());
+    }
+    if (!mounts.empty()) service["volumes"] = std::move(mounts);
+    if (!dropped_.empty())
+      warn(fmt::format("{} mounts its volumes without {}, which terrace does not support.", name,
+                       fmt::join(dropped_, ", ")));
+  }
+
+  void warn_of_local_data() {
+    if (!volumes_.empty())
+      warn(fmt::format("A local volume is lost with its node, and its tasks wait while that node is down: {}.",
+                       fmt::join(volumes_, ", ")));
+    if (!folders_.empty())
+      warn(fmt::format("A bind mount must exist on the node, and its data is lost with that node: {}.",
+                       fmt::join(folders_, ", ")));
+  }
+
+ private:
+  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  // Converts PATH[:OPTIONS].
+  Json tmpfs_mount(const std::string& entry) {
+    static const RE2 kMode("mode=([0-7]{1,5})");
+    const size_t colon = entry.find(':');
+    Json mount{{"type", "tmpfs"}, {"target", entry.substr(0, colon)}};
+    if (colon == std::string::npos) return mount;
+    for (const std::string& option : split(entry.substr(colon + 1), ',')) {
+      budget_.spend(Budget::kValueBytes);
+      if (option.starts_with("size=") && parse_bytes(option.substr(5))) {
+        mount["tmpfs"]["size"] = option.substr(5);
+      } else if (int mode = 0; RE2::FullMatch(option, kMode, RE2::Octal(&mode))) {
+        mount["tmpfs"]["mode"] = mode;
+      } else if (option == "exec") {
+        mount["tmpfs"]["exec"] = "true";
+      } else if (option == "ro") {
+        mount["read_only"] = true;
+      } else if (option != "rw" && option != "noexec" && option != "nosuid" && option != "nodev" && !option.empty()) {
+        dropped_.insert("the tmpfs option " + option);  // the others are Docker's defaults
+      }
+    }
+    return mount;
+  }
+
+  void check_subpath(const Json& mount) const {
+    const std::string subpath = text_at(object_at(mount, "volume"), "subpath");
+    if (subpath.empty()) return;
+    if (text_at(mount, "source").empty())
+      throw AppProblem{fmt::format("{} has a subpath in a volume without a name", name_),
+                       "Such a volume is empty. Set \"source\"."};
+    if (subpath.starts_with('/') || (clean_path(subpath) + "/").starts_with("../"))
+      throw AppProblem{fmt::format("{} has the invalid subpath \"{}\"", name_, subpath),
+                       "Write a relative path inside the volume."};
+  }
+
+  void check_mount(Json& mount) {
+    const std::string type = text_at(mount, "type"), source = text_at(mount, "source");
+    const std::string target = text_at(mount, "target");
+    if (type == "bind" && !source.starts_with('/'))
+      throw AppProblem{fmt::format("{} mounts {} from this machine", name_, source.empty() ? "a folder" : source),
+                       "Nodes don't have that folder. Use a config or a volume."};
+    if (!target.starts_with('/'))
+      throw AppProblem{fmt::format("{} has a mount with the target \"{}\"", name_, target),
+                       "The target must be an absolute path in the container."};
+    if (type.empty() || type == "npipe" || type == "image" || (type == "tmpfs" && !source.empty()))
+      throw AppProblem{fmt::format("{} has an invalid type for its mount at {}", name_, target),
+                       "Nodes can mount the types volume, bind, and tmpfs without a source."};
+    for (const Json& option : take_member(mount, "options")) dropped_.insert("the option " + option.get<std::string>());
+    // Docker rejects the settings of another type.
+    for (const std::string other : {"bind", "volume", "tmpfs"}) {
+      if (other != type && !take_member(mount, other.c_str()).is_null())
+        dropped_.insert(fmt::format("the {} options at {}", other, target));
+    }
+    // Docker's API accepts these for a service, and forgets them.
+    if (const std::string recursive = text_at(object_at(mount, "bind"), "recursive");
+        recursive == "writable" || recursive == "readonly") {
+      mount["bind"].erase("recursive");
+      dropped_.insert(fmt::format("recursive: {} at {}", recursive, target));
+    }
+    check_subpath(mount);
+    if (object_at(mount, "tmpfs").contains("size"))
+      mount["tmpfs"]["size"] = *parse_bytes(text_at(mount["tmpfs"], "size"));
+    if (type == "volume" && source.empty()) volumes_.insert(fmt::format("{} of {}", target, name_));
+    if (type == "volume" && !source.empty() && is_local_volume(definition_of(project_, "volumes", source, name_)))
+      volumes_.insert(source);
+    if (type != "bind") return;
+    if (source.ends_with("/docker.sock")) {
+      warn(
+          name_ +
+          " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
+    } else if (!flag_at(mount, "read_only")) {
+      folders_.insert(source);
+    }
+  }
+
+  Project& project_;
+  Budget& budget_;
+  std::string name_;               // of the current service
+  std::set<std::string> dropped_;  // its options
+  std::set<std::string> volumes_;  // the local ones of all services
+  std::set<std::string> folders_;  // that any service writes to
+};
+
+}  // namespace
+
+bool is_shared_volume(const Json& volume) {
+  return text_at(object_at(volume, "labels"), kSharedLabel) == "true";
+}
+
+Status<AppProblem> check_shared_volume(const std::string& name, const Json& volume) {
+  static const RE2 kFolderName(R"([[:alnum:]][\w.-]{0,127})");
+  if (!RE2::FullMatch(name, kFolderName))
+    return Failure{AppProblem{fmt::format("Invalid name \"{}\" of a shared volume", name),
+                              "The name must begin with a letter or digit, and have up to 128 letters, digits, dots, "
+                              "hyphens and underscores."}};
+  for (const auto& [key, value] : volume.items()) {
+    if (key != "labels" && !(key == "driver" && value == "local"))
+      return Failure{AppProblem{fmt::format("The volume {} is shared, and can't use {}", name, key),
+                                "terrace names a shared volume, and sets its driver and options. Remove that key."}};
+  }
+  return {};
+}
+
+bool is_local_volume(const Json& volume) {
+  if (is_shared_volume(volume)) return false;
+  const std::string type = text_at(object_at(volume, "driver_opts"), "type");
+  if (text_at(object_at(volume, "labels"), kDisposableLabel) == "true") return false;
+  return volume.value("driver", "local") == "local" && !type.starts_with("nfs") && type != "cifs" && type != "tmpfs";
+}
+
+void translate_mounts(Project& project, Budget& budget) {
+  for (const auto& [name, volume] : project.document["volumes"].items()) {
+    const Status<AppProblem> checked =
+        is_shared_volume(volume) ? check_shared_volume(name, volume) : Status<AppProblem>();
+    if (!checked.ok()) throw AppProblem{checked.error()};
+  }
+  MountTranslator translator(project, budget);
+  for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
+  translator.warn_of_local_data();
+}
+
+}  // namespace terrace::compose

@@ -1,0 +1,93 @@
+// Translates networks. In a swarm they are overlays over all nodes.
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+void translate_network_mode(Project& project, const std::string& name, Json& service) {
+  const std::string mode = text_at(service, "network_mode");
+  service.erase("network_mode");
+  if (!mode.empty() && !object_at(service, "networks").empty())
+    throw AppProblem{name + " has both network_mode and networks", "Remove one of them."};
+  if (!mode.empty() && mode != "host")
+    project.warnings.push_back(fmt::format(
+        "{} runs without network_mode: {}, which Docker's swarm mode does not support. It joins the network default.",
+        name, mode));
+  if (mode == "host") service["networks"]["host"] = Json::object();
+  if (!object_at(service, "networks").contains("host")) return;
+  const Json& host = *project.document["networks"].emplace("host", Json{{"external", true}, {"name", "host"}}).first;
+  if (mode == "host" && (!flag_at(host, "external") || host.value("name", "host") != "host"))
+    throw AppProblem{name + " can't use network_mode: host",
+                     "The application's network \"host\" hides the nodes' host network. Rename it."};
+}
+
+// Checks the networks of a service, and adds their names to `joined_networks`.
+void translate_attachments(Project& project, const std::string& name, Json& service,
+                           std::set<std::string>& joined_networks) {
+  Json attachments = take_member(service, "networks");
+  if (attachments.empty()) {
+    joined_networks.insert("default");
+    return;
+  }
+  Json names = Json::array();
+  bool has_settings = false;
+  for (const auto& [network, settings] : attachments.items()) {
+    if (network != "default") definition_of(project, "networks", network, name);
+    joined_networks.insert(network);
+    names.push_back(network);
+    has_settings = has_settings || !settings.empty();
+  }
+  service["networks"] = has_settings ? std::move(attachments) : std::move(names);
+}
+
+void translate_network(Project& project, const std::string& name, Json& network, bool is_joined) {
+  const auto warn = [&](const std::string& predicate) {
+    project.warnings.push_back(fmt::format("The network {} {}.", name, predicate));
+  };
+  const std::string title = network.value("name", name);
+  if (flag_at(network, "external")) {
+    if (is_joined && title != "host" && title != "bridge" && title != "none")
+      warn(fmt::format("is external: another application must define it, with name: {}", title));
+    return;
+  }
+  if (object_at(network, "driver_opts").contains("encrypted")) {
+    if (!equal_ignoring_case(text_at(network["driver_opts"], "encrypted"), "false"))
+      throw AppProblem{
+          "Encrypted networks do not work here",
+          fmt::format("The security groups don't allow ESP. Remove \"encrypted\" from the network {}.", name)};
+    network["driver_opts"].erase("encrypted");
+    warn("is created without the option \"encrypted\", because Docker enables encryption for any value of that option");
+  }
+  const std::string driver = text_at(network, "driver");
+  if (driver == "bridge" || driver == "default") network.erase("driver");
+  if (driver == "bridge") warn("is an overlay over all nodes, not a bridge");
+  if (driver == "host" || driver == "macvlan" || driver == "ipvlan" || driver == "none" || driver == "null")
+    throw AppProblem{fmt::format("The network {} can't use the driver {}", name, driver),
+                     "That driver works on one machine only. Remove it to get an overlay, or use network_mode: host."};
+  if (is_joined && !network.contains("name")) check_name_in_docker(project, "network", name);
+  if (!is_joined && network.contains("name")) warn("is not created, because no service of this application joins it");
+}
+
+}  // namespace
+
+void translate_networks(Project& project) {
+  std::set<std::string> joined_networks;
+  for (auto& [name, service] : project.document["services"].items()) {
+    translate_network_mode(project, name, service);
+    translate_attachments(project, name, service, joined_networks);
+  }
+  for (auto& [name, network] : project.document["networks"].items())
+    translate_network(project, name, network, joined_networks.contains(name));
+}
+
+}  // namespace terrace::compose

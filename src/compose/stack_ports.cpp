@@ -1,0 +1,145 @@
+// Translates published ports. The swarm takes such a port on every address of every node, also from the node's own
+// programs.
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
+#include "compose/syntax.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+struct NodePort {
+  int port;
+  std::string_view protocol;
+  std::string_view user;
+};
+constexpr std::array<NodePort, 11> kNodePorts = {{{22, "tcp", "ssh"},
+                                                  {68, "udp", "DHCP"},
+                                                  {2377, "tcp", "the swarm"},
+                                                  {2379, "tcp", "etcd"},
+                                                  {2380, "tcp", "etcd"},
+                                                  {4789, "udp", "the swarm's networks"},
+                                                  {7946, "tcp", "the swarm"},
+                                                  {7946, "udp", "the swarm"},
+                                                  {8472, "udp", "flannel"},
+                                                  {9977, "tcp", "terraced"},
+                                                  {9978, "tcp", "terraced"}}};
+
+struct Port {
+  PortRange published;  // 0 lets Docker choose
+  uint64_t target = 0;
+  std::string protocol;
+  bool is_host_mode = false;
+};
+
+Port checked_port(const std::string& service, const Json& entry) {
+  const std::string published = entry.value("published", "0");
+  const std::optional<PortRange> range = parse_port_range(published);
+  const std::string protocol = ascii_lower(entry.value("protocol", "tcp"));
+  const uint64_t target = number_at(entry, "target");
+  if (!range || target == 0 || target > 65535 || (protocol != "tcp" && protocol != "udp" && protocol != "sctp"))
+    throw AppProblem{fmt::format("{} has the invalid port {}:{}/{}", service, published, target, protocol),
+                     "Ports are from 1 to 65535, and the protocol is tcp, udp or sctp."};
+  for (const NodePort& each : kNodePorts) {
+    if (each.protocol == protocol && range->first <= each.port && each.port <= range->last)
+      throw AppProblem{
+          fmt::format("{} can't publish port {}/{}", service, each.port, protocol),
+          fmt::format("The nodes use that port for {}. Publish another port; the container's port can stay the same.",
+                      each.user)};
+  }
+  return {*range, target, protocol, text_at(entry, "mode") == "host"};
+}
+
+Json port_for_docker(const Port& port, int published) {
+  if (!port.is_host_mode)
+    return fmt::format("{}{}{}", published == 0 ? "" : fmt::format("{}:", published), port.target,
+                       port.protocol == "tcp" ? "" : "/" + port.protocol);
+  Json entry{{"target", port.target}, {"protocol", port.protocol}, {"mode", "host"}};
+  if (published != 0) entry["published"] = published;
+  return entry;
+}
+
+class PortTranslator {
+ public:
+  PortTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
+
+  void translate(const std::string& name, Json& service) {
+    const Json& networks = object_at(service, "networks");
+    const bool is_on_host = text_at(service, "network_mode") == "host" || networks.contains("host");
+    Json ports = Json::array();
+    std::set<std::string> seen;
+    std::map<std::string, std::vector<std::string>> by_address;
+    bool is_dropped = false;
+    for (const Json& entry : take_member(service, "ports")) {
+      const Port port = checked_port(name, entry);
+      if (is_on_host && !port.is_host_mode) {
+        is_dropped = true;
+        continue;
+      }
+      if (!port.is_host_mode && text_at(object_at(service, "deploy"), "endpoint_mode") == "dnsrr")
+        throw AppProblem{name + " can't publish a port with endpoint_mode: dnsrr",
+                         "Give the port mode: host, or remove endpoint_mode."};
+      const std::string address = entry.value("host_ip", "0.0.0.0");
+      if (address != "0.0.0.0" && address != "::")
+        by_address[address].push_back(port.published.first == 0 ? "a port for " + std::to_string(port.target)
+                                                                : "port " + text_at(entry, "published"));
+      if (port.published.first != port.published.last)
+        warn(fmt::format("{} publishes all of the ports {}, not just one of them.", name, text_at(entry, "published")));
+      for (int published = port.published.first; published <= port.published.last; ++published) {
+        Json translated = port_for_docker(port, published);
+        budget_.spend_on(translated);
+        if (!seen.insert(json_text(translated)).second) continue;  // the same port at another address
+        if (published != 0) claim(name, port, published);
+        ports.push_back(std::move(translated));
+      }
+    }
+    for (const auto& [address, names] : by_address)
+      warn(fmt::format("{} listens on {}{} at every address of the nodes, not only at {}.", name, names[0],
+                       names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "", address));
+    if (is_dropped) warn(name + " listens on the host network, so its ports are not used.");
+    if (!ports.empty()) service["ports"] = std::move(ports);
+  }
+
+ private:
+  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  // Only services with mode: host can share a port, on different nodes.
+  void claim(const std::string& service, const Port& port, int published) {
+    const std::string key = fmt::format("{}/{}", published, port.protocol);
+    const auto [owner, is_new] = owners_.try_emplace(key, service, port.is_host_mode);
+    const auto& [other, is_host_mode] = owner->second;
+    if (is_new || (is_host_mode && port.is_host_mode && other != service)) return;
+    throw AppProblem{
+        other == service ? fmt::format("{} publishes port {} twice", service, key)
+                         : fmt::format("Both {} and {} publish port {}", other, service, key),
+        "A published port is open at every address of the nodes, and can have only one target. Change one of them."};
+  }
+
+  Project& project_;
+  Budget& budget_;
+  std::map<std::string, std::pair<std::string, bool>> owners_;  // the service and its mode, by PORT/PROTOCOL
+};
+
+}  // namespace
+
+bool is_node_port(int port, std::string_view protocol) {
+  return std::ranges::any_of(kNodePorts,
+                             [&](const NodePort& each) { return each.port == port && each.protocol == protocol; });
+}
+
+void translate_ports(Project& project, Budget& budget) {
+  PortTranslator translator(project, budget);
+  for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
+}
+
+}  // namespace terrace::compose

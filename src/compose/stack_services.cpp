@@ -1,0 +1,322 @@
+// Translates the settings of services, but for their ports, mounts and networks.
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/merge.h"
+#include "compose/security_option.h"
+#include "compose/stack.h"
+#include "compose/syntax.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr int64_t kMinMemoryBytes = 4 << 20;  // in swarm mode
+
+bool is_password(const std::string& variable, const std::string& value) {
+  const std::string text = ascii_lower(value);
+  if (text.empty() || text == "1" || text == "true" || text == "yes") return false;  // MYSQL_RANDOM_ROOT_PASSWORD
+  const std::string name = ascii_upper(variable);
+  return name.ends_with("PASSWORD") || name.ends_with("SECRET") || name.ends_with("SECRET_KEY") ||
+         name.ends_with("TOKEN");
+}
+
+// Swarm mode evaluates {{...}} in the environment, which Compose leaves alone. This keeps each as text, unless it is
+// written for swarm mode, as {{.Task.Slot}} is, or belongs to a block or variable of such an action.
+std::string without_templates(const std::string& text) {
+  static const RE2 kAction(R"(((?s:.*?))(\{\{-?\s*(?:["`]\{\{["`]|(?:[^{}]|\{[^{}])*)\s*-?\}\}))");
+  static const RE2 kForSwarm(R"(\.(Service|Node|Task)\.|["`]\{\{)");
+  static const RE2 kBlockStart(R"(^\{\{-?\s*(if|range|with)\b)"), kBlockEnd(R"(^\{\{-?\s*end\b)");
+  static const RE2 kOpening(R"(\{\{)");
+  const auto escaped = [](std::string plain) {
+    RE2::GlobalReplace(&plain, kOpening, R"({{"{{"}})");
+    return plain;
+  };
+  std::string result, before, action;
+  re2::StringPiece rest(text);
+  int blocks = 0;
+  bool has_variables = false;
+  while (RE2::Consume(&rest, kAction, &before, &action)) {
+    const bool is_kept =
+        blocks > 0 || RE2::PartialMatch(action, kForSwarm) || (has_variables && action.find('$') != std::string::npos);
+    result += is_kept ? escaped(before) + action : escaped(before + action);
+    if (!is_kept) continue;
+    has_variables = has_variables || action.find(":=") != std::string::npos;
+    blocks += int{RE2::PartialMatch(action, kBlockStart)} - int{RE2::PartialMatch(action, kBlockEnd)};
+  }
+  return result + escaped(std::string(rest));
+}
+
+class ServiceTranslator {
+ public:
+  ServiceTranslator(const std::string& name, Json& service, std::vector<std::string>& warnings, Budget& budget)
+      : name_(name), service_(service), warnings_(warnings), budget_(budget) {}
+
+  // `is_awaited` means that another service waits for this one to complete.
+  void translate(bool is_awaited, const std::set<std::string>& migrations) {
+    check_image();
+    translate_commands();
+    translate_environment();
+    translate_health_check();
+    translate_security_options();
+    translate_dns_options();
+    warn_of_other_services(migrations);
+    translate_restart(is_awaited);
+    translate_limits();
+    check_mode();
+    for (const Json& each : list_at(object_at(deploy(), "placement"), "constraints"))
+      check_constraint(each.get<std::string>());
+    for (const Json& each : list_at(service_, "cap_add")) {
+      if (ascii_upper(each.get<std::string>()) == "ALL") warn("has all capabilities, which makes it root on its node");
+    }
+    for (const auto& [limit, values] : object_at(service_, "ulimits").items()) {
+      if (values.size() != 2) refuse("has an incomplete ulimit " + limit, "Set both \"soft\" and \"hard\".");
+    }
+    for (const char* key : {"dns", "dns_search"}) {
+      if (service_.contains(key)) std::erase(service_[key].get_ref<Json::array_t&>(), Json(""));
+    }
+    service_.erase("expose");  // services reach all ports of each other
+  }
+
+ private:
+  void warn(const std::string& predicate) { warnings_.push_back(fmt::format("{} {}.", name_, predicate)); }
+  [[noreturn]] void refuse(const std::string& predicate, std::string fix) const {
+    throw AppProblem{fmt::format("{} {}", name_, predicate), std::move(fix)};
+  }
+  const Json& deploy() const { return object_at(service_, "deploy"); }
+  bool is_job() const { return text_at(deploy(), "mode").ends_with("-job"); }
+
+  void check_image() {
+    static const RE2 kReference(
+        R"((?:(?:[a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(?::\d+)?/)?)"
+        R"([a-z0-9]+(?:(?:[._/]|__|-+)[a-z0-9]+)*(?::\w[\w.-]{0,127})?(?:@\w+:[0-9a-f]{32,})?)");
+    const bool is_built = !take_member(service_, "build").is_null();
+    const std::string image = text_at(service_, "image");
+    if (image.empty() && is_built)
+      refuse("has \"build\" but no \"image\"",
+             "Nodes do not build images. Build and push the image, and set \"image\" to its name.");
+    if (image.empty()) refuse("has no image", "Set \"image\", for example image: nginx:1.27.");
+    if (!RE2::FullMatch(image, kReference))
+      refuse(fmt::format("has the invalid image \"{}\"", image),
+             "Write [REGISTRY/]NAME[:TAG], with the name in lower case.");
+    if (is_built) warn(fmt::format("runs {} as it was pushed: nodes do not build images", image));
+  }
+
+  void translate_commands() {
+    for (const char* key : {"command", "entrypoint"}) {
+      if (!service_.contains(key) || !service_[key].is_string()) continue;
+      const std::optional<CommandLine> line = parse_command_line(text_at(service_, key));
+      if (!line) refuse(fmt::format("has an invalid {}", key), "Close its quotes, and put parentheses in quotes.");
+      if (line->is_cut)
+        warn(
+            fmt::format("runs its {} only up to the first shell operator (; & | < >), as in Compose. For a shell, "
+                        "write sh -c '...'",
+                        key));
+      budget_.spend(Budget::kValueBytes * line->words.size());
+      service_[key] = line->words;
+    }
+    // To swarm mode an empty list means the image's setting.
+    const auto take_if_empty = [&](const char* key) {
+      const bool is_empty = service_.contains(key) && (service_[key].empty() || service_[key] == Json::array({""}));
+      if (is_empty) service_.erase(key);
+      return is_empty;
+    };
+    const bool clears_command = service_.contains("command") && service_["command"].empty() && take_if_empty("command");
+    const bool clears_entrypoint = take_if_empty("entrypoint");
+    if (clears_entrypoint && service_.contains("command")) {
+      Json command = take_member(service_, "command");
+      service_["entrypoint"] = std::move(command);
+    } else if (clears_entrypoint) {
+      warn("keeps the image's entrypoint: swarm mode can't clear it without a command");
+    } else if (clears_command && !service_.contains("entrypoint")) {
+      warn("keeps the image's command: swarm mode can't clear it without an entrypoint");
+    }
+  }
+
+  void translate_environment() {
+    if (!service_.contains("environment")) return;
+    std::vector<std::string> passwords;
+    for (auto& [variable, value] : service_["environment"].items()) {
+      if (variable.empty()) refuse("has a variable without a name", "Remove it from \"environment\".");
+      if (is_password(variable, value.get<std::string>())) passwords.push_back(variable);
+      value = without_templates(value.get<std::string>());
+    }
+    if (!passwords.empty())
+      warn(fmt::format("has {} in its environment, which anyone with access to Docker can read. A secret is safer",
+                       joined(passwords)));
+  }
+
+  void translate_health_check() {
+    if (!service_.contains("healthcheck")) return;
+    Json& check = service_["healthcheck"];
+    const Json& test = list_at(check, "test");
+    if (!test.empty() && test[0] != "CMD" && test[0] != "CMD-SHELL" && test[0] != "NONE")
+      refuse("has an invalid healthcheck.test", "A list must begin with CMD, CMD-SHELL or NONE.");
+    if (flag_at(check, "disable")) check.erase("test");  // Docker rejects the two together
+  }
+
+  void translate_security_options() {
+    std::vector<std::string> dropped;
+    for (const Json& each : take_member(service_, "security_opt")) {
+      if (privileges_of(each)) {
+        service_["security_opt"].push_back(each);
+      } else {
+        dropped.push_back(each.get<std::string>());
+      }
+    }
+    if (!dropped.empty())
+      warn(fmt::format("runs without the security_opt {}, which terrace does not support", joined(dropped)));
+  }
+
+  void translate_dns_options() {
+    std::string options;
+    for (const Json& each : take_member(service_, "dns_opt"))
+      options += (options.empty() ? "" : " ") + each.get<std::string>();
+    if (!options.empty()) service_["deploy"]["labels"][kDnsOptionsLabel] = options;
+  }
+
+  void warn_of_other_services(const std::set<std::string>& migrations) {
+    std::vector<std::string> awaited;
+    const Json dependencies = take_member(service_, "depends_on");
+    for (const auto& [other, dependency] : dependencies.items()) {
+      if (!migrations.contains(other) && !migrations.contains(name_)) awaited.push_back(other);
+    }
+    std::vector<std::pair<std::string, std::string>> aliases = {{name_, text_at(service_, "container_name")}};
+    for (const Json& link : take_member(service_, "links")) {
+      const std::vector<std::string> parts = split(link.get<std::string>() + ":", ':');
+      aliases.emplace_back(parts[0], parts[1]);
+    }
+    service_.erase("container_name");
+    if (!awaited.empty())
+      warn(
+          fmt::format("starts without waiting for {}: depends_on has no effect, so the service must retry until its "
+                      "dependencies are ready",
+                      joined(awaited)));
+    for (const auto& [service, alias] : aliases) {
+      if (!alias.empty() && alias != service)
+        warnings_.push_back(fmt::format("Other services reach {0} by the name {0}, not by {1}.", service, alias));
+    }
+  }
+
+  void translate_restart(bool is_awaited) {
+    static const RE2 kRestart(R"((no|false|none|always|unless-stopped|any|on-failure)(?::(\d{1,9}))?)");
+    const std::string restart = text_at(service_, "restart");
+    service_.erase("restart");
+    std::string condition, attempts;
+    if (!restart.empty() && !RE2::FullMatch(restart, kRestart, &condition, &attempts))
+      refuse(fmt::format("has the invalid restart \"{}\"", restart),
+             "Write \"no\", always, unless-stopped, on-failure or on-failure:COUNT.");
+    Json policy = object_at(deploy(), "restart_policy");
+    if (policy.contains("condition")) {
+      condition = text_at(policy, "condition");
+    } else if (!attempts.empty()) {
+      policy.emplace("max_attempts", *parse_integer(attempts));
+    }
+    if (condition.empty() && is_awaited && !is_job()) condition = "on-failure";
+    if (condition.empty() && policy.empty()) return;
+    condition = condition == "no" || condition == "false" || condition == "none" ? "none"
+                : condition == "on-failure"                                      ? condition
+                                                                                 : "any";
+    policy["condition"] = condition;
+    service_["deploy"]["restart_policy"] = std::move(policy);
+    if (is_job() || is_scheduled(service_)) return;
+    if (condition == "none" && !is_awaited)
+      warn(
+          "is never restarted, not even after its node reboots or is replaced. To restart it, set restart: on-failure");
+    if (condition == "any" && is_awaited)
+      warn("restarts whenever it exits, although other services wait for it to complete. Set restart: on-failure");
+  }
+
+  // Moves a value to the path below `deploy` where swarm mode reads it.
+  void move_to_deploy(const char* key, const std::string& path) {
+    Json value = take_member(service_, key);
+    if (value.is_null()) return;
+    Json* target = &service_["deploy"];
+    for (const std::string& part : split(path, '.')) target = &(*target)[part];
+    const auto amount = [&](const Json& each) {
+      if (!each.is_string()) return each.get<double>();
+      const std::string text = each.get<std::string>();
+      return path.ends_with("cpus") ? std::strtod(text.c_str(), nullptr) : static_cast<double>(*parse_bytes(text));
+    };
+    if (!target->is_null() && amount(*target) != amount(value))
+      refuse(fmt::format("has different values in {} and deploy.{}", key, path), "Remove one of them.");
+    *target = std::move(value);
+  }
+
+  void translate_limits() {
+    move_to_deploy("scale", "replicas");
+    move_to_deploy("cpus", "resources.limits.cpus");
+    move_to_deploy("mem_limit", "resources.limits.memory");
+    move_to_deploy("pids_limit", "resources.limits.pids");
+    move_to_deploy("mem_reservation", "resources.reservations.memory");
+    for (const auto& [kind, amounts] : object_at(deploy(), "resources").items()) {
+      const int64_t bytes = parse_bytes(text_at(amounts, "memory")).value_or(0);
+      if (bytes > 0 && bytes < kMinMemoryBytes)
+        refuse(fmt::format("has {} bytes of memory in its {}", bytes, kind), "Docker needs at least 4M. Add a unit.");
+      const double cpus = std::strtod(text_at(amounts, "cpus").c_str(), nullptr);
+      if (cpus > 0 && cpus < 0.001) refuse("has too small a value for cpus in its " + kind, "The minimum is 0.001.");
+    }
+    if (std::abs(service_.value("oom_score_adj", 0.0)) > 1000)
+      refuse("has an invalid oom_score_adj", "It must be from -1000 to 1000.");
+  }
+
+  void check_mode() const {
+    const std::string mode = text_at(deploy(), "mode");
+    if (mode.starts_with("global") && deploy().contains("replicas"))
+      refuse(fmt::format("has both mode: {} and replicas", mode), "It runs one task on each node. Remove replicas.");
+    if (is_job() && deploy().contains("update_config"))
+      refuse(fmt::format("has both mode: {} and update_config", mode), "Docker rejects that. Remove update_config.");
+  }
+
+  void check_constraint(const std::string& constraint) {
+    static const RE2 kConstraint(R"(\s*([\w.-]+)\s*(==|!=)\s*([^=\s][^=]*?)\s*)");
+    static const RE2 kAttribute(R"(node\.(id|hostname|ip|role|platform\.(os|arch)|labels\..+)|engine\.labels\..+)");
+    std::string key, sign, value;
+    if (!RE2::FullMatch(ascii_lower(constraint), kConstraint, &key, &sign, &value) || !RE2::FullMatch(key, kAttribute))
+      refuse(fmt::format("has the invalid constraint \"{}\"", constraint),
+             "Write ATTRIBUTE == VALUE or ATTRIBUTE != VALUE, such as node.labels.role == worker.");
+    const bool is_equal = sign == "==";
+    const std::string never = fmt::format("cannot run on any node, because of \"{}\"", constraint);
+    if ((key == "node.role" && (value == "worker") != is_equal) ||
+        (key == "node.labels.role" && is_equal && (value == "etcd" || value == "manager")))
+      refuse(never,
+             "The swarm's managers are the etcd nodes, which run no tasks. Remove the constraint. A program that "
+             "needs a manager's Docker socket does not work here.");
+    if (key == "node.platform.os" && (value == "linux") != is_equal) refuse(never, "All nodes run Linux.");
+    const bool is_our_label = key == "node.labels.role" || key == "node.labels.zone" || key == "node.labels.instance";
+    if (is_equal && key.find(".labels.") != std::string::npos && !is_our_label)
+      warn(fmt::format("waits for a node with \"{}\". New nodes have only the labels role, zone and instance",
+                       constraint));
+  }
+
+  const std::string& name_;
+  Json& service_;
+  std::vector<std::string>& warnings_;
+  Budget& budget_;
+};
+
+}  // namespace
+
+void translate_services(Project& project, Budget& budget) {
+  Json& services = project.document["services"];
+  std::set<std::string> awaited;
+  for (const Json& service : services) {
+    for (const auto& [other, dependency] : object_at(service, "depends_on").items()) {
+      if (text_at(dependency, "condition") == "service_completed_successfully") awaited.insert(other);
+    }
+  }
+  const std::set<std::string> migrations = mark_runs(project, awaited, budget);
+  for (auto& [name, service] : services.items()) {
+    check_name_in_docker(project, "service", name);
+    ServiceTranslator(name, service, project.warnings, budget).translate(awaited.contains(name), migrations);
+  }
+}
+
+}  // namespace terrace::compose

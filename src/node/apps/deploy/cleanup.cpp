@@ -1,0 +1,89 @@
+#include "node/apps/deploy/cleanup.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "node/apps/documents.h"
+#include "node/apps/state/observed_state.h"
+#include "node/runtime/api_error.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kRemoveTimeout = std::chrono::minutes(1);
+constexpr size_t kVersionsKept = 10;
+
+// Adds the names of a service's configs and secrets, and the ids of its networks.
+void add_used_objects(const Json& service, std::set<std::string>& used) {
+  const Json& task = object_at(object_at(service, "Spec"), "TaskTemplate");
+  const Json& container = object_at(task, "ContainerSpec");
+  for (const Json& each : list_at(container, "Configs")) used.insert(text_at(each, "ConfigName"));
+  for (const Json& each : list_at(container, "Secrets")) used.insert(text_at(each, "SecretName"));
+  for (const Json& each : list_at(task, "Networks")) used.insert(text_at(each, "Target"));
+}
+
+}  // namespace
+
+Task<Status<std::string>> remove_stack(DockerEngine& docker, std::string app) {
+  std::vector<std::string> arguments = {"stack", "rm", app};
+  const Result<std::string, DockerError> ran = co_await docker.run(std::move(arguments), kRemoveTimeout);
+  if (!ran.ok()) co_return Failure{ran.error().last_line()};
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept) {
+  std::string path = stack_path("/services", app);
+  const DockerEngine::Response services = co_await docker.get(path);
+  if (!services.ok()) co_return Failure{services.error().message};
+  std::set<std::string> used;
+  for (const Json& service : *services) {
+    if (std::ranges::count(kept, name_in_stack(service)) > 0) {
+      add_used_objects(service, used);
+      continue;
+    }
+    path = "/services/" + text_at(service, "ID");
+    const DockerEngine::Response removed = co_await docker.erase(path);
+    if (!removed.ok()) co_return Failure{removed.error().message};
+  }
+  const std::vector<std::string> kinds = {"/configs", "/secrets", "/networks"};
+  for (const std::string& kind : kinds) {
+    const bool is_network = kind == "/networks";
+    path = stack_path(kind, app);
+    const DockerEngine::Response existing = co_await docker.get(path);
+    if (!existing.ok()) co_return Failure{existing.error().message};
+    for (const Json& each : *existing) {
+      const std::string id = text_at(each, is_network ? "Id" : "ID");
+      if (used.contains(is_network ? id : text_at(object_at(each, "Spec"), "Name"))) continue;
+      path = kind + "/" + id;
+      const DockerEngine::Response removed = co_await docker.erase(path);
+      // Docker keeps what a run, another application or a stopping task uses.
+      if (!removed.ok() && removed.error().kind != DockerError::kRejected) co_return Failure{removed.error().message};
+    }
+  }
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> prune_versions(aws::Client& client, BucketStore& store, std::string app,
+                                         std::set<std::string> kept) {
+  Json params{{"Bucket", store.bucket()}, {"Prefix", kAppVersions + app + "/"}};
+  const std::string service = "s3";
+  const std::string operation = "ListObjectsV2";
+  const aws::ApiResult listed = co_await client.call_all(service, operation, std::move(params));
+  if (!listed.ok()) co_return Failure{error_message(listed.error())};
+  std::vector<std::pair<std::string, std::string>> versions;  // by time
+  for (const Json& each : list_at(*listed, "Contents"))
+    versions.emplace_back(text_at(each, "LastModified"), text_at(each, "Key"));
+  std::sort(versions.rbegin(), versions.rend());
+  for (size_t i = kVersionsKept; i < versions.size(); ++i) {
+    const std::string key = versions[i].second;
+    if (std::ranges::any_of(kept, [&](const std::string& name) { return key == version_key(app, name); })) continue;
+    const Status<std::string> removed = co_await store.erase(key);
+    if (!removed.ok()) co_return removed;
+  }
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,184 @@
+#include "node/apps/deploy/deployer.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "aws/timestamp.h"
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "node/apps/deploy/cleanup.h"
+#include "node/runtime/api_error.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+int64_t Deployer::now() const {
+  return whole_seconds(loop_.clock().wall());
+}
+
+std::string Deployer::listing_of(const std::string& app) const {
+  const ListedApp* listed = stacks_.find(app);
+  return listed == nullptr ? "" : listed->revision();
+}
+
+// Returns an alarm of the application's services that has fired since the rollout began, or an empty string.
+Task<std::string> Deployer::firing_alarm(std::string app) {
+  const AppRecord* record = observed_.record(app);
+  if (record == nullptr || record->phase != AppPhase::kDeploying) co_return std::string();
+  nlohmann::json names = nlohmann::json::array();
+  for (const ServiceView& each : observed_.services(app)) {
+    if (!each.alarm.empty()) names.push_back(each.alarm);
+  }
+  if (names.empty()) co_return std::string();
+  const Duration since = std::chrono::seconds(record->since);
+  nlohmann::json params{{"AlarmNames", std::move(names)}, {"StateValue", "ALARM"}};
+  params["AlarmTypes"] = nlohmann::json::array({"MetricAlarm", "CompositeAlarm"});
+  const std::string service = "cloudwatch";
+  const std::string operation = "DescribeAlarms";
+  const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
+  if (!response.ok()) {
+    warnings_.warn("alarms", error_message(response.error()));
+    co_return std::string();
+  }
+  warnings_.reset("alarms");
+  for (const char* kind : {"MetricAlarms", "CompositeAlarms"}) {
+    for (const nlohmann::json& each : list_at(*response, kind)) {
+      const std::optional<Duration> changed = aws::parse_timestamp(text_at(each, "StateUpdatedTimestamp"));
+      if (changed && *changed >= since) co_return text_at(each, "AlarmName");
+    }
+  }
+  co_return std::string();
+}
+
+Task<void> Deployer::keep_running_images(std::string app) {
+  const AppRecord* record = observed_.record(app);
+  if (record == nullptr || !has_ended(record->phase) || record->request != desired_.apps().at(app).request) co_return;
+  const std::string version = record->target.version;
+  if (pinned_[app] == version || std::ranges::count(observed_.services(app), version, &ServiceView::version) == 0)
+    co_return;
+  const Status<std::string> kept = co_await deployment_.keep_running_images(app, version);
+  warnings_.check("recording the images of " + app, kept);
+  if (kept.ok()) pinned_[app] = version;
+}
+
+Task<void> Deployer::record_good_version(std::string app, std::string version) {
+  if (version.empty() || marked_[app] == version) co_return;
+  const Status<std::string> marked = co_await mark_as_run(store_, app, version);
+  warnings_.check("recording the good version of " + app, marked);
+  if (marked.ok()) marked_[app] = version;
+}
+
+Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
+  if (is_busy_) co_return Status<std::string>();
+  std::vector<std::string> names;
+  for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
+  std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
+  for (const std::string& app : names) {
+    co_await keep_running_images(app);
+    AppView view;
+    view.name = app;
+    view.runs = runs;
+    view.error = errors_[app];
+    view.desired = desired_.apps().at(app);
+    view.services = observed_.services(app);
+    view.now = now();
+    view.listing = listing_of(app);
+    if (const AppRecord* record = observed_.record(app)) {
+      view.record = *record;
+      const SecretVersions* versions = desired_.secret_versions(app);
+      view.secrets = versions == nullptr ? record->secrets : *versions;
+    }
+    view.alarm = co_await firing_alarm(app);
+    AppStep step = next_step(view);
+    // Before the record, so that a command that has seen the success also finds the mark.
+    std::string good = step.next.good.version;
+    if (good.empty() && view.record) good = view.record->good.version;
+    co_await record_good_version(app, good);
+    if (step.move != AppMove::kNothing) co_return co_await start(app, std::move(step));
+  }
+  co_return Status<std::string>();
+}
+
+// Writes the record before it changes Docker, so that a new leader can resume the step.
+Task<Status<std::string>> Deployer::start(std::string app, AppStep step) {
+  const AppRecord record = step.next;
+  const AppRecord* previous = observed_.record(app);
+  if (step.move != AppMove::kLookUp && (previous == nullptr || *previous != record)) {
+    const std::string reason = record.why.empty() ? "" : ": " + record.why;
+    log_.write(LogLevel::kInfo,
+               fmt::format("{} {}: {}{}", app, record.target.version, to_string(record.phase), reason));
+    const Status<std::string> written = co_await observed_.write_record(app, record);
+    if (!written.ok()) co_return written;
+  }
+  if (step.move == AppMove::kWriteRecord) co_return Status<std::string>();
+  is_busy_ = true;
+  last_app_ = app;
+  Task<void> work;
+  if (step.move == AppMove::kDeploy) work = deploy(app, record);
+  if (step.move == AppMove::kLookUp) work = look_up(app, desired_.apps().at(app));
+  if (step.move == AppMove::kPrune) work = prune(app, record);
+  if (step.move == AppMove::kRemove) work = remove(app);
+  if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
+  loop_.spawn(run_in_background(std::move(work)));
+  co_return Status<std::string>();
+}
+
+Task<void> Deployer::run_in_background(Task<void> work) {
+  co_await log_exceptions(log_, std::move(work));
+  is_busy_ = false;
+}
+
+// A version that cannot be read is left to the deploy, which reports that.
+Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
+  const Result<std::string, DeploymentError> found = co_await deployment_.look_up(app, desired);
+  if (!found.ok() && found.error().is_retryable) {
+    warnings_.warn("deploying " + app, found.error().why + "; retrying");
+    co_return;
+  }
+  const std::string version = found.ok() ? *found : desired.version;
+  const Status<std::string> written = co_await desired_.set_version(app, desired.request, version);
+  warnings_.check("deploying " + app, written);
+  if (written.ok()) hurry_();
+}
+
+Task<void> Deployer::deploy(std::string app, AppRecord record) {
+  record.listing = listing_of(app);  // also if the deploy fails, so that it is not repeated
+  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, record);
+  errors_.erase(app);
+  if (!deployed.ok() && deployed.error().is_retryable) {
+    errors_[app] = deployed.error().why;
+    warnings_.warn("deploying " + app, deployed.error().why + "; retrying");
+    co_return;
+  }
+  if (!deployed.ok()) record.excused.clear();  // Docker may have changed some services
+  const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;
+  if (deployed.ok()) desired_.set_secret_versions(app, next.secrets);
+  const Status<std::string> written = co_await observed_.write_record(app, next);
+  warnings_.check("deploying " + app, written);
+}
+
+Task<void> Deployer::prune(std::string app, AppRecord record) {
+  const Status<std::string> objects = co_await prune_stack(docker_, app, record.services);
+  warnings_.check("removing the Docker objects that " + app + " no longer uses", objects);
+  std::set<std::string> kept = {record.target.version, record.good.version};
+  if (desired_.apps().contains(app)) kept.insert(desired_.apps().at(app).version);
+  const Status<std::string> versions = co_await prune_versions(client_, store_, app, std::move(kept));
+  warnings_.check("removing old versions of " + app, versions);
+}
+
+Task<void> Deployer::remove(std::string app) {
+  const Status<std::string> removed = co_await remove_stack(docker_, app);
+  warnings_.check("removing " + app, removed);
+}
+
+// Removes the networks and the record, once the services are gone. The versions stay in the bucket for a rollback.
+Task<void> Deployer::finish_removal(std::string app) {
+  const Status<std::string> networks = co_await remove_stack(docker_, app);
+  warnings_.check("removing " + app, networks);
+  if (!networks.ok()) co_return;
+  const Status<std::string> deleted = co_await observed_.delete_record(app);
+  warnings_.check("removing " + app, deleted);
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,70 @@
+// Performs the steps that node/apps/deploy/step.h decides: rollouts, rollbacks and removals, for one application at a
+// time.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/loop.h"
+#include "node/apps/deploy/deployment.h"
+#include "node/apps/deploy/step.h"
+#include "node/apps/state/desired_state.h"
+#include "node/apps/state/observed_state.h"
+
+namespace terrace::node {
+
+class Deployer {
+ public:
+  // It calls `hurry` when a step has ended, and the next one need not wait for Docker.
+  Deployer(Loop& loop, const AppDeployment::Parts& parts, DesiredState& desired, ObservedState& observed,
+           std::function<void()> hurry)
+      : loop_(loop),
+        client_(parts.client),
+        store_(parts.store),
+        docker_(parts.docker),
+        stacks_(parts.stacks),
+        deployment_(parts),
+        desired_(desired),
+        observed_(observed),
+        log_(parts.log),
+        hurry_(std::move(hurry)) {}
+
+  // Starts the next step of one application, unless a step is running. The step continues in the background.
+  // `runs` is null while the runs are unknown.
+  Task<Status<std::string>> reconcile(const RunBook* runs);
+  bool is_busy() const { return is_busy_; }
+
+ private:
+  Task<std::string> firing_alarm(std::string app);
+  Task<Status<std::string>> start(std::string app, AppStep step);
+  Task<void> run_in_background(Task<void> work);
+  Task<void> keep_running_images(std::string app);
+  Task<void> record_good_version(std::string app, std::string version);
+  Task<void> look_up(std::string app, DesiredApp desired);
+  Task<void> deploy(std::string app, AppRecord record);
+  Task<void> prune(std::string app, AppRecord record);
+  Task<void> remove(std::string app);
+  Task<void> finish_removal(std::string app);
+  int64_t now() const;
+  std::string listing_of(const std::string& app) const;
+
+  Loop& loop_;
+  aws::Client& client_;
+  BucketStore& store_;
+  DockerEngine& docker_;
+  const StackSettings& stacks_;
+  AppDeployment deployment_;
+  DesiredState& desired_;
+  ObservedState& observed_;
+  Log& log_;
+  std::function<void()> hurry_;
+  WarnOnce warnings_{log_};
+  std::map<std::string, std::string> errors_;  // of the attempts that are repeated, by application
+  std::map<std::string, std::string> pinned_;  // the version that is known to have its images, by application
+  std::map<std::string, std::string> marked_;  // the version that is known to be marked as run, by application
+  std::string last_app_;                       // applications take turns: the next pass starts after this one
+  bool is_busy_ = false;
+};
+
+}  // namespace terrace::node

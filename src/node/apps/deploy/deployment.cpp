@@ -1,0 +1,442 @@
+#include "node/apps/deploy/deployment.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <set>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/apps/deploy/api_settings.h"
+#include "node/apps/deploy/lock_ports.h"
+#include "node/apps/deploy/step.h"
+#include "node/apps/registry/ecr_login.h"
+#include "node/apps/registry/images.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/tasks/image_fit.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/tasks/task_causes.h"
+#include "node/apps/tasks/volume_lock.h"
+#include "node/apps/versions/changes.h"
+#include "node/apps/versions/confinement.h"
+#include "node/apps/versions/migrations.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kDeployTimeout = std::chrono::minutes(5);
+constexpr Duration kHelpTimeout = std::chrono::minutes(1);
+
+DeploymentError retryable(std::string why) {
+  return {std::move(why), true};
+}
+
+DeploymentError permanent(const AppProblem& problem) {
+  return {problem.summary + ". " + problem.detail, false};
+}
+
+bool is_transient(const DockerError& error) {
+  if (error.kind != DockerError::kRejected) return true;
+  // Docker's own messages for a swarm that has no leader, is busy or is unreachable. It has no codes for them. The
+  // last is for a network that another application has yet to create.
+  constexpr std::array kMessages = {"does not have a leader", "Cannot connect",
+                                    "context deadline",       "DeadlineExceeded",
+                                    "code = Unavailable",     "out of sequence",
+                                    "connection refused",     "not a swarm manager",
+                                    "connection reset",       "failed to connect to the docker API",
+                                    "error during connect",   "declared as external, but could not be found"};
+  return std::any_of(kMessages.begin(), kMessages.end(),
+                     [&](const char* text) { return error.message.find(text) != std::string::npos; });
+}
+
+DeploymentError from_docker(const DockerError& error) {
+  return {error.last_line(), is_transient(error)};
+}
+
+std::vector<std::string> service_names(const Composition& composition) {
+  std::vector<std::string> names;
+  for (const auto& [name, service] : composition.document.at("services").items()) names.push_back(name);
+  return names;
+}
+
+// Returns whether a task of a removed service still has one of the volumes open.
+bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
+  std::set<std::string> ids;  // of the services, and of the nodes that report their tasks
+  for (const Json& service : docker.services) ids.insert(text_at(service, "ID"));
+  for (const Json& node : docker.nodes) {
+    if (text_at(object_at(node, "Status"), "State") == "ready") ids.insert(text_at(node, "ID"));
+  }
+  return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
+    return !ids.contains(text_at(task, "ServiceID")) && ids.contains(text_at(task, "NodeID")) &&
+           task_state(task) == "running" && overlap(data_mounts(object_at(task, "Spec")), volumes);
+  });
+}
+
+}  // namespace
+
+Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
+                             const std::string& bucket) {
+  Variables variables{{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
+  if (!bucket.empty()) variables["TERRACE_BUCKET"] = bucket;
+  return variables;
+}
+
+Variables platform_variables(const Settings& settings, const ListedApp* listed) {
+  return platform_variables(settings.cluster, settings.account, settings.region,
+                            listed == nullptr ? "" : listed->bucket);
+}
+
+Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
+  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
+  if (!stored.ok()) co_return Failure{retryable(stored.error())};
+  if (!*stored) co_return Failure{DeploymentError{"version " + version + " is missing or damaged in the bucket"}};
+  const ListedApp* listed = parts_.stacks.find(app);
+  Result<Composition, AppProblem> composition =
+      read_composition(app, (*stored)->version.files, platform_variables(parts_.settings, listed));
+  if (!composition.ok()) co_return Failure{permanent(composition.error())};
+  co_return Loaded{
+      std::move(**stored), std::move(*composition), listed == nullptr ? std::nullopt : std::optional(*listed), {}};
+}
+
+Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::string app, std::string version) {
+  Result<Loaded, DeploymentError> loaded = co_await read(app, version);
+  if (!loaded.ok()) co_return loaded;
+  // The digests are part of the stored version, too.
+  Composition pinned = loaded->composition;
+  const PinnedImages images = loaded->stored.version.images.value_or(PinnedImages());
+  for (const auto& [name, image] : images) {
+    if (pinned.document["services"].contains(name)) pinned.document["services"][name]["image"] = image;
+  }
+  const ListedApp* listed = loaded->listed ? &*loaded->listed : nullptr;
+  const Status<AppProblem> checked = check_listed(app, pinned, listed);
+  if (!checked.ok()) co_return Failure{permanent(checked.error())};
+  std::set<std::string> registries = registries_of(loaded->composition);
+  Result<Logins, std::string> logins =
+      co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
+  if (!logins.ok()) co_return Failure{retryable(logins.error())};
+  loaded->logins = std::move(*logins);
+  const auto is_own = [&](const Json& service) { return listed->is_in_cluster_registry(text_at(service, "image")); };
+  if (listed == nullptr || std::ranges::none_of(pinned.document["services"], is_own)) co_return loaded;
+  Result<Login, std::string> token = co_await read_ecr_login(parts_.client);
+  if (!token.ok()) co_return Failure{retryable(token.error())};
+  loaded->logins[registry_of(listed->repository)] = std::move(*token);
+  co_return loaded;
+}
+
+Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded& loaded, AppRecord& record) {
+  if (!loaded.listed) co_return Status<DeploymentError>();
+  std::vector<std::string> folders = shared_folders(app, loaded.composition);
+  const Result<SharedStorage, DeploymentError> storage = co_await shared_.create(std::move(folders));
+  if (!storage.ok()) co_return Failure{storage.error()};
+  if (record.credentials_id.empty()) record.credentials_id = parts_.random.uuid();
+  const Settings& settings = parts_.settings;
+  apply_listing(app,
+                {*loaded.listed, settings.region, settings.role_address, record.credentials_id,
+                 parts_.client.config().endpoint_url, *storage},
+                loaded.composition.document);
+  co_return Status<DeploymentError>();
+}
+
+Status<DeploymentError> AppDeployment::check_hosts(const std::string& app, const Composition& composition) const {
+  std::map<std::string, std::string> owners;
+  for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) owners[host] = route.app;
+  Status<AppProblem> checked = check_certificate(composition, parts_.stacks.domain);
+  if (checked.ok()) checked = check_hosts_are_free(app, composition, owners);
+  if (!checked.ok()) return Failure{permanent(checked.error())};
+  return {};
+}
+
+Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string app, DesiredApp desired) {
+  Result<Loaded, DeploymentError> loaded = co_await load(app, desired.version);
+  if (!loaded.ok()) co_return Failure{loaded.error()};
+  AppVersion version = std::move(loaded->stored.version);
+  version.images.reset();
+  version = co_await look_up_images(parts_.docker, version, loaded->composition, loaded->logins, parts_.log);
+  version.who = desired.who;
+  version.time = desired.time;
+  Result<std::string, std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
+  if (!name.ok()) co_return Failure{retryable(name.error())};
+  co_return std::move(*name);
+}
+
+Task<Status<std::string>> AppDeployment::keep_running_images(std::string app, std::string version) {
+  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!*stored || (*stored)->version.architectures) co_return Status<std::string>();
+  AppVersion& kept = (*stored)->version;
+  if (!kept.images) kept.images = images_in_use(parts_.observed.docker().services, app, version);
+  const Result<Loaded, DeploymentError> loaded = co_await load(app, version);
+  if (!loaded.ok() && loaded.error().is_retryable) co_return Failure{loaded.error().why};
+  if (loaded.ok()) kept = co_await look_up_images(parts_.docker, kept, loaded->composition, loaded->logins, parts_.log);
+  co_return co_await complete_version(parts_.store, app, version, std::move(**stored));
+}
+
+Task<Status<DeploymentError>> AppDeployment::check_against_running(std::string app, std::string version,
+                                                                   Composition next) {
+  std::set<std::string> running;
+  for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
+  running.erase(version);
+  for (const std::string& name : running) {
+    const Result<Loaded, DeploymentError> other = co_await read(app, name);
+    if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
+    if (!other.ok()) continue;
+    const Status<AppProblem> checked = check_change(app, other->composition, next);
+    if (!checked.ok()) co_return Failure{permanent(checked.error())};
+  }
+  co_return Status<DeploymentError>();
+}
+
+Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std::vector<NewSecret> secrets) {
+  std::string path = stack_path("/secrets", app);
+  const DockerEngine::Response existing = co_await parts_.docker.get(path);
+  if (!existing.ok()) co_return Failure{retryable(existing.error().message)};
+  std::set<std::string> names;
+  for (const Json& each : *existing) names.insert(text_at(object_at(each, "Spec"), "Name"));
+  for (const NewSecret& each : secrets) {
+    if (names.contains(each.name)) continue;
+    const std::string parameter = secret_parameter(parts_.settings.cluster, app, each.parameter);
+    const Result<std::optional<SecretValue>, std::string> secret =
+        co_await read_secret(parts_.client, parameter, each.version);
+    if (!secret.ok()) co_return Failure{retryable(secret.error())};
+    if (!*secret || (*secret)->version != each.version)
+      co_return Failure{DeploymentError{"this version's value of the secret " + each.parameter + " was removed"}};
+    Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode((*secret)->value)}};
+    if (!each.template_driver.empty()) body["Templating"] = Json{{"Name", each.template_driver}};
+    path = "/secrets/create";
+    const DockerEngine::Response created = co_await parts_.docker.post(path, std::move(body));
+    if (!created.ok()) co_return Failure{from_docker(created.error())};
+  }
+  co_return Status<DeploymentError>();
+}
+
+std::vector<Json> AppDeployment::retiring_services(const std::string& app, const std::vector<std::string>& kept) const {
+  std::vector<Json> services;
+  for (const Json& service : parts_.observed.docker().services) {
+    const bool is_own = text_at(spec_labels(service), kStackLabel) == app;
+    if (is_own && std::ranges::count(kept, name_in_stack(service)) == 0) services.push_back(service);
+  }
+  return services;
+}
+
+Task<Status<DeploymentError>> AppDeployment::remove_service(Json service, std::string reason) {
+  parts_.log.write(LogLevel::kInfo, "removing " + text_at(object_at(service, "Spec"), "Name") + " first: " + reason);
+  const std::string path = "/services/" + text_at(service, "ID");
+  const DockerEngine::Response removed = co_await parts_.docker.erase(path);
+  if (!removed.ok()) co_return Failure{retryable(removed.error().message)};
+  co_return Status<DeploymentError>();
+}
+
+// A renamed database must not start while its predecessor has the files open.
+Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Composition next,
+                                                          std::vector<std::string> starting) {
+  const std::vector<ServiceView> running = parts_.observed.services(app);
+  std::set<std::string> needed;
+  for (const std::string& name : starting) {
+    const Json& service = next.document["services"][name];
+    if (std::ranges::count(running, name, &ServiceView::name) == 0)
+      needed.merge(data_mounts_in(app, next.document, service));
+  }
+  bool is_open = is_still_open(parts_.observed.docker(), needed);
+  const std::vector<Json> retiring = retiring_services(app, service_names(next));
+  for (const Json& service : retiring) {
+    if (!overlap(data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")), needed)) continue;
+    const std::string reason = "a new service has its volume";
+    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    if (!removed.ok()) co_return removed;
+    is_open = true;
+  }
+  if (is_open) co_return Failure{retryable("a removed service still has a volume open")};
+  co_return Status<DeploymentError>();
+}
+
+Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::string folder,
+                                                        std::vector<std::string> services) {
+  if (!detaches_) {
+    std::vector<std::string> help_arguments = {"stack", "deploy", "--help"};
+    const Result<std::string, DockerError> help = co_await parts_.docker.run(std::move(help_arguments), kHelpTimeout);
+    if (!help.ok()) co_return Failure{retryable(help.error().message)};
+    detaches_ = help->find("--detach") != std::string::npos;
+  }
+  std::vector<std::string> arguments = {"--config", folder, "stack", "deploy", "--resolve-image=never"};
+  arguments.emplace_back("--with-registry-auth");
+  if (*detaches_) arguments.emplace_back("--detach=true");
+  arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
+  std::vector<Json> retiring = retiring_services(app, services);
+  while (true) {
+    const Result<std::string, DockerError> ran = co_await parts_.docker.run(arguments, kDeployTimeout);
+    if (ran.ok()) co_return Status<DeploymentError>();
+    // Docker has accepted the file by now, and names the service that has a port.
+    const auto owner = std::ranges::find_if(retiring, [&](const Json& service) {
+      const std::string words = "already in use by service '" + text_at(object_at(service, "Spec"), "Name") + "'";
+      return ran.error().message.find(words) != std::string::npos;
+    });
+    if (owner == retiring.end()) co_return Failure{from_docker(ran.error())};
+    const std::string reason = "a new service has its port";
+    const Status<DeploymentError> removed = co_await remove_service(*owner, reason);
+    if (!removed.ok()) co_return removed;
+    retiring.erase(owner);
+  }
+}
+
+// Returns the TaskTemplate of each service whose task Docker has given up, by the service's name.
+std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& app) const {
+  std::map<std::string, Json> tasks;
+  for (const ServiceView& view : parts_.observed.services(app)) {
+    if (view.phase != ServicePhase::kFailed || !view.has_ended_tasks) continue;
+    for (const Json& service : parts_.observed.docker().services) {
+      const Json& spec = object_at(service, "Spec");
+      if (text_at(spec, "Name") == app + "_" + view.name && object_at(spec, "Mode").contains("Replicated"))
+        tasks[view.name] = object_at(spec, "TaskTemplate");
+    }
+  }
+  return tasks;
+}
+
+// Does what `docker stack deploy` cannot: adds the settings that it drops, labels the spared services, starts an
+// abandoned task that has not changed, and frees the host ports that new tasks wait for.
+Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, std::vector<std::string> services,
+                                                             Rendering rendering,
+                                                             std::map<std::string, Json> abandoned) {
+  std::string path = stack_path("/services", app);
+  const DockerEngine::Response all = co_await parts_.docker.get(path);
+  if (!all.ok()) co_return Failure{retryable(all.error().message)};
+  std::set<std::string> ports;
+  std::vector<Json> retiring;
+  for (const Json& service : *all) {
+    if (std::ranges::count(services, name_in_stack(service)) == 0) {
+      retiring.push_back(service);
+      continue;
+    }
+    ports.merge(host_ports(service));
+    Json spec = with_api_settings(object_at(service, "Spec"), rendering.api_settings[name_in_stack(service)]);
+    if (rendering.spared.contains(name_in_stack(service)))
+      spec["Labels"].update(rendering.spared[name_in_stack(service)]);
+    if (spec["TaskTemplate"] == abandoned[name_in_stack(service)]) force_update(spec);
+    if (spec == object_at(service, "Spec")) continue;
+    path = update_path(service);
+    const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));
+    if (!updated.ok()) co_return Failure{from_docker(updated.error())};
+  }
+  for (const Json& service : retiring) {
+    if (!overlap(host_ports(service), ports)) continue;
+    const std::string reason = "a new service has its port";
+    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    if (!removed.ok()) co_return removed;
+  }
+  co_return Status<DeploymentError>();
+}
+
+Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering rendering, Logins logins,
+                                                    std::vector<std::string> services) {
+  const std::string folder = join_path(parts_.folder, app);
+  AppFiles files = std::move(rendering.configs);
+  files["compose.json"] = std::move(rendering.compose);
+  files["config.json"] = docker_config(logins);
+  Status<FileError> written = parts_.files.make_directories(folder, 0700);
+  for (const auto& [name, text] : files) {
+    if (written.ok()) written = parts_.files.write_atomic(join_path(folder, name), text, 0600);
+  }
+  std::map<std::string, Json> abandoned = abandoned_tasks(app);
+  Status<DeploymentError> done;
+  if (written.ok()) done = co_await run_docker(app, folder, services);
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  if (!written.ok()) co_return Failure{retryable(written.error().message)};
+  if (!done.ok()) co_return done;
+  co_return co_await adjust_services(app, services, std::move(rendering), std::move(abandoned));
+}
+
+ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
+  const Json& document = loaded.composition.document;
+  const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
+  const DockerView& docker = parts_.observed.docker();
+  ServiceAdditions all;
+  std::map<std::string, std::set<std::string>> locked;
+  for (const auto& [name, service] : object_at(document, "services").items()) {
+    ServiceAddition& addition = all[name];
+    if (images.contains(name)) addition.image = images.at(name);
+    if (const auto& errors = loaded.stored.version.registry_errors; errors.contains(name))
+      addition.labels[kRegistryErrorLabel] = errors.at(name);
+    const std::string login = login_for(loaded.logins, text_at(service, "image")).id;
+    if (!login.empty()) addition.labels[kLoginLabel] = login;
+    const Json& deploy = object_at(service, "deploy");
+    const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
+    const DataService data{app, name, data_mounts_in(app, document, service),
+                           scales.contains(name) ? scales.at(name) : replicas,
+                           list_at(object_at(deploy, "placement"), "constraints")};
+    if (data.volumes.empty()) continue;
+    if (!text_at(deploy, "mode").starts_with("global"))
+      addition.constraints = holds_for(data, parts_.volumes, docker.nodes);
+    if (!addition.constraints.empty()) addition.labels[kHeldLabel] = std::to_string(addition.constraints.size());
+    if (is_idle(service)) continue;
+    addition.labels[kLockLabel] = "0";
+    if (can_lock(service, data.replicas, count_nodes_for(data, parts_.volumes, docker.nodes)))
+      locked[name] = data.volumes;
+  }
+  for (const auto& [name, port] : lock_ports(app, document, locked, docker.services)) {
+    all[name].lock = port;
+    all[name].labels[kLockLabel] = std::to_string(port);
+  }
+  for (const Json& service : docker.services) {
+    const auto addition = all.find(name_in_stack(service));
+    if (addition == all.end() || text_at(spec_labels(service), kStackLabel) != app) continue;
+    const bool gets_hold = !addition->second.constraints.empty() && number_at(spec_labels(service), kHeldLabel) == 0;
+    if ((gets_hold || restarts_for_login(service, docker.tasks)) && lock_of(service) == addition->second.lock)
+      addition->second.spared = text_at(spec_labels(service), kFingerprintLabel);
+  }
+  return all;
+}
+
+Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {
+  const std::string name = record.target.version;
+  Result<Loaded, DeploymentError> loaded = co_await load(app, name);
+  if (!loaded.ok()) co_return Failure{loaded.error()};
+  const Composition& composition = loaded->composition;
+  Status<DeploymentError> done;
+  if (record.phase != AppPhase::kRollingBack) done = co_await check_against_running(app, name, composition);
+  // A version that has run must still get a new secret or a new swarm after the domain has changed.
+  if (done.ok() && name != record.good.version) done = check_hosts(app, composition);
+  if (done.ok()) done = co_await add_listing(app, *loaded, record);
+  if (!done.ok()) co_return Failure{done.error()};
+  AppVersion& version = loaded->stored.version;
+  if (!version.architectures) {  // an older program has stored it
+    version = co_await look_up_images(parts_.docker, version, composition, loaded->logins, parts_.log);
+    const Status<std::string> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
+    if (!stored.ok()) co_return Failure{retryable(stored.error())};
+  }
+  const Json& nodes = parts_.observed.docker().nodes;
+  const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
+  if (!fits.ok() && name != record.good.version) co_return Failure{permanent(fits.error())};
+  avoid_unfit_nodes(loaded->composition, *version.architectures, nodes);
+  std::set<std::string> keys;
+  for (const auto& [key, secret] : composition.secrets) {
+    if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
+  }
+  const bool needs_database = loaded->listed && loaded->listed->database && keys.contains(kDatabaseSecret);
+  Result<SecretVersions, std::string> current =
+      co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
+  if (!current.ok()) co_return Failure{retryable(current.error())};
+  if (needs_database && !current->contains(kDatabaseSecret)) co_return Failure{retryable("its database is not ready")};
+  follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
+  SecretVersions secrets = version.secrets;
+  secrets.merge(record.secrets_in_use());
+  const Scales& scales = record.target.scales;
+  record.migrations = migrations_of(composition);
+  if (record.migrations.empty()) record.stage = AppStage::kWhole;
+  const Composition part = record.stage == AppStage::kWhole ? composition : only_for_migrations(composition);
+  Result<Rendering, AppProblem> rendering = render(app, name, part, scales, secrets, additions(app, *loaded, scales));
+  if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
+  note_rendering(record, *rendering);
+  done = co_await create_secrets(app, rendering->secrets);
+  if (done.ok()) done = co_await free_volumes(app, composition, rendering->services);
+  if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins, service_names(composition));
+  if (!done.ok()) co_return Failure{done.error()};
+  co_return record;
+}
+
+}  // namespace terrace::node

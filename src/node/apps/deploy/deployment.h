@@ -1,0 +1,85 @@
+// Deploys one version of an application on the swarm leader: reads it from the bucket, creates its secrets and runs
+// `docker stack deploy`.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "aws/client.h"
+#include "base/file_system.h"
+#include "node/apps/deploy/shared_folders.h"
+#include "node/apps/registry/logins.h"
+#include "node/apps/state/observed_state.h"
+#include "node/apps/tasks/volumes.h"
+#include "node/apps/versions/stack_settings.h"
+#include "node/apps/versions/versions.h"
+#include "node/runtime/bucket_store.h"
+#include "node/runtime/settings.h"
+
+namespace terrace::node {
+
+class AppDeployment {
+ public:
+  struct Parts {
+    FileSystem& files;
+    Random& random;
+    Processes& processes;
+    aws::Client& client;
+    BucketStore& store;
+    DockerEngine& docker;
+    const Settings& settings;
+    const ObservedState& observed;
+    const VolumeLedger& volumes;
+    const StackSettings& stacks;
+    Log& log;
+    std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
+  };
+  explicit AppDeployment(Parts parts)
+      : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}
+
+  // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
+  Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
+  // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
+  Task<Status<std::string>> keep_running_images(std::string app, std::string version);
+  // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
+  // with the rendering. The services of other versions stay, unless a new service needs their port or volume.
+  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);
+
+ private:
+  struct Loaded {
+    StoredVersion stored;
+    Composition composition;
+    std::optional<ListedApp> listed;
+    Logins logins;
+  };
+  // Both return a version; only load() checks it against its listing, and reads its logins.
+  Task<Result<Loaded, DeploymentError>> read(std::string app, std::string version);
+  Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
+  Status<DeploymentError> check_hosts(const std::string& app, const Composition& composition) const;
+  Task<Status<DeploymentError>> add_listing(std::string app, Loaded& loaded, AppRecord& record);
+  Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
+  Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
+  Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);
+  // `services` are those of the whole version.
+  Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins,
+                                       std::vector<std::string> services);
+  Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
+  Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services, Rendering rendering,
+                                                std::map<std::string, nlohmann::json> abandoned);
+  std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
+  Task<Status<DeploymentError>> remove_service(nlohmann::json service, std::string reason);
+  std::vector<nlohmann::json> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
+  ServiceAdditions additions(const std::string& app, const Loaded& loaded, const Scales& scales) const;
+
+  Parts parts_;
+  SharedFolders shared_;
+  std::optional<bool> detaches_;  // whether `docker stack deploy` has the flag --detach
+};
+
+// Returns the variables that every Compose file may use without setting them in .env. `bucket` may be empty.
+Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
+                             const std::string& bucket = "");
+Variables platform_variables(const Settings& settings, const ListedApp* listed);
+
+}  // namespace terrace::node

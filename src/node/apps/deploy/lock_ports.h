@@ -1,0 +1,22 @@
+// Decides which services of a deploy get a lock (node/apps/tasks/volume_lock.h), and on which port.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+namespace terrace::node {
+
+// Returns whether a Compose service with data can have a lock. `nodes` is the number of nodes that it may run on.
+bool can_lock(const nlohmann::json& service, uint64_t replicas, uint64_t nodes);
+
+// Returns a port for each service of `locked`, which has their volumes by name. `document` is their Compose file, and
+// `services` is Docker's list. A service keeps its port, because Docker restarts the tasks for a new one.
+std::map<std::string, int> lock_ports(const std::string& app, const nlohmann::json& document,
+                                      const std::map<std::string, std::set<std::string>>& locked,
+                                      const nlohmann::json& services);
+
+}  // namespace terrace::node

@@ -1,0 +1,57 @@
+// Renders the input of `docker stack deploy`: the Compose file as JSON. The names of configs and secrets include a hash
+// of their content, because Docker rejects a changed one under its old name.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/apps/compat/compose.h"
+#include "node/apps/tasks/service_labels.h"
+
+namespace terrace::node {
+
+// Replica counts by service. They override the Compose file.
+using Scales = std::map<std::string, uint64_t>;
+
+// Secret versions by parameter. A version changes with the value, but reveals nothing about it.
+using SecretVersions = std::map<std::string, std::string>;
+
+struct NewSecret {
+  std::string name;  // in Docker
+  std::string parameter;
+  std::string version;
+  std::string template_driver;
+};
+
+// What the swarm leader adds to a service of the Compose file.
+struct ServiceAddition {
+  std::string image;  // with its digest; empty keeps the file's
+  std::vector<std::string> constraints;
+  std::map<std::string, std::string> labels;
+  int lock = 0;             // a port (node/apps/tasks/volume_lock.h)
+  std::string spared = {};  // a fingerprint; if the service still has it, the Compose file leaves the service out
+};
+using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
+
+struct Rendering {
+  std::string compose;             // JSON, which is valid YAML
+  AppFiles configs;                // written next to the Compose file
+  std::vector<NewSecret> secrets;  // created before the deployment
+  std::string deploy;              // id of this rendering; every service has it in kDeployLabel
+  std::vector<std::string> services;
+  std::map<std::string, nlohmann::json> api_settings;  // by service; added after the deployment
+  std::map<std::string, nlohmann::json> spared;        // the labels that each service outside of `compose` must get
+  // By service. Each changes with what the user has set for the service: its file, image, scale, configs or secrets.
+  std::map<std::string, std::string> fingerprints;
+};
+
+// Returns whether a Compose service is a migration or a scheduled service.
+bool is_idle(const nlohmann::json& service);
+
+Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
+                                     const Scales& scales, const SecretVersions& secret_versions,
+                                     const ServiceAdditions& additions = {});
+
+}  // namespace terrace::node

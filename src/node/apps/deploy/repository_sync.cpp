@@ -1,0 +1,53 @@
+#include "node/apps/deploy/repository_sync.h"
+
+#include <filesystem>
+
+#include "node/apps/deploy/deployment.h"
+#include "node/apps/versions/repository.h"
+#include "node/apps/versions/versions.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kSyncInterval = std::chrono::minutes(1);
+// After this time, every node's checkout is at least as new as the one that the previous leader deployed.
+constexpr Duration kCheckoutLag = std::chrono::minutes(2);
+
+}  // namespace
+
+void RepositorySync::reset() {
+  leader_since_ = clock_.monotonic();
+  synced_.reset();
+}
+
+Task<Status<std::string>> RepositorySync::reconcile() {
+  const Duration now = clock_.monotonic();
+  std::error_code no_link;
+  const std::string release = std::filesystem::read_symlink(checkout_, no_link).string();
+  const bool is_due = !synced_ || now - *synced_ >= kSyncInterval || release != release_;
+  if (!desired_.is_loaded() || !is_due) co_return Status<std::string>();
+  synced_ = now;
+  release_ = release;
+  const RepositoryView view = read_repository(
+      files_, checkout_, [this](const std::string& app) { return platform_variables(settings_, stacks_.find(app)); });
+  problems_ = view.problems;
+  const std::vector<RepositoryChange> changes =
+      changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);
+  for (const RepositoryChange& each : changes) {
+    DesiredApp app = each.desired;
+    app.time = rfc3339(clock_.wall());
+    if (!each.files.empty()) {
+      AppVersion version{each.files, app.who, app.time};
+      const Result<std::string, std::string> name =
+          co_await add_version(store_, each.name, app.version, std::move(version));
+      if (!name.ok()) co_return Failure{name.error()};
+      app.version = *name;
+    }
+    const Status<std::string> written = co_await desired_.write(each.name, std::move(app));
+    if (!written.ok()) co_return written;
+  }
+  co_return Status<std::string>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,49 @@
+// Updates the desired state from the node's checkout of the applications repository. Runs on the swarm leader.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/file_system.h"
+#include "node/apps/state/desired_state.h"
+#include "node/apps/versions/stack_settings.h"
+#include "node/runtime/settings.h"
+
+namespace terrace::node {
+
+class RepositorySync {
+ public:
+  // `checkout` is the symbolic link to the repository's current version.
+  RepositorySync(FileSystem& files, const Clock& clock, DurableStore& store, DesiredState& desired,
+                 std::string checkout, const Settings& settings, const StackSettings& stacks)
+      : files_(files),
+        clock_(clock),
+        store_(store),
+        desired_(desired),
+        checkout_(std::move(checkout)),
+        settings_(settings),
+        stacks_(stacks) {}
+
+  // Stores new versions and their desired state, when the checkout has changed and once a minute.
+  Task<Status<std::string>> reconcile();
+  // Starts a new term as the leader. In its first two minutes, only new applications are added.
+  void reset();
+  // Returns sentences about the parts of the repository that are not deployed.
+  const std::vector<std::string>& problems() const { return problems_; }
+
+ private:
+  FileSystem& files_;
+  const Clock& clock_;
+  DurableStore& store_;
+  DesiredState& desired_;
+  std::string checkout_;
+  const Settings& settings_;
+  const StackSettings& stacks_;
+  Duration leader_since_{0};  // both times are monotonic
+  std::optional<Duration> synced_;
+  std::string release_;  // the target of the link at that time
+  std::vector<std::string> problems_;
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,55 @@
+// Decides the next step for one application: a pure function of its desired state, its record and its services in
+// Docker. node/apps/deploy/deployer.h performs the step.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/apps/documents.h"
+#include "node/apps/runs/runs.h"
+#include "node/apps/tasks/tasks.h"
+
+namespace terrace::node {
+
+struct AppView {
+  std::optional<DesiredApp> desired;
+  std::optional<AppRecord> record;
+  std::vector<ServiceView> services;
+  SecretVersions secrets;         // current versions of the record's secrets, without deleted ones
+  std::string alarm;              // a service's alarm that is firing; may be empty
+  std::string error;              // why the last attempt to deploy must be repeated; may be empty
+  const RunBook* runs = nullptr;  // null until it is loaded
+  std::string name;
+  int64_t now = 0;           // seconds since 1970
+  std::string listing = {};  // as in AppRecord, but the current one
+};
+
+enum class AppMove : uint8_t {
+  kNothing,
+  kLookUp,        // look up the tags of a new request; `next` is not used
+  kDeploy,        // submit `next.target` to Docker
+  kWriteRecord,   // only write `next`
+  kPrune,         // write `next`, then remove what its target does not use
+  kRemove,        // remove the services
+  kDeleteRecord,  // the services are gone: delete the record
+};
+
+struct AppStep {
+  AppMove move = AppMove::kNothing;
+  AppRecord next;  // for kDeploy, still without the results of rendering
+};
+
+AppStep next_step(const AppView& view);
+
+// Returns the step after the target of `record` has failed: a rollback to the last good version, then one to its
+// values of secrets, or else the phase kFailed. `task` is the one that has failed, if there is one.
+AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task = "");
+
+// These two complete a record while its target is submitted. `managed` names a secret that never gets its old value
+// back.
+void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed);
+void note_rendering(AppRecord& record, const Rendering& rendering);
+
+}  // namespace terrace::node

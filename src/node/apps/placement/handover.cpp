@@ -1,0 +1,41 @@
+#include "node/apps/placement/handover.h"
+
+#include "base/json_fields.h"
+#include "node/apps/state/observed_state.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/tasks/service_update.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+Task<std::set<std::string>> Handover::reconcile(std::map<std::string, Leaving> leaving) {
+  const Duration now = clock_.monotonic();
+  std::erase_if(since_, [&](const auto& each) { return !leaving.contains(each.first); });
+  std::set<std::string> entries;
+  for (const auto& [entry, why] : leaving) {
+    const Duration timeout = SwarmPolicy{}.handover_timeout / (why == Leaving::kSpot ? 2 : 1);
+    if (now - since_.try_emplace(entry, now).first->second < timeout) entries.insert(entry);
+  }
+  if (entries.empty()) co_return entries;
+  Result<std::set<std::string>, std::string> paused = co_await catch_exceptions(move_services(entries));
+  warnings_.check("moving public services", paused);
+  co_return paused.ok() ? std::move(*paused) : entries;
+}
+
+Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::set<std::string> leaving) {
+  const Result<DockerView, std::string> docker = co_await read_docker_view(docker_);
+  if (!docker.ok()) co_return Failure{docker.error()};
+  HandoverStep step = next_handover_step(*docker, leaving, clock_.wall());
+  for (const nlohmann::json& service : step.moved) {
+    nlohmann::json spec = object_at(service, "Spec");
+    force_update(spec);
+    log_.write(LogLevel::kInfo,
+               text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
+    const Status<std::string> updated = co_await update_service(docker_, service, std::move(spec));
+    if (!updated.ok()) co_return Failure{updated.error()};
+  }
+  co_return std::move(step.paused);
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,71 @@
+#include "node/apps/placement/route_watch.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/public_services.h"
+#include "node/apps/tasks/service_update.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kGapReportDelay = std::chrono::seconds(20);  // a new proxy or task needs a few seconds
+constexpr Duration kGapRepairDelay = std::chrono::minutes(1);
+constexpr Duration kGapRepairInterval = std::chrono::minutes(10);
+
+}  // namespace
+
+void RouteWatch::observe() {
+  std::map<std::string, std::set<std::string>> lacking;  // instances by host
+  for (const nlohmann::json& node : observed_.docker().nodes) {
+    const auto report = observed_.reports().find(instance_of_node(node));
+    if (report == observed_.reports().end() || !is_schedulable(node)) continue;
+    for (const std::string& host : report->second.unserved) lacking[host].insert(report->first);
+  }
+  const Duration now = clock_.monotonic();
+  std::map<std::string, Gap> gaps;
+  for (const auto& [app, record] : observed_.records()) {
+    for (const ServiceView& service : observed_.services(app)) {
+      std::set<std::string> instances;
+      for (const std::string& host : service.hosts) instances.insert(lacking[host].begin(), lacking[host].end());
+      if (service.running == 0 || instances.empty()) continue;
+      const std::string name = app + "_" + service.name;
+      gaps[name] = gaps_.contains(name) ? gaps_[name] : Gap{now, now + kGapRepairDelay, {}};
+      gaps[name].instances = std::move(instances);
+    }
+  }
+  gaps_ = std::move(gaps);
+}
+
+Task<Status<std::string>> RouteWatch::reconcile() {
+  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
+  for (const nlohmann::json* service : services) {
+    nlohmann::json spec = object_at(*service, "Spec");
+    const auto gap = gaps_.find(text_at(spec, "Name"));
+    if (gap == gaps_.end() || clock_.monotonic() < gap->second.repair_at || !restarts_unnoticed(*service)) continue;
+    gap->second.repair_at = clock_.monotonic() + kGapRepairInterval;
+    log_.write(LogLevel::kInfo, gap->first + " gets new tasks, because a proxy does not find the running ones");
+    force_update(spec);
+    co_return co_await update_service(docker_, *service, std::move(spec));
+  }
+  co_return Status<std::string>();
+}
+
+void RouteWatch::add_to(AppsReport& report) const {
+  for (AppReport& app : report.applications) {
+    for (ServiceView& service : app.services) {
+      const auto gap = gaps_.find(app.name + "_" + service.name);
+      if (gap == gaps_.end() || clock_.monotonic() - gap->second.since < kGapReportDelay) continue;
+      service.warnings[warning_code::kNoServers] =
+          fmt::format("{} runs, but requests through {} get 503, because Docker's DNS lists no task there.",
+                      service.name, fmt::join(gap->second.instances, ", "));
+    }
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,77 @@
+#include "node/apps/registry/images.h"
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/apps/tasks/tasks.h"
+#include "node/runtime/node_condition.h"
+
+namespace terrace::node {
+
+namespace {
+
+std::string with_tag(const std::string& image) {
+  const size_t last = image.find_last_of("/:");
+  return last != std::string::npos && image[last] == ':' ? image : image + ":latest";
+}
+
+// Attestations are listed with the system "unknown".
+std::set<std::string> linux_architectures(const nlohmann::json& distribution) {
+  std::set<std::string> names;
+  for (const nlohmann::json& platform : list_at(distribution, "Platforms")) {
+    if (text_at(platform, "os") == "linux") names.insert(text_at(platform, "architecture"));
+  }
+  names.erase("");
+  return names;
+}
+
+}  // namespace
+
+std::set<std::string> registries_of(const Composition& composition) {
+  std::set<std::string> registries;
+  for (const nlohmann::json& service : object_at(composition.document, "services"))
+    registries.insert(registry_of(text_at(service, "image")));
+  return registries;
+}
+
+Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Composition composition, Logins logins,
+                                Log& log) {
+  PinnedImages pinned = version.images.value_or(PinnedImages());
+  std::map<std::string, std::vector<std::string>> users;  // services by image; they all get the same digest
+  for (const auto& [name, service] : object_at(composition.document, "services").items())
+    users[pinned.contains(name) ? pinned[name] : text_at(service, "image")].push_back(name);
+  version.architectures.emplace();
+  version.registry_errors.clear();
+  for (const auto& [image, services] : users) {
+    const bool has_digest = image.find('@') != std::string::npos;
+    if (version.images && !has_digest) continue;  // its tag may no longer name what runs
+    const std::string path = "/distribution/" + percent_encode(image, true) + "/json";
+    const std::string auth = registry_auth(logins, image);
+    const DockerEngine::Response found = co_await docker.get(path, auth);
+    if (!found.ok()) {
+      log.write(LogLevel::kWarn, "looking up " + image + ": " + found.error().message);
+      for (const std::string& service : services) version.registry_errors[service] = one_line(found.error().message);
+      continue;
+    }
+    const std::string digest = text_at(object_at(*found, "Descriptor"), "digest");
+    const std::set<std::string> architectures = linux_architectures(*found);
+    for (const std::string& service : services) {
+      if (!digest.empty() && !has_digest) pinned[service] = with_tag(image) + "@" + digest;
+      if (!architectures.empty()) (*version.architectures)[service] = architectures;
+    }
+  }
+  if (!version.images) version.images = std::move(pinned);
+  co_return version;
+}
+
+PinnedImages images_in_use(const nlohmann::json& services, const std::string& app, const std::string& version) {
+  PinnedImages pinned;
+  for (const nlohmann::json& service : services) {
+    const nlohmann::json& labels = object_at(object_at(service, "Spec"), "Labels");
+    const bool is_of_version = text_at(labels, kStackLabel) == app && text_at(labels, kVersionLabel) == version;
+    const std::string image = image_of(service);
+    if (is_of_version && image.find('@') != std::string::npos) pinned[name_in_stack(service)] = image;
+  }
+  return pinned;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,24 @@
+// Pins the images of a version to their digests, so that a tag that moves changes nothing until the next deploy,
+// and finds their architectures.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "node/apps/documents.h"
+#include "node/apps/registry/logins.h"
+#include "node/swarm/docker_engine.h"
+
+namespace terrace::node {
+
+std::set<std::string> registries_of(const Composition& composition);
+
+// Has Docker ask each image's registry, and returns the version with its `architectures`, and with its `images` unless
+// it has them. An image that its registry does not serve is left out: nodes may have it.
+Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Composition composition, Logins logins,
+                                Log& log);
+
+// Returns the digests that Docker's services of a version have. Older agents left it to Docker to look them up.
+PinnedImages images_in_use(const nlohmann::json& services, const std::string& app, const std::string& version);
+
+}  // namespace terrace::node

@@ -1,0 +1,103 @@
+#include "node/apps/registry/login_updater.h"
+
+#include <algorithm>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "node/apps/registry/ecr_login.h"
+#include "node/apps/tasks/volumes.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kTokenRetryDelay = std::chrono::seconds(30);
+
+}  // namespace
+
+int64_t LoginUpdater::now() const {
+  return whole_seconds(client_.loop().clock().wall());
+}
+
+bool LoginUpdater::uses_ecr(const nlohmann::json& service) const {
+  const ListedApp* listed = stacks_.find(text_at(spec_labels(service), kStackLabel));
+  return listed != nullptr && listed->is_in_cluster_registry(image_of(service));
+}
+
+Task<Result<Login, std::string>> LoginUpdater::current_login(nlohmann::json service) {
+  if (uses_ecr(service)) {
+    const Duration time = client_.loop().clock().monotonic();
+    if (token_.ok() ? token_age(token_->id, now()) != TokenAge::kFresh : time >= retry_at_) {
+      token_ = co_await read_ecr_login(client_);
+      retry_at_ = time + kTokenRetryDelay;
+    }
+    co_return token_;
+  }
+  if (!registries_.contains(registry_of(image_of(service)))) {
+    std::set<std::string> registries = {registry_of(image_of(service))};
+    for (const nlohmann::json& each : observed_.docker().services) registries.insert(registry_of(image_of(each)));
+    Result<Logins, std::string> read = co_await read_logins(client_, cluster_, registries);
+    if (!read.ok()) co_return Failure{read.error()};
+    logins_ = std::move(*read);
+    registries_ = std::move(registries);
+  }
+  co_return login_for(logins_, image_of(service));
+}
+
+Task<Result<std::string, std::string>> LoginUpdater::auth_for(nlohmann::json service) {
+  const Result<Login, std::string> login = co_await current_login(service);
+  if (!login.ok()) co_return Failure{login.error()};
+  co_return registry_auth({{registry_of(image_of(service)), *login}}, image_of(service));
+}
+
+Task<Status<std::string>> LoginUpdater::update(nlohmann::json service) {
+  const std::string id = text_at(spec_labels(service), kLoginLabel);
+  if (uses_ecr(service) && token_age(id, now()) == TokenAge::kFresh) co_return Status<std::string>();
+  const Result<Login, std::string> login = co_await current_login(service);
+  if (!login.ok()) co_return Failure{login.error()};
+  if (login->id == id) co_return Status<std::string>();
+  nlohmann::json spec = object_at(service, "Spec");
+  spec["Labels"][kLoginLabel] = login->id;
+  log_.write(LogLevel::kInfo, text_at(spec, "Name") + " gets the current login of its registry");
+  const std::string path = update_path(service);
+  const std::string auth = registry_auth({{registry_of(image_of(service)), *login}}, image_of(service));
+  const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec), auth);
+  if (!updated.ok()) co_return Failure{updated.error().message};
+  co_return Status<std::string>();
+}
+
+// A task that is held on its node finds its image there, so its service can wait for the login until the next task.
+std::vector<const nlohmann::json*> LoginUpdater::renewable_services() const {
+  std::vector<const nlohmann::json*> services = observed_.updatable_services();
+  std::erase_if(services,
+                [&](const nlohmann::json* each) { return restarts_for_login(*each, observed_.docker().tasks); });
+  return services;
+}
+
+Task<Status<std::string>> LoginUpdater::reconcile() {
+  Status<std::string> done;
+  const std::vector<const nlohmann::json*> services = renewable_services();
+  for (const nlohmann::json* service : services) {
+    // After an error, only tokens are tried: their retries are spaced.
+    if (!done.ok() && !uses_ecr(*service)) continue;
+    const Status<std::string> updated = co_await update(*service);
+    if (!updated.ok()) done = updated;
+  }
+  co_return done;
+}
+
+void LoginUpdater::add_to(AppsReport& report) const {
+  for (const nlohmann::json* service : renewable_services()) {
+    if (!uses_ecr(*service) || token_age(text_at(spec_labels(*service), kLoginLabel), now()) != TokenAge::kOverdue)
+      continue;
+    const auto app =
+        std::ranges::find(report.applications, text_at(spec_labels(*service), kStackLabel), &AppReport::name);
+    if (app == report.applications.end()) continue;
+    const auto view = std::ranges::find(app->services, name_in_stack(*service), &ServiceView::name);
+    if (view == app->services.end()) continue;
+    if (app->state != to_string(AppPhase::kFailed)) app->state = "degraded";
+    if (view->why.empty()) view->why = "its token for ECR was not renewed" + (token_.ok() ? "" : ": " + token_.error());
+  }
+}
+
+}  // namespace terrace::node

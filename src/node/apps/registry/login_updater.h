@@ -1,0 +1,54 @@
+// Gives running services a changed registry password, or a new token of ECR. Swarm mode keeps a copy in each service,
+// which nodes pull with.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "node/apps/registry/logins.h"
+#include "node/apps/state/observed_state.h"
+#include "node/apps/state/report.h"
+#include "node/apps/versions/stack_settings.h"
+
+namespace terrace::node {
+
+class LoginUpdater {
+ public:
+  LoginUpdater(aws::Client& client, DockerEngine& docker, const ObservedState& observed, const StackSettings& stacks,
+               std::string cluster, Log& log)
+      : client_(client),
+        docker_(docker),
+        observed_(observed),
+        stacks_(stacks),
+        cluster_(std::move(cluster)),
+        log_(log) {}
+
+  // Updates all services that it can, and returns the last error.
+  Task<Status<std::string>> reconcile();
+  // Returns the value of X-Registry-Auth for a service's image.
+  Task<Result<std::string, std::string>> auth_for(nlohmann::json service);
+  // Makes the next pass read the logins again.
+  void reset() { registries_.clear(); }
+  // Marks the applications as degraded whose token is overdue, because their next task may not get its image.
+  void add_to(AppsReport& report) const;
+
+ private:
+  std::vector<const nlohmann::json*> renewable_services() const;
+  bool uses_ecr(const nlohmann::json& service) const;
+  Task<Result<Login, std::string>> current_login(nlohmann::json service);
+  Task<Status<std::string>> update(nlohmann::json service);
+  int64_t now() const;
+
+  aws::Client& client_;
+  DockerEngine& docker_;
+  const ObservedState& observed_;
+  const StackSettings& stacks_;
+  std::string cluster_;
+  Log& log_;
+  std::set<std::string> registries_;  // those that `logins_` was read for
+  Logins logins_;
+  Result<Login, std::string> token_ = Login();  // ECR's last response
+  Duration retry_at_{0};                        // monotonic; after an error of ECR
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,18 @@
+// The services of runs in Docker.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/apps/runs/runs.h"
+#include "node/apps/tasks/tasks.h"
+
+namespace terrace::node {
+
+// Returns the spec of a run: that of its service, with one task, and without ports, aliases, health check and restarts.
+nlohmann::json run_spec(const Run& run, const nlohmann::json& service);
+
+// Returns the task of each run's service, by the service's name.
+std::map<std::string, RunTask> run_tasks(const DockerView& docker);
+
+}  // namespace terrace::node

@@ -1,0 +1,104 @@
+// Runs: migrations, schedules and one-off commands. A run is a service with one task that is never restarted. A pure
+// function decides which runs begin and how they have ended; node/apps/runs/run_keeper.h and the simulation use it.
+//
+// No run starts twice. It is recorded before its service is created, Docker refuses a second service of its name, and
+// that service stays until long after the run's end is recorded. A run of another swarm is lost, and never repeated.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace terrace::node {
+
+enum class RunKind : uint8_t { kMigration, kSchedule, kManual };
+enum class RunState : uint8_t { kPending, kRunning, kSucceeded, kFailed, kLost, kSkipped };
+
+struct Run {
+  std::string app;
+  std::string id;
+  std::string service;
+  RunKind kind = RunKind::kManual;
+  std::string version = {};
+  std::vector<std::string> command = {};  // empty for the service's own
+  std::string swarm = {};                 // that it was meant for
+  int64_t started = 0;                    // times are seconds since 1970
+  int64_t timeout = 0;                    // in seconds
+  uint64_t attempts = 0;                  // to create its service
+  RunState state = RunState::kPending;
+  int64_t ended = 0;
+  std::string instance = {};
+  std::optional<int> exit_code = {};
+  std::string why = {};
+  bool operator==(const Run&) const = default;
+
+  bool is_active() const { return state == RunState::kPending || state == RunState::kRunning; }
+  std::string name() const { return app + "_run_" + id; }  // of its service in Docker
+};
+
+// Everything about runs that outlives a leader.
+struct RunBook {
+  struct Schedule {
+    std::string line;
+    int64_t handled = 0;  // no time up to this one is due any more
+    bool operator==(const Schedule&) const = default;
+  };
+  std::vector<Run> runs;                                             // the oldest first
+  std::map<std::string, std::map<std::string, Schedule>> schedules;  // by application and service
+  bool operator==(const RunBook&) const = default;
+};
+
+// The task of a run's service.
+struct RunTask {
+  enum class State : uint8_t { kWaiting, kRunning, kEnded, kLost };
+  State state = State::kWaiting;
+  bool is_stopped = false;  // the service has no replica any more
+  std::string instance = {};
+  std::optional<int> exit_code = {};  // nullopt if no container ran
+  std::string error = {};
+};
+
+struct RunApp {
+  struct Service {
+    std::string schedule;
+    int64_t timeout = 0;
+  };
+  std::string version;
+  std::string request;
+  bool is_settled = false;              // no rollout is in progress
+  bool is_good = false;                 // and its version is one that ran
+  std::vector<std::string> migrations;  // that its rollout waits for now, in their order
+  std::map<std::string, Service> services;
+};
+
+struct RunView {
+  int64_t now = 0;
+  std::string swarm;                     // changes whenever services may have been lost
+  std::map<std::string, RunApp> apps;    // without those that are being removed
+  std::map<std::string, RunTask> tasks;  // by Run::name()
+  std::vector<Run> requests;             // of `terrace apps run`
+};
+
+// Only the simulation turns a rule off, to show that it is needed.
+struct RunPolicy {
+  bool lose_with_swarm = true;
+  bool keep_ended_services = true;
+  bool remember_requests = true;
+};
+
+struct RunStep {
+  RunBook book;  // to be stored first, by compare-and-swap
+  std::vector<Run> create;
+  std::vector<std::string> stop;    // services that get no replica, and keep their names
+  std::vector<std::string> remove;  // services
+};
+RunStep next_run_step(const RunPolicy& policy, const RunView& view, RunBook book);
+
+// Returns the run of a migration that counts for a request: one that has succeeded for the version, or else the
+// request's own. Returns null if there is none yet.
+const Run* migration_run(const RunBook& book, const std::string& app, const std::string& service,
+                         const std::string& version, const std::string& request);
+
+}  // namespace terrace::node

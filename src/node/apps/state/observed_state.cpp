@@ -1,0 +1,85 @@
+#include "node/apps/state/observed_state.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/task_causes.h"
+
+namespace terrace::node {
+
+std::string stack_path(const std::string& kind, const std::string& app) {
+  return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
+}
+
+Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine) {
+  DockerView docker;
+  const std::pair<const char*, nlohmann::json*> lists[] = {
+      {"/services", &docker.services}, {"/tasks", &docker.tasks}, {"/nodes", &docker.nodes}};
+  for (const auto& [name, list] : lists) {
+    const std::string path = name;
+    DockerEngine::Response response = co_await engine.get(path);
+    if (!response.ok()) co_return Failure{response.error().message};
+    *list = std::move(*response);
+  }
+  co_return docker;
+}
+
+Task<Status<std::string>> ObservedState::refresh() {
+  Result<DockerView, std::string> docker = co_await read_docker_view(engine_);
+  if (!docker.ok()) co_return Failure{docker.error()};
+  const Status<std::string> read = co_await records_.refresh();
+  if (!read.ok()) co_return read;
+  docker_ = std::move(*docker);
+  explain_tasks(docker_, reports_, clock_.wall());
+  services_ = applications_in(docker_, clock_.wall());
+  co_return Status<std::string>();
+}
+
+Task<Status<std::string>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoint) {
+  const std::string prefix = kWorkerReports;
+  const Result<std::vector<KeyValue>, std::string> stored = co_await etcd.list(endpoint, prefix);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  std::set<std::string> members;
+  for (const auto& [node, instance] : instances_by_node(docker_.nodes)) members.insert(instance);
+  reports_.clear();
+  std::string stale;  // one for each pass
+  for (const KeyValue& entry : *stored) {
+    const std::string instance = entry.key.substr(prefix.size());
+    if (members.contains(instance)) {
+      reports_[instance] = parse_worker_report(entry.value);
+    } else if (!members.empty()) {
+      stale = entry.key;
+    }
+  }
+  if (stale.empty()) co_return Status<std::string>();
+  co_return co_await etcd.erase(endpoint, stale);
+}
+
+std::vector<ServiceView> ObservedState::services(const std::string& app) const {
+  const auto found = services_.find(app);
+  return found == services_.end() ? std::vector<ServiceView>() : found->second;
+}
+
+std::vector<const nlohmann::json*> ObservedState::updatable_services() const {
+  std::vector<const nlohmann::json*> found;
+  for (const nlohmann::json& service : docker_.services) {
+    const std::string app = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel);
+    const auto views = services_.find(app);
+    if (views == services_.end() || record(app) == nullptr || !has_ended(record(app)->phase)) continue;
+    const auto view = std::ranges::find(views->second, name_in_stack(service), &ServiceView::name);
+    // An update also makes Docker forget that it has given up the one before.
+    const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
+    if (view == views->second.end() || view->has_ended_tasks) continue;
+    // An update never ends while its task waits for a node.
+    if (update.empty() || update == "completed" || (update == "updating" && view->running == 0))
+      found.push_back(&service);
+  }
+  return found;
+}
+
+const AppRecord* ObservedState::record(const std::string& app) const {
+  const auto found = records().find(app);
+  return found == records().end() ? nullptr : &found->second;
+}
+
+}  // namespace terrace::node

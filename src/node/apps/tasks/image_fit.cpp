@@ -1,0 +1,81 @@
+#include "node/apps/tasks/image_fit.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+bool image_fits(const std::set<std::string>& image, const std::string& node_architecture) {
+  const std::optional<Architecture> needed = parse_architecture(node_architecture);
+  return !needed ||
+         std::ranges::any_of(image, [&](const std::string& each) { return parse_architecture(each) == needed; });
+}
+
+// Returns Docker's names for the architectures of the nodes that the service may run on. A node that is down or drained
+// counts, because it may come back. Managers run no tasks.
+std::set<std::string> allowed_architectures(const Json& service, const Json& nodes) {
+  const Json& constraints = list_at(object_at(object_at(service, "deploy"), "placement"), "constraints");
+  std::set<std::string> names;
+  for (const Json& node : nodes) {
+    if (text_at(object_at(node, "Spec"), "Role") != "manager" && satisfies(node, constraints))
+      names.insert(text_at(object_at(object_at(node, "Description"), "Platform"), "Architecture"));
+  }
+  return names;
+}
+
+}  // namespace
+
+Status<AppProblem> check_images_fit(const Composition& composition, const ImageArchitectures& architectures,
+                                    const Json& nodes) {
+  for (const auto& [name, service] : object_at(composition.document, "services").items()) {
+    const auto image = architectures.find(name);
+    if (image == architectures.end()) continue;
+    const std::set<std::string> allowed = allowed_architectures(service, nodes);
+    const auto fits = [&](const std::string& each) { return image_fits(image->second, each); };
+    if (allowed.empty() || std::ranges::any_of(allowed, fits)) continue;
+    const char* needed = parse_architecture(*allowed.begin()) == Architecture::kArm64 ? "arm64" : "amd64";
+    return Failure{AppProblem{
+        fmt::format("No node can run the image of {}", name),
+        fmt::format("{0} is built for {1}, and the service's nodes are {2}. Build it with --platform linux/{2}.",
+                    text_at(service, "image"), fmt::join(image->second, ", "), needed)}};
+  }
+  return {};
+}
+
+void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures, const Json& nodes) {
+  for (const auto& [name, service] : composition.document["services"].items()) {
+    const auto image = architectures.find(name);
+    if (image == architectures.end()) continue;
+    for (const std::string& each : allowed_architectures(service, nodes)) {
+      if (!image_fits(image->second, each))
+        service["deploy"]["placement"]["constraints"].push_back("node.platform.arch != " + each);
+    }
+  }
+}
+
+UnfitServices services_unfit_for(Architecture next, const Composition& composition,
+                                 const ImageArchitectures& architectures, const Json& nodes) {
+  UnfitServices found;
+  for (const auto& [name, service] : object_at(composition.document, "services").items()) {
+    if (allowed_architectures(service, nodes).empty()) continue;
+    const auto image = architectures.find(name);
+    if (image == architectures.end()) {
+      found.unknown.push_back(name);
+    } else if (!image_fits(image->second, to_string(next))) {
+      found.unfit.push_back(name);
+    }
+  }
+  return found;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,13 @@
+// The labels that the swarm leader gives the services of an application.
+#pragma once
+
+namespace terrace::node {
+
+inline constexpr const char* kStackLabel = "com.docker.stack.namespace";  // Docker's own
+inline constexpr const char* kVersionLabel = "terrace.version";
+inline constexpr const char* kDeployLabel = "terrace.deploy";
+inline constexpr const char* kFingerprintLabel = "terrace.fingerprint";  // only of services with local volumes
+// Of a migration or a scheduled service. It has no replica in Docker, and is the pattern of its runs.
+inline constexpr const char* kIdleLabel = "terrace.idle";
+
+}  // namespace terrace::node

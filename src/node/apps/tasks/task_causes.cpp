@@ -1,0 +1,49 @@
+#include "node/apps/tasks/task_causes.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kCauseTimeout = std::chrono::seconds(5);  // a node looks for exited tasks every two seconds
+
+// A worker drops the error of its pull, and reports only that it lacks the image.
+std::string with_registry_error(const std::string& error, const std::string& said) {
+  static const RE2 kRefusal("(?i)no basic auth|unauthorized|denied|authentication required");
+  return fmt::format("{}. Asking its registry failed: {}{}", error, said,
+                     RE2::PartialMatch(said, kRefusal) ? ". If the image is private, run \"terrace apps login\"" : "");
+}
+
+}  // namespace
+
+void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now) {
+  std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
+  std::map<std::string, std::string> registry_errors;  // by service
+  for (const Json& service : docker.services)
+    registry_errors[text_at(service, "ID")] = text_at(spec_labels(service), kRegistryErrorLabel);
+  for (Json& task : docker.tasks) {
+    const std::string service = text_at(task, "ServiceID");
+    const std::string error = text_at(object_at(task, "Status"), "Err");
+    if (error.starts_with("No such image") && !registry_errors[service].empty())
+      task["Status"]["Err"] = with_registry_error(error, registry_errors[service]);
+    const auto report = reports.find(instances[text_at(task, "NodeID")]);
+    if (report == reports.end() || !has_exited(task)) continue;
+    const auto exit = report->second.exits.find(text_at(task, "ID"));
+    if (exit == report->second.exits.end()) {
+      const Duration age = now - aws::timestamp_at(task["Status"], "Timestamp");
+      if (std::chrono::abs(age) < kCauseTimeout) docker.awaiting_causes.insert(text_at(task, "ID"));
+    } else if (!exit->second.empty()) {
+      task["Status"]["Err"] = exit->second;
+    }
+  }
+}
+
+}  // namespace terrace::node

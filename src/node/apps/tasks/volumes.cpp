@@ -1,0 +1,302 @@
+#include "node/apps/tasks/volumes.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/service_labels.h"
+#include "node/apps/tasks/slots.h"
+#include "node/apps/versions/changes.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+using Names = std::set<std::string>;
+
+Names names_at(const Json& object, const char* key) {
+  Names names;
+  for (const Json& each : list_at(object, key)) {
+    if (each.is_string()) names.insert(each.get<std::string>());
+  }
+  return names;
+}
+
+Names without(const Names& all, const Names& removed) {
+  Names rest;
+  std::ranges::set_difference(all, removed, std::inserter(rest, rest.end()));
+  return rest;
+}
+
+// Returns nullopt for a service that has no data, or whose tasks belong to their nodes anyway.
+std::optional<DataService> data_service(const Json& service) {
+  const Json& spec = object_at(service, "Spec");
+  const Json& labels = object_at(spec, "Labels");
+  const Json& mode = object_at(spec, "Mode");
+  const Json& task = object_at(spec, "TaskTemplate");
+  DataService data{text_at(labels, kStackLabel), name_in_stack(service), data_mounts(task),
+                   number_at(object_at(mode, "Replicated"), "Replicas") +
+                       number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions"),
+                   list_at(object_at(task, "Placement"), "Constraints")};
+  if (data.volumes.empty() || is_global(service) || !labels.contains(kDeployLabel)) return std::nullopt;
+  for (uint64_t held = number_at(labels, kHeldLabel); held > 0 && !data.constraints.empty(); --held)
+    data.constraints.erase(data.constraints.size() - 1);
+  return data;
+}
+
+// Returns the service's own home. A new or renamed service has that of another with the same volume.
+const VolumeHome* home_of(const DataService& service, const VolumeLedger& ledger) {
+  const auto rank = [&](const VolumeHome& home) {
+    if (home.app != service.app || !overlap(home.volumes, service.volumes)) return 0;
+    return 1 + (home.service == service.name ? 1 : 0) + (home.instances.empty() ? 0 : 2);
+  };
+  const auto best = std::ranges::max_element(ledger, {}, rank);
+  return best == ledger.end() || rank(*best) == 0 ? nullptr : &*best;
+}
+
+// Returns the instances of a service's tasks, once the task of every replica runs or has completed.
+std::optional<Names> settled_instances(const DataService& service, const TaskList& tasks,
+                                       const std::map<std::string, std::string>& instances) {
+  Names found;
+  uint64_t count = 0;
+  for (const Slot& slot : slots_of(tasks, false)) {
+    const Json* task = slot.task;
+    const std::string state = task_state(*task);
+    const bool has_run = state == "running" ? should_run(*task) : state == "complete";
+    const auto instance = instances.find(text_at(*task, "NodeID"));
+    if (!has_run || instance == instances.end() || data_mounts(object_at(*task, "Spec")) != service.volumes) continue;
+    found.insert(instance->second);
+    ++count;
+  }
+  return count > 0 && count >= service.replicas ? std::optional(found) : std::nullopt;
+}
+
+std::string loss_text(const DataService& service, const VolumeHome& before, const Names& now) {
+  const Names gone = without(before.gone, now);
+  const Names left = without(before.instances, now);
+  const Names entered = without(without(now, before.instances), before.gone);
+  if (gone.empty() && (left.empty() || entered.empty())) return {};
+  return fmt::format("{} of {} runs on {} without the data that it had in {}. That data {} {}.", service.name,
+                     service.app, fmt::join(entered.empty() ? now : entered, ", "), fmt::join(service.volumes, ", "),
+                     gone.empty() ? "is still on" : "was on the terminated node",
+                     fmt::join(gone.empty() ? left : gone, ", "));
+}
+
+void record_home(VolumeLedger& ledger, const DataService& service, Names instances, const Names& existing,
+                 const std::string& request) {
+  VolumeHome next{
+      service.app, service.name, service.volumes, std::max<uint64_t>(service.replicas, 1), std::move(instances), {}, {},
+      {}};
+  const auto is_own = [&](const VolumeHome& home) {
+    return home.app == service.app && home.service == service.name && overlap(home.volumes, service.volumes);
+  };
+  const auto own = std::ranges::find_if(ledger, is_own);
+  const VolumeHome* before = own == ledger.end() ? home_of(service, ledger) : &*own;
+  // Two services that exist side by side may each have their own copy of a volume.
+  if (before != nullptr && (own != ledger.end() || !existing.contains(before->app + "_" + before->service)))
+    next.loss = loss_text(service, *before, next.instances);
+  if (next.loss.empty() && own != ledger.end()) next.loss = own->loss;
+  if (!next.loss.empty()) next.loss_request = request;
+  if (own == ledger.end()) {
+    ledger.push_back(std::move(next));
+  } else {
+    *own = std::move(next);
+  }
+}
+
+// Converts a mount of a Compose file to Docker's. Versions of older commands may have "SOURCE:TARGET:OPTIONS".
+Json docker_mount(const std::string& app, const Json& document, Json mount) {
+  if (mount.is_string()) {
+    const std::vector<std::string> parts = split(mount.get<std::string>(), ':');
+    const std::string source = parts.size() > 1 ? parts[0] : "";
+    mount = {{"type", source.starts_with('/') ? "bind" : "volume"},
+             {"source", source},
+             {"target", parts.empty() ? "" : parts[parts.size() > 1 ? 1 : 0]},
+             {"read_only", parts.size() > 2 && std::ranges::count(split(parts[2], ','), "ro") > 0}};
+  }
+  const std::string source = text_at(mount, "source");
+  Json converted{{"Type", text_at(mount, "type")},
+                 {"Source", source},
+                 {"Target", text_at(mount, "target")},
+                 {"ReadOnly", flag_at(mount, "read_only")}};
+  if (text_at(mount, "type") != "volume" || source.empty()) return converted;
+  const Json& definition = object_at(object_at(document, "volumes"), source.c_str());
+  converted["Source"] = docker_name(app, source, definition);
+  converted["VolumeOptions"] = {
+      {"Labels", object_at(definition, "labels")},
+      {"DriverConfig", {{"Name", text_at(definition, "driver")}, {"Options", object_at(definition, "driver_opts")}}}};
+  return converted;
+}
+
+}  // namespace
+
+bool overlap(const Names& a, const Names& b) {
+  return std::ranges::any_of(a, [&](const std::string& each) { return b.contains(each); });
+}
+
+std::string ledger_text(const VolumeLedger& ledger) {
+  Json homes = Json::array();
+  for (const VolumeHome& each : ledger)
+    homes.push_back({{"app", each.app},
+                     {"service", each.service},
+                     {"volumes", each.volumes},
+                     {"tasks", each.tasks},
+                     {"instances", each.instances},
+                     {"gone", each.gone},
+                     {"loss", each.loss},
+                     {"loss_request", each.loss_request}});
+  return json_text(Json{{"homes", std::move(homes)}}) + "\n";
+}
+
+VolumeLedger parse_ledger(const std::string& text) {
+  const Json document = checked_json(text);
+  VolumeLedger ledger;
+  for (const Json& each : list_at(document, "homes"))
+    ledger.push_back({text_at(each, "app"), text_at(each, "service"), names_at(each, "volumes"),
+                      number_at(each, "tasks"), names_at(each, "instances"), names_at(each, "gone"),
+                      text_at(each, "loss"), text_at(each, "loss_request")});
+  return ledger;
+}
+
+Names GoneInstances::unlisted(const VolumeLedger& ledger, const GroupListing& listing) {
+  Names instances;
+  for (const VolumeHome& home : ledger) instances.insert(home.instances.begin(), home.instances.end());
+  for (const auto& [role, group] : listing.groups) {
+    for (const Instance& each : group.instances) instances.erase(each.id);
+  }
+  return instances;
+}
+
+Names GoneInstances::observe(const VolumePolicy& policy, const VolumeLedger& ledger, const GroupListing& listing,
+                             Names terminated) {
+  Names gone = std::move(terminated);
+  const Names missing = unlisted(ledger, listing);
+  std::erase_if(unlisted_since_, [&](const auto& each) { return !missing.contains(each.first); });
+  for (const std::string& instance : missing) {
+    const Duration since = unlisted_since_.try_emplace(instance, listing.time).first->second;
+    if (listing.time - since >= policy.unlisted_timeout) gone.insert(instance);
+  }
+  for (const auto& [role, group] : listing.groups) {
+    for (const Instance& each : group.instances) {
+      if (each.lifecycle.starts_with("Terminat")) gone.insert(each.id);
+    }
+  }
+  return gone;
+}
+
+VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Names& gone,
+                         const std::map<std::string, std::string>& requests) {
+  for (VolumeHome& home : ledger) {
+    const auto request = requests.find(home.app);
+    if (request != requests.end() && request->second == home.loss_request) continue;
+    home.loss.clear();
+    home.loss_request.clear();
+  }
+  Names existing;
+  std::map<std::string, std::string> patterns;  // the idle service of each run, by id
+  for (const Json& service : docker.services) {
+    const Json& spec = object_at(service, "Spec");
+    existing.insert(text_at(spec, "Name"));
+    patterns[text_at(service, "ID")] = text_at(object_at(spec, "Labels"), kRunOfLabel);
+  }
+  std::map<std::string, std::vector<const Json*>> tasks;  // by service
+  for (const Json& task : docker.tasks) {
+    const std::string service = text_at(task, "ServiceID");
+    if (text_at(task, "DesiredState") != "remove")
+      tasks[patterns[service].empty() ? service : patterns[service]].push_back(&task);
+  }
+  const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
+  for (const Json& service : docker.services) {
+    const std::optional<DataService> data = data_service(service);
+    if (!data || !requests.contains(data->app)) continue;
+    if (std::optional<Names> places = settled_instances(*data, tasks[text_at(service, "ID")], instances))
+      record_home(ledger, *data, std::move(*places), existing, requests.at(data->app));
+  }
+  for (VolumeHome& home : ledger) {
+    std::ranges::set_intersection(home.instances, gone, std::inserter(home.gone, home.gone.end()));
+    home.instances = without(home.instances, gone);
+  }
+  std::erase_if(ledger, [&](const VolumeHome& home) { return home.instances.empty() && !requests.contains(home.app); });
+  return ledger;
+}
+
+std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
+  const VolumeHome* home = home_of(service, ledger);
+  if (home == nullptr || home->instances.empty() || !home->gone.empty() || service.replicas > home->tasks) return {};
+  Names others;
+  for (const Json& node : nodes) {
+    const std::string instance = instance_of_node(node);
+    const bool is_allowed = satisfies(node, service.constraints);
+    if (home->instances.contains(instance) && !is_allowed) return {};
+    const bool runs_tasks = text_at(object_at(object_at(node, "Spec"), "Labels"), "role") != "etcd";
+    if (!home->instances.contains(instance) && !instance.empty() && is_allowed && runs_tasks) others.insert(instance);
+  }
+  if (home->instances.size() == 1) return {"node.labels.instance == " + *home->instances.begin()};
+  // Constraints have no "or".
+  std::vector<std::string> holds;
+  for (const std::string& instance : others) holds.push_back("node.labels.instance != " + instance);
+  return holds;
+}
+
+uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
+  const VolumeHome* home = home_of(service, ledger);
+  if (home != nullptr && home->gone.empty() && !home->instances.empty() && service.replicas <= home->tasks)
+    return home->instances.size();
+  return static_cast<uint64_t>(std::ranges::count_if(
+      nodes, [&](const Json& node) { return is_schedulable(node) && satisfies(node, service.constraints); }));
+}
+
+std::optional<Json> held_spec(const VolumePolicy& policy, const Json& service, const VolumeLedger& ledger,
+                              const Json& nodes) {
+  const std::optional<DataService> data = data_service(service);
+  if (!data || !policy.hold_tasks) return std::nullopt;
+  const std::vector<std::string> holds = holds_for(*data, ledger, nodes);
+  Json constraints = data->constraints;
+  for (const std::string& each : holds) constraints.push_back(each);
+  Json spec = object_at(service, "Spec");
+  if (constraints == list_at(object_at(spec["TaskTemplate"], "Placement"), "Constraints")) return std::nullopt;
+  spec["TaskTemplate"]["Placement"]["Constraints"] = std::move(constraints);
+  spec["Labels"][kHeldLabel] = std::to_string(holds.size());
+  return spec;
+}
+
+bool restarts_for_login(const Json& service, const Json& tasks) {
+  const auto constraints = [](const Json& spec) { return list_at(object_at(spec, "Placement"), "Constraints"); };
+  const Json& wanted = object_at(object_at(service, "Spec"), "TaskTemplate");
+  return number_at(spec_labels(service), kHeldLabel) > 0 &&
+         std::any_of(tasks.begin(), tasks.end(), [&](const Json& task) {
+           return text_at(task, "ServiceID") == text_at(service, "ID") && is_running(task) &&
+                  constraints(object_at(task, "Spec")) != constraints(wanted);
+         });
+}
+
+NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& docker) {
+  NodeVolumes volumes;
+  for (const VolumeHome& home : ledger) {
+    for (const std::string& instance : home.instances)
+      volumes[instance].insert(home.volumes.begin(), home.volumes.end());
+  }
+  const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
+  for (const Json& task : docker.tasks) {
+    const auto instance = instances.find(text_at(task, "NodeID"));
+    if (instance == instances.end()) continue;
+    for (const std::string& name : data_mounts(object_at(task, "Spec"))) volumes[instance->second].insert(name);
+  }
+  return volumes;
+}
+
+Names data_mounts_in(const std::string& app, const Json& document, const Json& service) {
+  Json spec;
+  for (const Json& mount : list_at(service, "volumes"))
+    spec["ContainerSpec"]["Mounts"].push_back(docker_mount(app, document, mount));
+  return data_mounts(spec);
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,92 @@
+#include "node/apps/versions/listing.h"
+
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "compose/labels.h"
+#include "compose/stack.h"
+#include "node/repair/volume_watch.h"
+#include "node/swarm/role_endpoint.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kOptionsHashLength = 8;
+
+std::string shared_folder(const std::string& app, const std::string& volume) {
+  return fmt::format("/apps/{}/{}", app, volume);
+}
+
+// Sets an entry of labels or variables, which are a mapping, or a list of NAME=VALUE.
+void set_pair(Json& pairs, const std::string& name, const std::string& value) {
+  if (pairs.is_array()) pairs.push_back(name + "=" + value);
+  if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
+}
+
+void add_role(const Listing& listing, Json& service) {
+  Json& environment = service["environment"];
+  constexpr std::array kNames = {"AWS_DEFAULT_REGION", "AWS_REGION"};  // boto3 reads only the first
+  std::string region = listing.region;
+  for (const char* name : kNames) region = environment.contains(name) ? text_at(environment, name) : region;
+  for (const char* name : kNames) {
+    if (!environment.contains(name)) set_pair(environment, name, region);
+  }
+  set_pair(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+           credentials_url(listing.role_address, listing.credentials_id));
+  set_pair(service["labels"], kCredentialsLabel, listing.credentials_id);
+  // With raw sockets, a task could read the credentials of its neighbors on the node's bridge.
+  if (listing.app.host_access) return;
+  if (Json& dropped = service["cap_drop"]; dropped.is_null() || dropped.is_array()) dropped.push_back("NET_RAW");
+}
+
+// In blocking mode, a task would not start while CloudWatch is unreachable.
+void add_logging(const Listing& listing, Json& service) {
+  if (service.contains("logging")) return;
+  Json options{{"awslogs-group", listing.app.log_group},
+               {"awslogs-region", listing.region},
+               {"mode", "non-blocking"},
+               {"tag", "{{.Name}}"}};
+  if (!listing.logs_endpoint.empty()) options["awslogs-endpoint"] = listing.logs_endpoint;
+  service["logging"] = {{"driver", "awslogs"}, {"options", std::move(options)}};
+}
+
+void share_volume(const std::string& app, const std::string& name, const SharedStorage& storage, Json& volume) {
+  const std::string folder = shared_folder(app, name);
+  Json& options = volume["driver_opts"];
+  if (storage.folder.empty()) {
+    options = {
+        {"type", "nfs"}, {"device", ":" + folder}, {"o", fmt::format("addr={},{}", storage.file_system, kNfsOptions)}};
+  } else {
+    options = {{"type", "none"}, {"device", storage.folder + folder}, {"o", "bind"}};
+    volume["labels"][compose::kDisposableLabel] = "true";  // no node has to be kept for it
+  }
+  // A node silently keeps its volume of the same name, whatever its options are.
+  volume["name"] = fmt::format("{}_{}_{}", app, name, short_hash(json_text(options)).substr(0, kOptionsHashLength));
+}
+
+}  // namespace
+
+std::vector<std::string> shared_folders(const std::string& app, const Composition& composition) {
+  std::vector<std::string> folders;
+  for (const auto& [name, volume] : object_at(composition.document, "volumes").items()) {
+    if (compose::is_shared_volume(volume)) folders.push_back(shared_folder(app, name));
+  }
+  return folders;
+}
+
+void apply_listing(const std::string& app, const Listing& listing, Json& document) {
+  for (Json& service : document["services"]) {
+    add_role(listing, service);
+    add_logging(listing, service);
+  }
+  for (auto& [name, volume] : document["volumes"].items()) {
+    if (compose::is_shared_volume(volume)) share_volume(app, name, listing.storage, volume);
+  }
+}
+
+}  // namespace terrace::node

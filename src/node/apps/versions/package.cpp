@@ -1,0 +1,109 @@
+#include "node/apps/versions/package.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "compose/stack.h"
+#include "compose/yaml.h"
+
+namespace terrace::node {
+
+namespace {
+
+// The swarm leader substitutes variables in a stored version.
+void double_dollars(nlohmann::json& value) {
+  if (value.is_string()) {
+    std::string text;
+    for (const char c : value.get_ref<const std::string&>()) text.append(c == '$' ? 2 : 1, c);
+    value = std::move(text);
+  } else if (value.is_structured()) {
+    for (nlohmann::json& each : value) double_dollars(each);
+  }
+}
+
+AppPackage package_of(const std::string& app, const FileReader& read, const Variables& variables,
+                      const std::string& file) {
+  compose::Budget budget;
+  compose::Project project = compose::read_project(app, read, variables, file, budget);
+  compose::translate_to_stack(project, budget);
+  AppPackage package;
+  for (auto& [key, text] : project.configs) {
+    const std::string path = "configs/" + short_hash(text);
+    project.document["configs"][key]["file"] = path;
+    package.files[path] = std::move(text);
+  }
+  for (nlohmann::json& service : project.document["services"]) {
+    // Older agents skip a service with profiles. They would run it without pause.
+    if (compose::is_scheduled(service)) service["profiles"].push_back("scheduled");
+  }
+  double_dollars(project.document);
+  const std::string& stack = package.files["compose.yaml"] = json_text(project.document) + "\n";
+  if (stack.size() > compose::kMaxYamlBytes)
+    throw AppProblem{"The application is too large",
+                     fmt::format("Its merged Compose file has {} bytes, and the limit is {}. Move long texts into "
+                                 "configs, or split the application.",
+                                 stack.size(), compose::kMaxYamlBytes)};
+  Result<Composition, AppProblem> composition = read_composition(app, package.files, variables);
+  if (!composition.ok()) throw AppProblem{composition.error()};
+  package.composition = std::move(*composition);
+  package.secrets = std::move(project.secrets);
+  package.sources = std::move(project.sources);
+  package.warnings = std::move(project.warnings);
+  return package;
+}
+
+std::string secret_value(const std::string& key, const compose::SecretSource& secret,
+                         const std::set<std::string>& in_clear, const FileReader& read) {
+  const std::optional<std::string> value = secret.value ? secret.value : read(secret.file);
+  const std::string subject = "The secret " + key;
+  if (!value)
+    throw AppProblem{fmt::format("{} names {}, which is not in its folder", subject, secret.file),
+                     "All files of an application must be in its folder."};
+  if (value->empty()) throw AppProblem{subject + " is empty", "Docker and Parameter Store need at least one byte."};
+  if (value->size() > compose::kMaxSecretBytes)
+    throw AppProblem{subject + " is too large", fmt::format("It has {} bytes, and the limit of Parameter Store is {}.",
+                                                            value->size(), compose::kMaxSecretBytes)};
+  if (to_utf8(*value) != *value || value->find('\0') != std::string::npos)
+    throw AppProblem{subject + " is not text",
+                     "Parameter Store keeps only UTF-8. Encode the file, for example with base64, and decode it in the "
+                     "container."};
+  if (in_clear.contains(short_hash(*value)))
+    throw AppProblem{subject + " would be stored unencrypted",
+                     "A config or another file of the application has the same content. Remove one of them."};
+  return *value;
+}
+
+}  // namespace
+
+Result<AppPackage, AppProblem> package_application(const std::string& app, const FileReader& read,
+                                                   const Variables& variables, const std::string& file) {
+  const Status<AppProblem> name = check_app_name(app);
+  if (!name.ok()) return Failure{name.error()};
+  try {
+    return package_of(app, read, variables, file);
+  } catch (const AppProblem& problem) {
+    return Failure{AppProblem{to_utf8(problem.summary), to_utf8(problem.detail)}};
+  } catch (const nlohmann::json::exception& error) {
+    return Failure{
+        AppProblem{fmt::format("The Compose file of {} can't be read", app), std::string(error.what()) + "."}};
+  }
+}
+
+Result<std::map<std::string, std::string>, AppProblem> read_secret_values(const AppPackage& package,
+                                                                          const FileReader& read) {
+  std::map<std::string, std::string> values;
+  try {
+    std::set<std::string> in_clear;  // hashes
+    for (const auto& [path, text] : package.files) in_clear.insert(short_hash(text));
+    for (const std::string& path : package.sources) in_clear.insert(short_hash(read(path).value_or("")));
+    for (const auto& [key, secret] : package.secrets) values[key] = secret_value(key, secret, in_clear, read);
+  } catch (const AppProblem& problem) {
+    return Failure{problem};
+  }
+  return values;
+}
+
+}  // namespace terrace::node
