@@ -49,7 +49,8 @@ class Faults:
         with self.silence(step, node := self.node(step)):
             self.lab.run("cut", node)
             yield
-            self.lab.run("heal")
+            with self.scene.outage(["store"], 60):  # the one stream that needs the name of another service
+                self.lab.run("heal")
 
     @contextlib.contextmanager
     def freeze_docker(self, step: Step) -> Iterator[None]:
