@@ -56,9 +56,12 @@ std::string value_prompt(const Context& context) {
 }
 
 bool approve(Context& context, const std::string& question, const std::string& detail, const std::string& wanted) {
-  context.print(context.style("\n[bold]" + question + "[reset]") + "\n" + detail + "\n\n" + value_prompt(context));
+  const auto print = [&](const std::string& text) {
+    context.is_for_programs ? context.terminal.print_error(text) : context.print(text);
+  };
+  print(context.style("\n[bold]" + question + "[reset]") + "\n" + detail + "\n\n" + value_prompt(context));
   std::optional<std::string> answer = context.terminal.read_line();
-  context.print("\n");
+  print("\n");
   return answer && *answer == wanted;
 }
 
@@ -74,9 +77,10 @@ int Context::fail(std::string summary, std::string detail) const {
   return 1;
 }
 
-int Context::fail_action(const std::string& action, std::string cause) const {
-  if (!cause.empty()) cause[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(cause[0])));
-  return fail(action + " failed", cause + ".");
+int Context::fail(const Error& error) const {
+  if (error.code == Error::kInterrupted) terminal.print_error(error.message + ". " + error.detail + "\n");
+  if (error.code == Error::kInterrupted || error.code == Error::kShown) return 1;
+  return fail(error.message, error.detail);
 }
 
 void Context::sleep(Duration length) const {

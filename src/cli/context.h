@@ -56,6 +56,7 @@ struct Context {
   int parallelism = 0;                           // as the option of that name says; 0 without it
   std::optional<Duration> timeout = {};  // of `up`, where it is given: it also limits the wait for a group's instances
   std::shared_ptr<AppendFile> json_file = nullptr;  // of -json-into: takes the JSON lines
+  bool is_for_programs = false;  // standard output has JSON or a raw value, so questions go to standard error
   // If set, show() passes diagnostics and their directory here instead of printing them. `doctor` sets it.
   std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
 
@@ -66,10 +67,17 @@ struct Context {
   void show_once(const Diagnostics& diagnostics, const std::string& directory = {});
   // One error without a place in a file; gives exit code 1.
   int fail(std::string summary, std::string detail) const;
+  // Prints the error of an operation. Returns exit code 1.
+  int fail(const Error& error) const;
+  // Prints the error of a Result or a Status, if it has one. Returns whether it is ok.
+  template <typename Outcome>
+  bool check(const Outcome& outcome) const {
+    return outcome.ok() || fail(outcome.error()) == 0;
+  }
   // The same in a step that tells whether it went well; gives false.
   bool refuse(std::string summary, std::string detail) const;
   // Prints "ACTION failed" with `cause` as a sentence. Returns exit code 1.
-  int fail_action(const std::string& action, std::string cause) const;
+  int fail_action(const std::string& action, const Error& cause) const { return fail(action_failed(action, cause)); }
   RenderOptions render_options() const;
 
   // Parses `arguments`. An exit code means that the command is over: the help was shown, or what was wrong.

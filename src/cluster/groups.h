@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "aws/provider/backend.h"
-#include "node/runtime/architecture.h"
+#include "base/architecture.h"
 
 namespace terrace::cluster {
 
@@ -31,7 +31,7 @@ struct Node {
   int64_t launched_s = 0;        // since 1970; 0 where AWS does not say
 
   bool in_service() const { return lifecycle == "InService" && healthy; }
-  node::Architecture architecture() const { return node::architecture_of_type(instance_type); }
+  Architecture architecture() const { return architecture_of_type(instance_type); }
 };
 
 struct Group {
@@ -48,7 +48,7 @@ struct Group {
   std::vector<Node> nodes;                      // by launch, oldest first
   std::string instance_type = {};               // of the launch template
 
-  node::Architecture architecture() const { return node::architecture_of_type(instance_type); }  // of new nodes
+  Architecture architecture() const { return architecture_of_type(instance_type); }  // of new nodes
   int64_t in_service() const;
   // Nodes that were made from another version of the launch template than new ones would be.
   std::vector<Node> outdated() const;

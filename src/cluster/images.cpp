@@ -21,8 +21,8 @@ const std::vector<OperatingSystem>& operating_systems() {
   return kSystems;
 }
 
-std::string image_name(const OperatingSystem& system, const std::string& channel, node::Architecture architecture) {
-  const bool is_arm = architecture == node::Architecture::kArm64;
+std::string image_name(const OperatingSystem& system, const std::string& channel, Architecture architecture) {
+  const bool is_arm = architecture == Architecture::kArm64;
   if (system.key == "flatcar") return "Flatcar-" + channel + (is_arm ? "-*-arm64-hvm" : "-*-hvm");
   const auto place = std::find(system.channels.begin(), system.channels.end(), channel) - system.channels.begin();
   return fmt::format("fedora-coreos-*.*.{}.*-{}", place + 1, is_arm ? "aarch64" : "x86_64");
@@ -37,7 +37,7 @@ const OperatingSystem* find_operating_system(const std::string& key) {
 }
 
 Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& backend, const OperatingSystem& system,
-                                                               std::string channel, node::Architecture architecture) {
+                                                               std::string channel, Architecture architecture) {
   Json params = Json::object();
   params["Owners"] = Json::array();
   params["Owners"].push_back(system.account);
@@ -50,7 +50,7 @@ Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& bac
     params["Filters"].push_back(std::move(one));
   };
   filter("name", image_name(system, channel, architecture));
-  filter("architecture", node::to_string(architecture));
+  filter("architecture", to_string(architecture));
   filter("virtualization-type", "hvm");
   aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeImages", std::move(params));
   if (!answer) co_return Failure<aws::ApiError>{answer.error()};

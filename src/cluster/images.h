@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "aws/provider/backend.h"
-#include "node/runtime/architecture.h"
+#include "base/architecture.h"
 
 namespace terrace::cluster {
 
@@ -31,7 +31,7 @@ const OperatingSystem* find_operating_system(const std::string& key);
 
 // The newest HVM image of a channel in the client's region; nothing where there is none.
 Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& backend, const OperatingSystem& system,
-                                                               std::string channel, node::Architecture architecture);
+                                                               std::string channel, Architecture architecture);
 
 // Those of the images that are still published, by id. One that its publisher withdrew launches nothing any more.
 Task<Result<std::map<std::string, Image>, aws::ApiError>> published_images(aws::Backend& backend,

@@ -26,7 +26,7 @@ std::string guest_health_url(const Instance& instance) {
 
 class BootingMachine : public WiredMachine {
  public:
-  Status<std::string> wipe() final {
+  Status<> wipe() final {
     kill();
     const std::string& name = kDiskNames.at("data");
     release(name);
@@ -35,7 +35,7 @@ class BootingMachine : public WiredMachine {
     return boot();
   }
 
-  Status<std::string> set_missing_disks(const std::vector<std::string>& uses) final {
+  Status<> set_missing_disks(const std::vector<std::string>& uses) final {
     std::set<std::string> missing;
     for (const std::string& use : uses) {
       if (!kDiskNames.contains(use)) return Failure{"There is no disk \"" + use + "\". Use \"data\" or \"docker\"."};
@@ -45,13 +45,13 @@ class BootingMachine : public WiredMachine {
     return {};
   }
 
-  Status<std::string> request_reboot() final {
+  Status<> request_reboot() final {
     if (!up()) return Failure{name() + " is down."};
     std::vector<std::string> command = shell();
     command.insert(command.begin(), {"timeout", "--signal=KILL", "20"});
     command.insert(command.end(), {"touch", "/run/reboot-required"});
     node::ChildProcess request(effects().loop, std::move(command));
-    const Status<std::string> started = request.launch();
+    const Status<> started = request.launch();
     if (!started.ok() || request.wait() == 0) return started;
     return Failure{name() + " does not respond. It may still be booting."};
   }
@@ -64,7 +64,7 @@ class BootingMachine : public WiredMachine {
         options_(std::move(options)) {}
 
   // Sets the script, and adds the variables that only it needs. `disks` are the attached ones, in their order.
-  virtual Status<std::string> prepare_script(const std::vector<std::string>& disks, Contained* process) = 0;
+  virtual Status<> prepare_script(const std::vector<std::string>& disks, Contained* process) = 0;
   // Lets go of a disk's file before it is removed.
   virtual void release(const std::string& /*disk*/) {}
 
@@ -73,10 +73,10 @@ class BootingMachine : public WiredMachine {
   std::string path_of(const std::string& disk) const { return join_path(folder(), disk); }
 
  private:
-  Status<std::string> prepare_boot(Contained* process) final {
+  Status<> prepare_boot(Contained* process) final {
     std::vector<std::string> disks;
     for (const auto& [disk, gib] : instance().disks) {
-      const Status<std::string> created = create_blank(path_of(disk), gib);
+      const Status<> created = create_blank(path_of(disk), gib);
       if (!created.ok()) return created;
       if (!missing_.contains(disk)) disks.push_back(disk);
     }
@@ -87,7 +87,7 @@ class BootingMachine : public WiredMachine {
   }
 
   // Creates a sparse file, unless it exists.
-  Status<std::string> create_blank(const std::string& path, uint64_t gib) {
+  Status<> create_blank(const std::string& path, uint64_t gib) {
     if (effects().files.exists(path)) return {};
     const Descriptor file = open_file(path, O_WRONLY | O_CREAT, 0600);
     if (file.valid() && ::ftruncate(file.get(), static_cast<off_t>(gib << 30)) == 0) return {};
@@ -109,7 +109,7 @@ class Container final : public BootingMachine {
     forget_containers(instance().id);
   }
 
-  Status<std::string> set_clock(Duration ahead) override {
+  Status<> set_clock(Duration ahead) override {
     if (ahead == Duration(0)) return {};
     return Failure{
         std::string("With -systemd, nodes share this machine's clock. Use a lab with -machines, or one "
@@ -121,11 +121,11 @@ class Container final : public BootingMachine {
   std::string network() const override { return fmt::format("/proc/{}/root/run/netns/guest", pid()); }
 
  private:
-  Status<std::string> prepare_script(const std::vector<std::string>& disks, Contained* process) override {
+  Status<> prepare_script(const std::vector<std::string>& disks, Contained* process) override {
     std::vector<int> numbers;
     for (const std::string& disk : disks) {
       if (!loops_.contains(disk)) {
-        Result<LoopDevice, std::string> attached = attach_loop_device(path_of(disk));
+        Result<LoopDevice> attached = attach_loop_device(path_of(disk));
         if (!attached.ok()) return Failure{attached.error()};
         loops_.emplace(disk, std::move(*attached));
       }
@@ -147,7 +147,7 @@ class VirtualMachine final : public BootingMachine {
   VirtualMachine(const Placement& place, const NodeOptions& options)
       : BootingMachine(place, options, std::chrono::seconds(options.kvm ? 0 : 3), std::chrono::seconds(5)) {}
 
-  Status<std::string> set_clock(Duration ahead) override {
+  Status<> set_clock(Duration ahead) override {
     ahead_ = ahead;
     return {};
   }
@@ -157,7 +157,7 @@ class VirtualMachine final : public BootingMachine {
   std::string network() const override { return {}; }
 
  private:
-  Status<std::string> prepare_script(const std::vector<std::string>& /*disks*/, Contained* process) override {
+  Status<> prepare_script(const std::vector<std::string>& /*disks*/, Contained* process) override {
     process->arguments = {script("start-machine")};
     process->environment.insert(
         process->environment.end(),

@@ -106,7 +106,7 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     ids.push_back(each->machine->instance().id);
   }
   const std::string who = joined(names);
-  Status<std::string> done;
+  Status<> done;
   if (request.path == "/cut" || request.path == "/heal") {
     const bool cutting = request.path == "/cut";
     if (api) done = wires_.set_api(!cutting);
@@ -140,8 +140,8 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     const auto ahead = request.query.find("ahead");
     const int64_t seconds = ahead == request.query.end() ? 0 : std::strtoll(ahead->second.c_str(), nullptr, 10);
     for (ManagedNode* each : nodes) {
-      const Status<std::string> set = each->machine->set_clock(std::chrono::seconds(seconds));
-      if (!set.ok()) return bad_request(set.error());
+      const Status<> set = each->machine->set_clock(std::chrono::seconds(seconds));
+      if (!set.ok()) return bad_request(set.error().message);
       each->machine->kill();
     }
     events_.add(fmt::format("{} killed, with the clock {:+} s off", who, seconds));
@@ -150,8 +150,8 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
     const std::vector<std::string> uses =
         without == request.query.end() ? std::vector<std::string>() : split(without->second, ',');
     for (ManagedNode* each : nodes) {
-      const Status<std::string> set = each->machine->set_missing_disks(uses);
-      if (!set.ok()) return bad_request(set.error());
+      const Status<> set = each->machine->set_missing_disks(uses);
+      if (!set.ok()) return bad_request(set.error().message);
       each->machine->kill();
     }
     events_.add(who +
@@ -172,7 +172,7 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
   } else if (request.path != "/select") {
     return node::Page{};
   }
-  if (!done.ok()) return node::Page{503, "text/plain", done.error() + "\n"};
+  if (!done.ok()) return node::Page{503, "text/plain", done.error().message + "\n"};
   return json_page(Json{{"nodes", names}});
 }
 

@@ -142,7 +142,7 @@ struct Hub::Impl {
 
   // Polls until the emulator listens. A request gets all the remaining time: the emulator also serves abandoned ones,
   // one at a time, so on a busy machine each retry would wait longer than the last.
-  Task<Status<std::string>> wait_for_emulator() {
+  Task<Status<>> wait_for_emulator() {
     const Duration end = effects_.clock.monotonic() + kApiPatience;
     for (Duration left = kApiPatience; left > Duration::zero(); left = end - effects_.clock.monotonic()) {
       const std::string exit = co_await api_.last_exit();
@@ -152,10 +152,10 @@ struct Hub::Impl {
       request.timeout = left;
       request.use_proxy = false;
       const HttpResult response = co_await effects_.network.send(std::move(request));
-      if (response.ok() && response->status / 100 == 2) co_return Status<std::string>{};
+      if (response.ok() && response->status / 100 == 2) co_return Status<>{};
       co_await effects_.loop.sleep(std::chrono::milliseconds(50));
     }
-    co_return Failure{std::string("timed out waiting for the AWS emulator")};
+    co_return Failure{"timed out waiting for the AWS emulator"};
   }
 
   Task<void> begin() {
@@ -164,12 +164,12 @@ struct Hub::Impl {
       give_up("timed out waiting for " + record_path(options_.directory));
       co_return;
     }
-    Status<std::string> done = wires_.start();
+    Status<> done = wires_.start();
     if (done.ok()) done = api_.launch();
     if (done.ok() && options_.nodes.kind != NodeKind::kPlain) done = services_.launch();
     if (done.ok()) done = co_await wait_for_emulator();
     if (!done.ok()) {
-      give_up(done.error());
+      give_up(done.error().message);
       co_return;
     }
     aws::SessionSettings settings;
@@ -177,10 +177,10 @@ struct Hub::Impl {
     const aws::SessionEffects effects{effects_.loop, effects_.network, effects_.files, effects_.random,
                                       models_,       processes_,       aws_log_};
     aws::Environment environment = aws::process_environment();
-    Result<std::unique_ptr<aws::Session>, std::string> opened =
+    Result<std::unique_ptr<aws::Session>> opened =
         co_await aws::Session::open(effects, std::move(settings), std::move(environment));
     if (!opened.ok()) {
-      give_up(opened.error());
+      give_up(opened.error().message);
       co_return;
     }
     session_ = std::move(*opened);
@@ -200,7 +200,7 @@ struct Hub::Impl {
     controls_.emplace(effects_.loop, effects_.files, session_->client(), wires_, groups_, nodes_, broken_, events_);
     done = server_.listen(kControlAddress);
     if (!done.ok()) {
-      give_up("starting the lab's control server: " + done.error());
+      give_up("starting the lab's control server: " + done.error().message);
       co_return;
     }
     events_.add("the lab is up");
@@ -281,7 +281,7 @@ struct Hub::Impl {
     instance.group = group->name;
     instance.role = group->role;
     Json launch_template = group->templates.at(instance.id);
-    const Status<std::string> read = co_await read_launch(session_->client(), std::move(launch_template), &instance);
+    const Status<> read = co_await read_launch(session_->client(), std::move(launch_template), &instance);
     warnings_.check("reading the launch template of " + instance.id, read);
     if (!read.ok()) co_return;  // the next poll tries again
     instance.tags = instance_tags(described);
@@ -293,9 +293,9 @@ struct Hub::Impl {
     events_.add(fmt::format("{} is launched: {} at {}", name, id, instance.address));
     std::unique_ptr<Machine> node =
         make_machine({effects_, wires_, std::move(instance), name, folder_of(id)}, options_.nodes);
-    const Status<std::string> started = node->start(account_, session_->region());
+    const Status<> started = node->start(account_, session_->region());
     if (!started.ok()) {
-      broken_[id] = name + " cannot be created: " + started.error();
+      broken_[id] = name + " cannot be created: " + started.error().message;
       events_.add(broken_[id]);
       co_return;
     }
@@ -313,8 +313,7 @@ struct Hub::Impl {
       Json filter{{"Name", "resource-id"}, {"Values", Json::array({id})}};
       Json params{{"Filters", Json::array({std::move(filter)})}};
       const aws::ApiResult described = co_await session_->client().call_all("ec2", "DescribeTags", std::move(params));
-      warnings_.check("reading the instance tags",
-                      described.ok() ? Status<std::string>() : Failure{described.error().describe()});
+      warnings_.check("reading the instance tags", described.ok() ? Status<>() : Failure{described.error().describe()});
       if (described.ok()) kept.machine->set_tags(instance_tags(*described));
     }
   }
@@ -389,7 +388,7 @@ struct Hub::Impl {
       request.url = fmt::format("{}/status-check?{}={}", kApiUrl, id, unhealthy ? "impaired" : "ok");
       request.use_proxy = false;
       const HttpResult told = co_await effects_.network.send(std::move(request));
-      warnings_.check("reporting health", told.ok() ? Status<std::string>() : Failure{told.error().message});
+      warnings_.check("reporting health", told.ok() ? Status<>() : Failure{told.error().message});
     }
   }
 
@@ -398,9 +397,10 @@ struct Hub::Impl {
     for (auto& [id, kept] : nodes_) {
       Machine& node = *kept.machine;
       if (!node.up() && !kept.stays_down && !kept.leaves_until) {
-        const Status<std::string> booted = node.boot();
+        const Status<> booted = node.boot();
         kept.stays_down = !booted.ok();  // until "lab boot"
-        events_.add(booted.ok() ? node.name() + " is booting again" : node.name() + " cannot boot: " + booted.error());
+        events_.add(booted.ok() ? node.name() + " is booting again"
+                                : node.name() + " cannot boot: " + booted.error().message);
       }
       const bool well = node.healthy();
       if (kept.was_healthy.has_value() ? *kept.was_healthy != well : well) {

@@ -9,7 +9,7 @@
 
 namespace terrace::lab {
 
-Result<LoopDevice, std::string> attach_loop_device(const std::string& path) {
+Result<LoopDevice> attach_loop_device(const std::string& path) {
   const auto failure = [](const std::string& what) { return Failure{what + ": " + std::strerror(errno)}; };
   const Descriptor file = open_file(path, O_RDWR);
   if (!file.valid()) return failure(path);

@@ -14,6 +14,6 @@ struct LoopDevice {
   int minor;
 };
 
-Result<LoopDevice, std::string> attach_loop_device(const std::string& path);
+Result<LoopDevice> attach_loop_device(const std::string& path);
 
 }  // namespace terrace::lab

@@ -44,21 +44,21 @@ class Machine {
   virtual ~Machine() = default;
 
   // Connects the machine to the lab's network, starts its instance metadata service, and boots it.
-  virtual Status<std::string> start(const std::string& account, const std::string& region) = 0;
+  virtual Status<> start(const std::string& account, const std::string& region) = 0;
   // Boots the machine, unless it is up.
-  virtual Status<std::string> boot() = 0;
+  virtual Status<> boot() = 0;
   // Cuts the power. The disk keeps its data.
   virtual void kill() = 0;
   // Kills the machine, erases its data disk, and boots it.
-  virtual Status<std::string> wipe() = 0;
+  virtual Status<> wipe() = 0;
   virtual bool up() = 0;
 
   // Shifts the wall clock from the next boot on. Fails if this kind of machine can't.
-  virtual Status<std::string> set_clock(Duration ahead) = 0;
+  virtual Status<> set_clock(Duration ahead) = 0;
   // Leaves out disks, "data" or "docker", from the next boot on. Fails if this kind of machine can't.
-  virtual Status<std::string> set_missing_disks(const std::vector<std::string>& uses) = 0;
+  virtual Status<> set_missing_disks(const std::vector<std::string>& uses) = 0;
   // Requests a reboot, as an OS update does. The agent waits for its turn.
-  virtual Status<std::string> request_reboot() = 0;
+  virtual Status<> request_reboot() = 0;
   // Announces in instance metadata that the group is terminating the instance.
   virtual void announce_termination() = 0;
   // Replaces the tags in instance metadata.

@@ -16,9 +16,9 @@ constexpr int kLongestLife = 21600;  // seconds
 MetadataService::MetadataService(Loop& loop, Readiness& readiness, Random& random)
     : random_(random), server_(loop, readiness, [this](const node::PageRequest& request) { return answer(request); }) {}
 
-Status<std::string> MetadataService::start(const std::string& network, const std::string& address) {
-  Status<std::string> listening;
-  const Status<std::string> entered = inside_network(network, [&] { listening = server_.listen(address); });
+Status<> MetadataService::start(const std::string& network, const std::string& address) {
+  Status<> listening;
+  const Status<> entered = inside_network(network, [&] { listening = server_.listen(address); });
   return entered.ok() ? listening : entered;
 }
 

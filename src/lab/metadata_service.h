@@ -16,7 +16,7 @@ class MetadataService {
   MetadataService(Loop& loop, Readiness& readiness, Random& random);
 
   // Serves at `address`, with its port, in the network namespace at `network`.
-  Status<std::string> start(const std::string& network, const std::string& address);
+  Status<> start(const std::string& network, const std::string& address);
   // What stands under /latest/`path`.
   void set(const std::string& path, std::string text) { documents_[path] = std::move(text); }
   // Replaces what stands under meta-data/tags/instance.

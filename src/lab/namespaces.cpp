@@ -86,7 +86,7 @@ void default_signals() {
 
 }  // namespace
 
-Result<pid_t, std::string> start_contained(const Contained& contained) {
+Result<pid_t> start_contained(const Contained& contained) {
   int report[2];  // closed by exec; a Fault arrives where something before it failed
   if (::pipe2(report, O_CLOEXEC) != 0) return Failure{text_of("pipe", errno)};
   unsigned long flags = CLONE_NEWPID | CLONE_NEWNS | SIGCHLD;
@@ -105,7 +105,7 @@ Result<pid_t, std::string> start_contained(const Contained& contained) {
   return Failure{text_of(contained.arguments[0] + ": " + fault.what, fault.code)};
 }
 
-Status<std::string> inside_network(const std::string& path, const std::function<void()>& work) {
+Status<> inside_network(const std::string& path, const std::function<void()>& work) {
   const Descriptor mine = open_file("/proc/thread-self/ns/net", O_RDONLY);
   const Descriptor wanted = open_file(path, O_RDONLY);
   if (mine.get() < 0 || wanted.get() < 0) return Failure{text_of(path, errno)};
@@ -115,16 +115,15 @@ Status<std::string> inside_network(const std::string& path, const std::function<
   return {};
 }
 
-Status<std::string> join_network(pid_t pid) {
+Status<> join_network(pid_t pid) {
   const std::string path = "/proc/" + std::to_string(pid) + "/root" + kNetworkFile;
   const Descriptor wanted = open_file(path, O_RDONLY);
   if (wanted.get() < 0 || ::setns(wanted.get(), CLONE_NEWNET) != 0) return Failure{text_of("entering " + path, errno)};
   return {};
 }
 
-Result<int, std::string> run_inside(pid_t pid, const std::string& network, const std::string& directory,
-                                    const std::vector<std::string>& arguments,
-                                    const std::vector<std::string>& environment) {
+Result<int> run_inside(pid_t pid, const std::string& network, const std::string& directory,
+                       const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {
   const pid_t child = ::fork();
   if (child < 0) return Failure{text_of("fork", errno)};
   if (child == 0) {
@@ -169,7 +168,7 @@ Result<int, std::string> run_inside(pid_t pid, const std::string& network, const
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-Status<std::string> after_end_of(pid_t pid, const std::function<void()>& work) {
+Status<> after_end_of(pid_t pid, const std::function<void()>& work) {
   const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!process.valid()) return Failure{text_of("pidfd_open", errno)};
   const pid_t child = ::fork();

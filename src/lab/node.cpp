@@ -94,7 +94,7 @@ Node::Node(const Placement& place, NodeOptions options)
       options_(std::move(options)) {}
 
 // What lies first on the PATH of its processes.
-Status<std::string> Node::write_tools(const std::string& folder) {
+Status<> Node::write_tools(const std::string& folder) {
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   std::filesystem::create_directories(folder, error);
@@ -113,12 +113,12 @@ Status<std::string> Node::write_tools(const std::string& folder) {
   return {};
 }
 
-Status<std::string> Node::prepare_boot(Contained* process) {
+Status<> Node::prepare_boot(Contained* process) {
   std::error_code error;
   std::filesystem::create_directories(disk(), error);
   if (error) return Failure{disk() + ": " + error.message()};
   const std::string tools = folder() + "/bin";
-  const Status<std::string> written = write_tools(tools);
+  const Status<> written = write_tools(tools);
   if (!written.ok()) return written;
   const std::string terraced = ahead_ == Duration(0) ? options_.terraced : tools + "/terraced";
   process->arguments = {
@@ -138,17 +138,17 @@ Status<std::string> Node::prepare_boot(Contained* process) {
   return {};
 }
 
-Status<std::string> Node::set_clock(Duration ahead) {
+Status<> Node::set_clock(Duration ahead) {
   ahead_ = ahead;
   return {};
 }
 
-Status<std::string> Node::set_missing_disks(const std::vector<std::string>& /*uses*/) {
+Status<> Node::set_missing_disks(const std::vector<std::string>& /*uses*/) {
   return Failure{std::string(
       "The nodes of this lab store their data in folders and have no disks. Use a lab with -systemd or -machines.")};
 }
 
-Status<std::string> Node::wipe() {
+Status<> Node::wipe() {
   kill();
   std::error_code error;
   std::filesystem::remove_all(disk(), error);
@@ -156,7 +156,7 @@ Status<std::string> Node::wipe() {
   return boot();
 }
 
-Status<std::string> Node::request_reboot() {
+Status<> Node::request_reboot() {
   const std::string folder = disk() + "/run";
   const Status<FileError> made = effects().files.make_directories(folder);
   const Status<FileError> written = effects().files.write_atomic(folder + "/reboot-required", "");

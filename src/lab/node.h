@@ -13,18 +13,18 @@ class Node final : public WiredMachine {
  public:
   Node(const Placement& place, NodeOptions options);
 
-  Status<std::string> wipe() override;
-  Status<std::string> set_clock(Duration ahead) override;
-  Status<std::string> set_missing_disks(const std::vector<std::string>& uses) override;
-  Status<std::string> request_reboot() override;
+  Status<> wipe() override;
+  Status<> set_clock(Duration ahead) override;
+  Status<> set_missing_disks(const std::vector<std::string>& uses) override;
+  Status<> request_reboot() override;
   std::vector<std::string> shell() const override { return {}; }
   std::string network() const override { return Wires::path_of(instance().id); }
   std::string disk() const override { return folder() + "/disk"; }
 
  private:
   // Its processes are the first stage by its user-data, then the agent, again where that ends.
-  Status<std::string> prepare_boot(Contained* process) override;
-  Status<std::string> write_tools(const std::string& folder);
+  Status<> prepare_boot(Contained* process) override;
+  Status<> write_tools(const std::string& folder);
 
   NodeOptions options_;
   Duration ahead_{0};

@@ -27,15 +27,15 @@ WiredMachine::~WiredMachine() {
   (void)effects().files.remove(folder() + kExistsMarker);
 }
 
-Status<std::string> WiredMachine::start(const std::string& account, const std::string& region) {
-  const Status<std::string> wired = place_.wires.add(instance().id, instance().address, connection_.wiring);
+Status<> WiredMachine::start(const std::string& account, const std::string& region) {
+  const Status<> wired = place_.wires.add(instance().id, instance().address, connection_.wiring);
   if (!wired.ok()) return wired;
   Status<FileError> marked = effects().files.make_directories(folder());
   if (marked.ok()) marked = effects().files.write_atomic(folder() + kExistsMarker, "");
   if (!marked.ok()) return Failure{marked.error().message};
   describe_instance(account, region);
   const std::string port = connection_.wiring == Wiring::kDirect ? ":80" : ":1338";
-  const Status<std::string> served =
+  const Status<> served =
       metadata_.start(Wires::path_of(instance().id), Wires::local_address(connection_.wiring) + port);
   if (!served.ok()) return served;
   return boot();
@@ -70,16 +70,16 @@ void WiredMachine::describe_instance(const std::string& account, const std::stri
   if (instance().tags_in_metadata) metadata_.set_tags(instance().tags);
 }
 
-Status<std::string> WiredMachine::boot() {
+Status<> WiredMachine::boot() {
   if (up()) return {};
   Contained process;
-  const Status<std::string> prepared = prepare_boot(&process);
+  const Status<> prepared = prepare_boot(&process);
   if (!prepared.ok()) return prepared;
   process.directory = folder();
   process.log = log();
   process.network = Wires::path_of(instance().id);
   process.with_caller = true;
-  const Result<pid_t, std::string> started = start_contained(process);
+  const Result<pid_t> started = start_contained(process);
   if (!started.ok()) return Failure{started.error()};
   pid_ = *started;
   ++boots_;

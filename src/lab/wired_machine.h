@@ -29,8 +29,8 @@ class WiredMachine : public Machine {
   WiredMachine(const WiredMachine&) = delete;
   WiredMachine& operator=(const WiredMachine&) = delete;
 
-  Status<std::string> start(const std::string& account, const std::string& region) final;
-  Status<std::string> boot() final;
+  Status<> start(const std::string& account, const std::string& region) final;
+  Status<> boot() final;
   void kill() final;
   bool up() final;
   void announce_termination() final { metadata_.set("meta-data/autoscaling/target-lifecycle-state", "Terminated"); }
@@ -53,7 +53,7 @@ class WiredMachine : public Machine {
   WiredMachine(Placement place, Connection connection);
 
   // Prepares a boot, and sets the arguments and the environment of the machine's process.
-  virtual Status<std::string> prepare_boot(Contained* process) = 0;
+  virtual Status<> prepare_boot(Contained* process) = 0;
 
   const node::ProgramEffects& effects() const { return place_.effects; }
   const std::string& folder() const { return place_.folder; }

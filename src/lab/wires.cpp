@@ -39,16 +39,16 @@ std::string mac_of(const std::string& address) {
 
 }  // namespace
 
-Status<std::string> Wires::run(const std::string& what, std::vector<std::string> arguments) {
+Status<> Wires::run(const std::string& what, std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), "ip");
   node::ChildProcess tool(loop_, std::move(arguments));
-  const Status<std::string> started = tool.launch();
+  const Status<> started = tool.launch();
   if (!started.ok()) return started;
   if (const int code = tool.wait(); code != 0) return Failure{fmt::format("{} failed: ip exited with {}", what, code)};
   return {};
 }
 
-Status<std::string> Wires::start() {
+Status<> Wires::start() {
   // Namespaces get their names under /run, which is the hub's own from here on.
   if (::mount("lab", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0)
     return Failure{std::string("mounting /run: ") + std::strerror(errno)};
@@ -65,13 +65,13 @@ Status<std::string> Wires::start() {
            // Whatever address a node has, it is on this wire.
            fmt::format("route add default dev {} src {}", kBridge, kSourceAddress),
        }) {
-    const Status<std::string> done = run("creating the lab's bridge", words_of(line));
+    const Status<> done = run("creating the lab's bridge", words_of(line));
     if (!done.ok()) return done;
   }
   return {};
 }
 
-Status<std::string> Wires::add(const std::string& node, const std::string& address, Wiring wiring) {
+Status<> Wires::add(const std::string& node, const std::string& address, Wiring wiring) {
   const std::string mac = mac_of(address);
   if (mac.empty()) return Failure{"invalid address: " + address};
   const std::string cable = fmt::format("cable{}", ++cables_made_);
@@ -89,7 +89,7 @@ Status<std::string> Wires::add(const std::string& node, const std::string& addre
            fmt::format("-n {} link set eth0 up", node),
            fmt::format("-n {} route add default dev eth0", node),
        }) {
-    const Status<std::string> done = run("wiring " + node, words_of(line));
+    const Status<> done = run("wiring " + node, words_of(line));
     if (!done.ok()) {
       remove(node);
       return done;
@@ -108,16 +108,16 @@ void Wires::remove(const std::string& node) {
   (void)run("removing " + node, {"netns", "delete", node});
 }
 
-Status<std::string> Wires::plug(const std::string& node, const std::string& bridge) {
+Status<> Wires::plug(const std::string& node, const std::string& bridge) {
   Cable& cable = cables_.at(node);
-  const Status<std::string> done = run("plugging " + node, {"link", "set", cable.name, "master", bridge});
+  const Status<> done = run("plugging " + node, {"link", "set", cable.name, "master", bridge});
   if (done.ok()) cable.bridge = bridge;
   return done;
 }
 
-Status<std::string> Wires::cut(const std::vector<std::string>& nodes) {
+Status<> Wires::cut(const std::vector<std::string>& nodes) {
   const std::string side = fmt::format("side{}", ++sides_made_);
-  Status<std::string> done = run("creating a network partition", {"link", "add", side, "type", "bridge"});
+  Status<> done = run("creating a network partition", {"link", "add", side, "type", "bridge"});
   if (done.ok()) done = run("creating a network partition", {"link", "set", side, "up"});
   for (const std::string& node : nodes) {
     if (done.ok()) done = plug(node, side);
@@ -125,11 +125,11 @@ Status<std::string> Wires::cut(const std::vector<std::string>& nodes) {
   return done;
 }
 
-Status<std::string> Wires::heal(const std::vector<std::string>& nodes) {
+Status<> Wires::heal(const std::vector<std::string>& nodes) {
   for (const std::string& node : nodes) {
     const std::string side = cables_.at(node).bridge;
     if (side == kBridge) continue;
-    const Status<std::string> done = plug(node, kBridge);
+    const Status<> done = plug(node, kBridge);
     if (!done.ok()) return done;
     bool empty = true;
     for (const auto& [other, cable] : cables_) empty = empty && cable.bridge != side;
@@ -138,10 +138,10 @@ Status<std::string> Wires::heal(const std::vector<std::string>& nodes) {
   return {};
 }
 
-Status<std::string> Wires::set_api(bool reachable) {
+Status<> Wires::set_api(bool reachable) {
   if (reachable == has_api_) return {};
   const std::string address = std::string(kHubAddress) + "/32";
-  const Status<std::string> done =
+  const Status<> done =
       run("changing the API's network address", {"address", reachable ? "add" : "delete", address, "dev", kBridge});
   if (done.ok()) has_api_ = reachable;
   return done;

@@ -30,16 +30,16 @@ class Wires {
   explicit Wires(Loop& loop) : loop_(loop) {}
 
   // Makes the bridge. The error names the step; what the tool said is in the hub's log.
-  Status<std::string> start();
+  Status<> start();
   // A network namespace for the node at `address`, with one interface, and local_address() on its loopback.
-  Status<std::string> add(const std::string& node, const std::string& address, Wiring wiring);
+  Status<> add(const std::string& node, const std::string& address, Wiring wiring);
   void remove(const std::string& node);
 
   // The nodes hear each other and nothing else: one side of a partition.
-  Status<std::string> cut(const std::vector<std::string>& nodes);
-  Status<std::string> heal(const std::vector<std::string>& nodes);
+  Status<> cut(const std::vector<std::string>& nodes);
+  Status<> heal(const std::vector<std::string>& nodes);
   // The API is out of reach of every node, or back.
-  Status<std::string> set_api(bool reachable);
+  Status<> set_api(bool reachable);
 
   bool is_cut(const std::string& node) const;
   bool has_api() const { return has_api_; }
@@ -55,8 +55,8 @@ class Wires {
     std::string name;    // of the bridge's end
     std::string bridge;  // that it is plugged into
   };
-  Status<std::string> run(const std::string& what, std::vector<std::string> arguments);
-  Status<std::string> plug(const std::string& node, const std::string& bridge);
+  Status<> run(const std::string& what, std::vector<std::string> arguments);
+  Status<> plug(const std::string& node, const std::string& bridge);
 
   Loop& loop_;
   std::map<std::string, Cable> cables_;

@@ -1,16 +1,15 @@
 #include "node/alarm_sender.h"
 
+#include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/versions/stack_settings.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
 namespace {
 
-constexpr const char* kAlarmSettings = "etcd/settings/alarms.json";
 constexpr Duration kSendInterval = std::chrono::minutes(1);
 
 }  // namespace
@@ -23,29 +22,26 @@ Task<void> AlarmSender::run() {
     Duration pause = kSendInterval - clock.monotonic() % kSendInterval;
     co_await parts_.loop.sleep(pause);
     if (!parts_.duties.leads()) continue;
-    const Status<std::string> sent = co_await catch_exceptions(send());
+    const Status<> sent = co_await catch_exceptions(send());
     warnings_.check("sending the metrics for alarms", sent);
   }
 }
 
-// Keeps the last settings if S3 fails, so that its outage is not reported as a lost quorum.
+// Keeps the last settings if they can't be read, so that this is not reported as a lost quorum.
 Task<void> AlarmSender::read_settings() {
-  std::string key = kAlarmSettings;
-  Result<std::optional<StoredObject>, std::string> object = std::optional<StoredObject>();
-  if (parts_.watch.may_have(kStackSettingsFolder)) object = co_await parts_.store.get(std::move(key));
-  if (object.ok()) namespace_ = *object ? text_at(checked_json((*object)->body), "namespace") : "";
+  Result<Stored<AlarmSettings>> settings = Stored<AlarmSettings>();
+  if (parts_.watch.may_have(kStackSettingsFolder)) settings = co_await kAlarmSettings.read(parts_.store);
+  if (settings.ok()) namespace_ = settings->value.value_or(AlarmSettings()).metrics;
 }
 
 Task<AlarmFacts> AlarmSender::observe() {
   AlarmFacts facts;
   std::string endpoint = client_endpoint(parts_.settings.address);
-  Result<std::vector<Machine>, std::string> machines = co_await registered_machines(parts_.etcd, std::move(endpoint));
+  Result<std::vector<Machine>> machines = co_await registered_machines(parts_.etcd, std::move(endpoint));
   if (machines.ok()) facts.machines = std::move(*machines);
   if (machines.ok() && !parts_.settings.containers.empty()) {
-    std::string key = kAppsStatus;
-    const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(std::move(key));
-    Result<AppsReport, std::string> report = parse_apps_report(object.ok() && *object ? (*object)->body : "");
-    if (report.ok()) facts.apps = std::move(*report);
+    Result<Stored<AppsReport>> report = co_await kAppsReport.read(parts_.store);
+    if (report.ok()) facts.apps = std::move(report->value);
   }
   facts.now = whole_seconds(parts_.loop.clock().wall());
   facts.newest_snapshot = whole_seconds(parts_.duties.newest_snapshot().value_or(started_));
@@ -53,9 +49,9 @@ Task<AlarmFacts> AlarmSender::observe() {
   co_return facts;
 }
 
-Task<Status<std::string>> AlarmSender::send() {
+Task<Status<>> AlarmSender::send() {
   co_await read_settings();
-  if (namespace_.empty()) co_return Status<std::string>();
+  if (namespace_.empty()) co_return Status<>();
   const AlarmFacts facts = co_await observe();
   AlarmSample sample = sample_for_alarms(facts, sent_);
   nlohmann::json params = {{"Namespace", namespace_}};
@@ -67,9 +63,9 @@ Task<Status<std::string>> AlarmSender::send() {
   const std::string service = "cloudwatch";
   const std::string operation = "PutMetricData";
   const aws::ApiResult put = co_await parts_.client.call(service, operation, std::move(params));
-  if (!put.ok()) co_return Failure{error_message(put.error())};
+  if (!put.ok()) co_return Failure{aws::to_error(put.error())};
   sent_ = std::move(sample.failures);
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -29,7 +29,7 @@ class AlarmSender {
   Task<void> run();
 
  private:
-  Task<Status<std::string>> send();
+  Task<Status<>> send();
   Task<void> read_settings();
   Task<AlarmFacts> observe();
 

@@ -47,7 +47,7 @@ Task<void> ClientNode::keep_certificate() {
   WarnOnce warnings(log_);
   while (true) {
     const bool was_due = certificate_.due(nullptr);
-    const Status<std::string> step = co_await catch_exceptions(requester_.step());
+    const Status<> step = co_await catch_exceptions(requester_.step());
     warnings.check("renewing this node's certificate", step);
     const bool due = certificate_.due(nullptr);
     if (was_due && !due) log_.write(LogLevel::kInfo, "installed a new certificate for this node");
@@ -70,9 +70,9 @@ Task<void> ClientNode::run() {
   co_await members_.refresh();
   effects_.loop.spawn(members_.follow());
   if (part_ == Part::kAll) {
-    const Status<std::string> heard = forwarder_.listen(settings_.endpoint);
+    const Status<> heard = forwarder_.listen(settings_.endpoint);
     log_.write(heard.ok() ? LogLevel::kInfo : LogLevel::kError,
-               heard.ok() ? "etcd is at " + settings_.endpoint : "no endpoint for etcd: " + heard.error());
+               heard.ok() ? "etcd is at " + settings_.endpoint : "no endpoint for etcd: " + heard.error().message);
   }
   if (part_ != Part::kRebootLock) effects_.loop.spawn(registration_.keep());
   if (part_ != Part::kRegister) effects_.loop.spawn(reboot_lock_.keep());

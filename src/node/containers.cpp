@@ -99,9 +99,9 @@ std::string Containers::status_text() const {
 // Leaves the swarm after containers were turned off. Does not call Docker on a node that never was in a swarm.
 Task<void> Containers::leave_swarm() {
   while (!ended_) {
-    const Result<std::optional<SwarmRecord>, std::string> record = engine_.record();
+    const Result<std::optional<SwarmRecord>> record = engine_.record();
     if (record.ok() && !*record) co_return;
-    const Status<std::string> left = co_await catch_exceptions(engine_.leave());
+    const Status<> left = co_await catch_exceptions(engine_.leave());
     if (left.ok()) {
       log_.write(LogLevel::kInfo, "containers are off: this node has left the swarm");
       SwarmStatus status;
@@ -149,7 +149,7 @@ Task<void> Containers::keep_room_for_tasks() {
 
 Task<void> Containers::reconcile(bool became_leader) {
   std::vector<Departure> leaving = departures_in(agent_.view());
-  const Status<std::string> released = co_await catch_exceptions(departures_.reconcile(std::move(leaving)));
+  const Status<> released = co_await catch_exceptions(departures_.reconcile(std::move(leaving)));
   warnings_.check("draining nodes that are leaving", released);
   if (applications_) co_await applications_->reconcile(became_leader);
 }

@@ -78,27 +78,27 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
                                  [this] { return ca_expiry_; }}),
       certified_(effects.loop) {}
 
-Task<Status<std::string>> EtcdNode::renew_certificate() {
+Task<Status<>> EtcdNode::renew_certificate() {
   // While this node has its place in a cluster, another CA would only part it from the others.
   const bool valid = certificate_.valid();
-  const Result<Authority, std::string> authority =
+  const Result<Authority> authority =
       co_await read_authority(client_, settings_.cluster, !valid, effects_.clock, effects_.random);
   signer_.use(std::nullopt);
   if (!authority.ok()) co_return Failure{authority.error()};
   ca_expiry_ = authority->certificates.front().validity.not_after.count();
   if (certificate_.trusts(*authority)) signer_.use(*authority);
-  if (!certificate_.due(&*authority)) co_return Status<std::string>();
+  if (!certificate_.due(&*authority)) co_return Status<>();
   const bool foreign = !certificate_.trusts(*authority);
   if (foreign && valid)
     co_return Failure{
         ca_parameter(settings_.cluster) +
         " holds a CA that this cluster does not trust; it will be used when this node's certificate expires"};
-  const Result<pki::PrivateKey, std::string> key = certificate_.key();
+  const Result<pki::PrivateKey> key = certificate_.key();
   if (!key.ok()) co_return Failure{key.error()};
-  const Result<std::string, std::string> made =
+  const Result<std::string> made =
       certify(*authority, certificate_.holder(), key->public_key(), kCertificateLife, effects_.clock, effects_.random);
   if (!made.ok()) co_return Failure{made.error()};
-  const Status<std::string> written = certificate_.write(*made, authority->bundle());
+  const Status<> written = certificate_.write(*made, authority->bundle());
   if (written.ok()) log_.write(LogLevel::kInfo, "installed a new certificate for this node");
   if (written.ok() && foreign) co_await process_.stop();  // it learns whom to trust when it is started again
   co_return written;
@@ -107,7 +107,7 @@ Task<Status<std::string>> EtcdNode::renew_certificate() {
 Task<void> EtcdNode::keep_certificate() {
   WarnOnce warnings(log_);
   while (!ended_) {
-    const Status<std::string> renewed = co_await catch_exceptions(renew_certificate());
+    const Status<> renewed = co_await catch_exceptions(renew_certificate());
     warnings.check("renewing this node's certificate", renewed);
     if (certificate_.valid()) {
       certified_.set();
@@ -127,26 +127,25 @@ bool EtcdNode::can_restart_etcd() const {
 }
 
 // etcd reads whom to trust, and which peers to accept, when it starts.
-Task<Status<std::string>> EtcdNode::reload_trust() {
-  if (!can_restart_etcd()) co_return Status<std::string>();
+Task<Status<>> EtcdNode::reload_trust() {
+  if (!can_restart_etcd()) co_return Status<>();
   if (!process_.is_strict()) {
     const bool all_named = co_await agent_.peers_are_named();
     if (all_named) process_.be_strict();
   }
-  if (!process_.is_outdated()) co_return Status<std::string>();
+  if (!process_.is_outdated()) co_return Status<>();
   std::string purpose = "to load the trusted CAs";
-  const Result<bool, std::string> restarted = co_await restart_in_turn(std::move(purpose));
+  const Result<bool> restarted = co_await restart_in_turn(std::move(purpose));
   if (!restarted.ok()) co_return Failure{restarted.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // One member restarts at a time, while all of them serve and the others are a quorum. Returns whether this one did.
-Task<Result<bool, std::string>> EtcdNode::restart_in_turn(std::string purpose) {
+Task<Result<bool>> EtcdNode::restart_in_turn(std::string purpose) {
   if (!can_restart_etcd()) co_return false;
   const std::string endpoint = client_endpoint(settings_.address);
   const std::string name = kMembershipLock;
-  const Result<std::optional<uint64_t>, std::string> lease =
-      co_await etcd_.lock(endpoint, name, settings_.instance, kRestartLock);
+  const Result<std::optional<uint64_t>> lease = co_await etcd_.lock(endpoint, name, settings_.instance, kRestartLock);
   if (!lease.ok()) co_return Failure{lease.error()};
   if (!*lease) co_return false;  // it is another's turn
   const bool may = co_await may_be_without_one();
@@ -158,13 +157,14 @@ Task<Result<bool, std::string>> EtcdNode::restart_in_turn(std::string purpose) {
     while (!back && effects_.loop.clock().monotonic() < end) {
       Duration pause = kRetry;
       co_await effects_.loop.sleep(pause);
-      const Result<EtcdStatus, std::string> status = co_await etcd_.status(endpoint);
+      const Result<EtcdStatus> status = co_await etcd_.status(endpoint);
       back = status.ok() && status->leader != 0;
     }
   }
-  const Status<std::string> unlocked = co_await etcd_.unlock(endpoint, **lease);
+  const Status<> unlocked = co_await etcd_.unlock(endpoint, **lease);
   if (!unlocked.ok())
-    log_.write(LogLevel::kWarn, "failed to release the lock, which will expire with its lease: " + unlocked.error());
+    log_.write(LogLevel::kWarn,
+               "failed to release the lock, which will expire with its lease: " + unlocked.error().message);
   co_return may;
 }
 
@@ -183,7 +183,7 @@ Task<void> EtcdNode::keep_etcd_current() {
   while (!ended_) {
     Duration pause = kTrustCheck + std::chrono::duration_cast<Duration>(kTrustCheck * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
-    const Status<std::string> done = co_await catch_exceptions(reload_trust());
+    const Status<> done = co_await catch_exceptions(reload_trust());
     warnings.check("etcd's certificates", done);
   }
 }
@@ -227,11 +227,11 @@ std::string EtcdNode::start_failure() const {
 
 Task<bool> EtcdNode::may_be_without_one() {
   const std::string endpoint = client_endpoint(settings_.address);
-  Result<Cluster, std::string> cluster = co_await etcd_.members(endpoint);
+  Result<Cluster> cluster = co_await etcd_.members(endpoint);
   if (!cluster.ok()) co_return false;
   for (Member& each : cluster->members) {
     const std::string other = client_endpoint(each.address);
-    const Result<EtcdStatus, std::string> status = co_await etcd_.status(other);
+    const Result<EtcdStatus> status = co_await etcd_.status(other);
     each.healthy = status.ok() && status->leader != 0;
   }
   co_return can_spare_one(cluster->members);

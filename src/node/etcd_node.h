@@ -41,12 +41,12 @@ class EtcdNode final : public RoleNode {
 
  private:
   Task<void> keep_certificate();
-  Task<Status<std::string>> renew_certificate();
+  Task<Status<>> renew_certificate();
   Task<void> keep_etcd_current();
-  Task<Status<std::string>> reload_trust();
+  Task<Status<>> reload_trust();
   Task<void> follow_upgrades();
   bool can_restart_etcd() const;
-  Task<Result<bool, std::string>> restart_in_turn(std::string purpose);
+  Task<Result<bool>> restart_in_turn(std::string purpose);
   std::vector<std::string> own_endpoint() const;
   std::string start_failure() const;
   Task<bool> may_be_without_one();

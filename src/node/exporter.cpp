@@ -63,31 +63,31 @@ Task<void> Exporter::read_etcd() {
   etcd_ = response.ok() && response->status == 200 ? response->body : "";
 }
 
-Task<Status<std::string>> Exporter::write_targets() {
+Task<Status<>> Exporter::write_targets() {
   const Duration now = parts_.loop.clock().monotonic();
-  if (now < targets_due_) co_return Status<std::string>();
-  const Result<std::vector<SwarmPeer>, std::string> nodes = co_await parts_.registry.nodes();
+  if (now < targets_due_) co_return Status<>();
+  const Result<std::vector<SwarmPeer>> nodes = co_await parts_.registry.nodes();
   if (!nodes.ok()) co_return Failure{nodes.error()};
   targets_due_ = now + targets_interval(parts_.role, nodes->size());
   const std::string text = targets_text(*nodes);
-  if (text == written_) co_return Status<std::string>();
+  if (text == written_) co_return Status<>();
   Status<FileError> done = parts_.files.make_directories(directory_of(parts_.targets), 0755);
   if (done.ok()) done = parts_.files.write_atomic(parts_.targets, text, 0644);
   if (!done.ok()) co_return Failure{done.error().message};
   written_ = text;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Status<std::string> Exporter::listen() {
+Status<> Exporter::listen() {
   if (is_listening_) return {};
-  Status<std::string> listening = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
+  Status<> listening = server_.listen(fmt::format("{}:{}", parts_.address, kExporterPort));
   is_listening_ = listening.ok();
   return listening;
 }
 
 Task<void> Exporter::run() {
   while (true) {
-    Status<std::string> done = listen();
+    Status<> done = listen();
     if (parts_.role == "etcd") {
       co_await read_etcd();
     } else if (done.ok()) {

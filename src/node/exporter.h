@@ -34,14 +34,14 @@ class Exporter {
   };
   explicit Exporter(Parts parts);
   // Starts serving, unless it already does.
-  Status<std::string> listen();
+  Status<> listen();
   // Runs until this object is destroyed.
   Task<void> run();
 
  private:
   Page page(const PageRequest& request) const;
   Task<void> read_etcd();
-  Task<Status<std::string>> write_targets();
+  Task<Status<>> write_targets();
 
   Parts parts_;
   HttpServer server_;

@@ -7,6 +7,7 @@
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/runtime/background_task.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -40,7 +41,7 @@ bool LeaderDuties::leads() const {
 }
 
 Task<void> LeaderDuties::fulfil(std::string what, Task<void> duty) {
-  const Status<std::string> done = co_await catch_exceptions(std::move(duty));
+  const Status<> done = co_await catch_exceptions(std::move(duty));
   warnings_.check(what + " failed", done);
 }
 
@@ -63,7 +64,7 @@ Task<void> LeaderDuties::round() {
     published_members_.clear();  // another leader may have replaced the object
     parts_.activity.note();
     parts_.log.write(LogLevel::kInfo, "this node's etcd is the leader");
-    const Result<std::optional<Duration>, std::string> newest = co_await parts_.snapshots.newest();
+    const Result<std::optional<Duration>> newest = co_await parts_.snapshots.newest();
     if (newest.ok()) newest_snapshot_ = *newest;
   }
   co_await fulfil("polling for requests", poll_for_requests());
@@ -90,8 +91,8 @@ Task<void> LeaderDuties::poll_for_requests() {
     co_await poll_groups(kIdleListingAge);
   } else if (std::exchange(polls_bucket_next_, !polls_bucket_next_)) {
     co_await parts_.watch.refresh();
-    has_requests = parts_.watch.may_have(kRequestPrefix);
-    has_backup = parts_.watch.may_have(kBackupRequestObject);
+    has_requests = parts_.watch.may_have(kCertificateRequest.prefix());
+    has_backup = parts_.watch.may_have(kBackupRequest.key);
   } else {
     co_await poll_groups(kIdlePoll);
     co_return;
@@ -120,23 +121,23 @@ Task<void> LeaderDuties::poll_groups(Duration max_age) {
 
 Task<void> LeaderDuties::answer_certificate_requests() {
   std::set<std::string> running = running_;
-  const Status<std::string> answered = co_await parts_.signer.answer_all(std::move(running));
+  const Status<> answered = co_await parts_.signer.answer_all(std::move(running));
   warnings_.check("answering requests for certificates", answered);
 }
 
-Task<Result<bool, std::string>> LeaderDuties::is_gone(std::string instance) {
+Task<Result<bool>> LeaderDuties::is_gone(std::string instance) {
   if (running_.contains(instance)) co_return false;
-  const Result<bool, std::string> ours = co_await parts_.signer.is_ours(std::move(instance));
+  const Result<bool> ours = co_await parts_.signer.is_ours(std::move(instance));
   if (!ours.ok()) co_return Failure{ours.error()};
   co_return !*ours;
 }
 
 Task<void> LeaderDuties::free_reboot_places() {
   std::string endpoint = client_endpoint(parts_.agent.view().address);
-  std::function<Task<Result<bool, std::string>>(std::string)> gone = [this](std::string instance) {
+  std::function<Task<Result<bool>>(std::string)> gone = [this](std::string instance) {
     return is_gone(std::move(instance));
   };
-  const Status<std::string> freed =
+  const Status<> freed =
       co_await free_places_of_the_gone(parts_.etcd, std::move(endpoint), std::move(gone), parts_.log);
   warnings_.check("releasing reboot locks", freed);
 }
@@ -147,10 +148,10 @@ Task<void> LeaderDuties::configure_flannel() {
   const std::string key = "/coreos.com/network/config";
   const std::string value =
       json_text(nlohmann::json{{"Network", parts_.flannel}, {"Backend", nlohmann::json{{"Type", "vxlan"}}}});
-  const Result<bool, std::string> put = co_await parts_.etcd.put_if(endpoint, key, value, 0, 0);
+  const Result<bool> put = co_await parts_.etcd.put_if(endpoint, key, value, 0, 0);
   flannel_configured_ = put.ok();
   if (put.ok() && *put) parts_.log.write(LogLevel::kInfo, "flannel's network is " + parts_.flannel);
-  if (!put.ok()) warnings_.warn("flannel's configuration", put.error());
+  if (!put.ok()) warnings_.warn("flannel's configuration", put.error().message);
 }
 
 Task<void> LeaderDuties::back_up() {
@@ -161,7 +162,7 @@ Task<void> LeaderDuties::back_up() {
   snapshot_tried_ = now;
   std::string endpoint = client_endpoint(parts_.agent.view().address);
   std::string why = "on schedule";
-  const Status<std::string> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
+  const Status<> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
   warnings_.check("snapshot", taken);
   if (!taken.ok()) co_return;
   newest_snapshot_ = snapshot_time(parts_.snapshots.last());
@@ -169,20 +170,20 @@ Task<void> LeaderDuties::back_up() {
 }
 
 Task<void> LeaderDuties::trim_snapshots() {
-  const Status<std::string> trimmed = co_await parts_.snapshots.trim();
+  const Status<> trimmed = co_await parts_.snapshots.trim();
   warnings_.check("deleting old snapshots", trimmed);
 }
 
 Task<void> LeaderDuties::answer_request() {
-  const std::string key = kBackupRequestObject;
-  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok() || !*object) co_return;
-  const std::string request = parse_backup_request((*object)->body);
+  // A snapshot does no harm, so a damaged request gets one too, and is then deleted.
+  const Result<Stored<BackupRequest>> stored = co_await kBackupRequest.read(parts_.store, IfDamaged::kNoValue);
+  if (!stored.ok() || stored->object.etag.empty()) co_return;
+  const std::string request = stored->value.value_or(BackupRequest()).id;
   if (backup_ && backup_->request == request) co_return;
   std::string endpoint = client_endpoint(parts_.agent.view().address);
   std::string why = "requested by an operator";
-  const Status<std::string> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
-  backup_ = BackupAnswer{request, "", taken.ok() ? "" : taken.error()};
+  const Status<> taken = co_await parts_.snapshots.take(std::move(endpoint), std::move(why));
+  backup_ = BackupAnswer{request, "", taken.ok() ? "" : taken.error().message};
   if (taken.ok()) {
     backup_->snapshot = parts_.snapshots.last();
     newest_snapshot_ = snapshot_time(backup_->snapshot);
@@ -190,7 +191,7 @@ Task<void> LeaderDuties::answer_request() {
   published_.reset();
   co_await publish();
   if (!published_) co_return;  // the request stays until its answer is there
-  const Status<std::string> erased = co_await parts_.store.erase(key);
+  const Status<> erased = co_await parts_.store.erase(kBackupRequest.key);
   warnings_.check("deleting the backup request", erased);
   // Frequent requests put off the scheduled snapshot.
   if (taken.ok()) co_await trim_snapshots();
@@ -198,7 +199,7 @@ Task<void> LeaderDuties::answer_request() {
 
 Task<void> LeaderDuties::publish_registry() {
   std::string endpoint = client_endpoint(parts_.agent.view().address);
-  Result<std::vector<Machine>, std::string> machines = co_await registered_machines(parts_.etcd, std::move(endpoint));
+  Result<std::vector<Machine>> machines = co_await registered_machines(parts_.etcd, std::move(endpoint));
   if (!machines.ok()) co_return;
   bool has_unlisted_newcomer = false;
   std::set<std::string> registered;
@@ -215,12 +216,12 @@ Task<void> LeaderDuties::publish_registry() {
   const Duration now = parts_.clock.monotonic();
   const Duration pause = kRegistryPausePerMachine * static_cast<int>(running_.size());
   if (!listing_ || (registry_published_ && now - *registry_published_ < pause)) co_return;
-  const std::string text = to_text(listed_machines(std::move(*machines), *listing_));
+  const Machines listed = listed_machines(std::move(*machines), *listing_);
+  const std::string text = to_text(listed);
   if (text == published_members_) co_return;
   published_.reset();
   registry_published_ = now;
-  const std::string key = kMachinesObject;
-  const Status<std::string> put = co_await parts_.store.put(key, text);
+  const Status<> put = co_await kMachines.write(parts_.store, listed);
   if (put.ok()) published_members_ = text;
   warnings_.check("publishing the registry", put);
 }
@@ -230,7 +231,7 @@ Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Al
   report.cluster_id = cluster.cluster_id;
   for (const Member& member : cluster.members) {
     MemberReport each{member, {}};
-    const Result<EtcdStatus, std::string> status = co_await parts_.etcd.status(client_endpoint(member.address));
+    const Result<EtcdStatus> status = co_await parts_.etcd.status(client_endpoint(member.address));
     each.member.healthy = status.ok() && status->member_id == member.id && status->leader != 0;
     if (each.member.healthy) {
       each.status = *status;
@@ -239,7 +240,7 @@ Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Al
     report.members.push_back(std::move(each));
   }
   const std::string endpoint = client_endpoint(parts_.agent.view().address);
-  const Result<std::vector<Alarm>, std::string> alarms = co_await parts_.etcd.alarms(endpoint);
+  const Result<std::vector<Alarm>> alarms = co_await parts_.etcd.alarms(endpoint);
   if (alarms.ok()) {
     for (const Alarm& each : *alarms) {
       report.alarms.push_back(each.name);
@@ -258,16 +259,14 @@ Task<void> LeaderDuties::publish() {
   if (!is_due && inspected_ && now - *inspected_ < kInspectEvery) co_return;
   inspected_ = now;
   const std::string endpoint = client_endpoint(parts_.agent.view().address);
-  const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
+  const Result<Cluster> cluster = co_await parts_.etcd.members(endpoint);
   if (!cluster.ok()) co_return;
   std::vector<Alarm> full;  // members that are out of space
   ClusterReport report = co_await inspect(*cluster, full);
   const std::string state = lasting_state_of(report);
   if (is_due || state != published_state_) {
     report.time = rfc3339(parts_.clock.wall());
-    const std::string key = kStatusObject;
-    const std::string text = to_text(report);
-    const Status<std::string> put = co_await parts_.store.put(key, text);
+    const Status<> put = co_await kEtcdReport.write(parts_.store, report);
     warnings_.check("publishing the cluster's state", put);
     if (put.ok()) {
       published_ = now;
@@ -291,11 +290,11 @@ Task<void> LeaderDuties::publish() {
 Task<void> LeaderDuties::make_space(std::vector<Member> members, std::vector<Alarm> alarms) {
   parts_.log.write(LogLevel::kWarn, "etcd is out of space: compacting its history");
   const std::string endpoint = client_endpoint(parts_.agent.view().address);
-  const Status<std::string> compacted = co_await parts_.etcd.compact(endpoint);
+  const Status<> compacted = co_await parts_.etcd.compact(endpoint);
   warnings_.check("compaction", compacted);
   co_await defragment(std::move(members), 0, 0.1);
   for (const Alarm& each : alarms) {
-    const Status<std::string> disarmed = co_await parts_.etcd.disarm(endpoint, each);
+    const Status<> disarmed = co_await parts_.etcd.disarm(endpoint, each);
     warnings_.check("alarms", disarmed);
   }
 }
@@ -306,11 +305,11 @@ Task<void> LeaderDuties::defragment(std::vector<Member> members, uint64_t larger
                         [&](const Member& each) { return each.address != parts_.agent.view().address; });
   for (const Member& each : members) {
     const std::string endpoint = client_endpoint(each.address);
-    const Result<EtcdStatus, std::string> status = co_await parts_.etcd.status(endpoint);
+    const Result<EtcdStatus> status = co_await parts_.etcd.status(endpoint);
     if (!status.ok() || status->database_bytes < larger_than) continue;
     const auto size = static_cast<double>(status->database_bytes);
     if (size - static_cast<double>(status->database_bytes_in_use) < size * unused) continue;
-    const Status<std::string> done = co_await parts_.etcd.defragment(endpoint);
+    const Status<> done = co_await parts_.etcd.defragment(endpoint);
     warnings_.check("defragmentation", done);
     if (done.ok()) parts_.log.write(LogLevel::kInfo, "defragmented " + each.name);
   }

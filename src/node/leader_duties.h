@@ -7,12 +7,12 @@
 #include <string>
 
 #include "node/etcd/agent.h"
-#include "node/etcd/cluster_report.h"
 #include "node/etcd/snapshots.h"
 #include "node/runtime/bucket_watch.h"
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
+#include "records/etcd.h"
 
 namespace terrace::node {
 
@@ -46,7 +46,7 @@ class LeaderDuties {
   Task<void> trim_snapshots();
   Task<void> answer_request();
   Task<void> free_reboot_places();
-  Task<Result<bool, std::string>> is_gone(std::string instance);
+  Task<Result<bool>> is_gone(std::string instance);
   Task<void> publish();
   Task<void> publish_registry();
   // Returns the state of `cluster`, without a time. Adds the members that are out of space to `full`.

@@ -12,6 +12,7 @@
 #include "node/etcd/etcd_image.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -59,15 +60,15 @@ void NodeMonitor::start(Registration& registration, const NodeCertificate& certi
   loop.spawn(poll([this] { return remove_images(); }, kImageCleanupInterval, "removing unused images"));
 }
 
-Task<void> NodeMonitor::poll(std::function<Task<Status<std::string>>()> pass, Duration interval, std::string subject) {
+Task<void> NodeMonitor::poll(std::function<Task<Status<>>()> pass, Duration interval, std::string subject) {
   while (true) {
-    const Status<std::string> done = co_await catch_exceptions(pass());
+    const Status<> done = co_await catch_exceptions(pass());
     warnings_.check(subject, done);
     co_await effects_.loop.sleep(interval);
   }
 }
 
-Task<Status<std::string>> NodeMonitor::check() {
+Task<Status<>> NodeMonitor::check() {
   NodeCondition condition;
   // Read before the pending files, so that a new version never appears without them.
   if (bootstrap_.applied().unsettled.empty()) condition.configuration = bootstrap_.applied().version;
@@ -102,7 +103,7 @@ Task<Status<std::string>> NodeMonitor::check() {
   if (!pending_.paths().empty())
     add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
   set_condition(std::move(condition));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 void NodeMonitor::set_condition(NodeCondition condition) {
@@ -117,15 +118,15 @@ void NodeMonitor::set_condition(NodeCondition condition) {
   condition_ = std::move(condition);
 }
 
-Task<Status<std::string>> NodeMonitor::systemctl(std::vector<std::string> arguments) {
+Task<Status<>> NodeMonitor::systemctl(std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), "systemctl");
-  const Result<int, std::string> code = co_await run_to_end(effects_.loop, arguments, kSystemctlTimeout);
+  const Result<int> code = co_await run_to_end(effects_.loop, arguments, kSystemctlTimeout);
   if (!code.ok()) co_return Failure{code.error()};
   if (*code != 0) co_return Failure{fmt::format("{} failed with status {}", joined(arguments, " "), *code)};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> NodeMonitor::start_docker() {
+Task<Status<>> NodeMonitor::start_docker() {
   // Each request to Docker has tried to start it, which may have exceeded the socket's limit.
   std::vector<std::string> reset = {"reset-failed", "docker.socket", "docker.service"};
   (void)co_await systemctl(std::move(reset));
@@ -135,7 +136,7 @@ Task<Status<std::string>> NodeMonitor::start_docker() {
 }
 
 // systemd does not retry a mount that failed, nor start the units that failed with it.
-Task<Status<std::string>> NodeMonitor::retry_mounts() {
+Task<Status<>> NodeMonitor::retry_mounts() {
   std::vector<std::string> mounts;
   bool docker_lacks_disk = false;
   for (const Disk& disk : disks_.disks()) {
@@ -144,25 +145,25 @@ Task<Status<std::string>> NodeMonitor::retry_mounts() {
     docker_lacks_disk = docker_lacks_disk || disk.path != kEtcdDiskPath;
   }
   if (docker_lacked_disk_ && !docker_lacks_disk) {
-    const Status<std::string> started = co_await start_docker();
+    const Status<> started = co_await start_docker();
     if (!started.ok()) co_return started;
   }
   docker_lacked_disk_ = docker_lacks_disk;
-  if (mounts.empty()) co_return Status<std::string>();
+  if (mounts.empty()) co_return Status<>();
   mounts.insert(mounts.begin(), {"start", "--no-block"});
   co_return co_await systemctl(std::move(mounts));
 }
 
 // systemd gives up on a Docker that fails repeatedly, so corrected settings would wait for a reboot.
-Task<Status<std::string>> NodeMonitor::check_docker() {
+Task<Status<>> NodeMonitor::check_docker() {
   const bool seems_to_run = docker_failure_.empty() && effects_.files.exists(root_ + "/run/docker.pid");
   const bool is_configured = effects_.files.exists(root_ + "/var/lib/docker");
   if (seems_to_run || !is_configured || docker_lacked_disk_) {
     docker_failure_.clear();
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   SystemdUnit unit(effects_.loop, "docker.service");
-  const Result<UnitState, std::string> state = co_await unit.state();
+  const Result<UnitState> state = co_await unit.state();
   if (!state.ok()) co_return Failure{state.error()};
   if (state->active == "active") {
     const bool has_recovered = !std::exchange(docker_failure_, "").empty();
@@ -172,10 +173,10 @@ Task<Status<std::string>> NodeMonitor::check_docker() {
     if (docker_failure_.empty() && !exit.empty()) docker_failure_ = "Docker exited with " + exit;
     if (state->active == "failed") co_return co_await start_docker();
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> NodeMonitor::remove_images() {
+Task<Status<>> NodeMonitor::remove_images() {
   const std::string path = join_path(root_, "var/lib/docker");
   const auto is_above = [this, path](double share) {
     const std::optional<DiskUsage> usage = disk_usage(path);
@@ -185,29 +186,27 @@ Task<Status<std::string>> NodeMonitor::remove_images() {
   // A member that has no record cannot tell which image is etcd's last good one.
   if (!is_above(kRemoveImagesAbove) || (etcd_failure_ && kept.empty())) {
     cleaner_.reset();
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   std::function<bool()> needs_space = [&is_above] { return is_above(kRemoveImagesDownTo); };
   co_return co_await cleaner_.pass(std::move(kept), std::move(needs_space));
 }
 
 // A member registers through its own etcd. Without that, only the bucket can tell the operator why.
-Task<Status<std::string>> NodeMonitor::publish() {
+Task<Status<>> NodeMonitor::publish() {
   const bool is_serious = std::ranges::any_of(
       condition_.problems, [](const NodeProblem& each) { return each.code != problem_code::kRebootPending; });
-  nlohmann::json document = nlohmann::json::object();
-  write_condition(condition_, &document);
-  const std::string text = is_serious ? json_text(document, 2) + "\n" : "";
-  if (published_ == text) co_return Status<std::string>();
+  const std::string text = is_serious ? to_text(condition_) : "";
+  if (published_ == text) co_return Status<>();
   if (effects_.clock.monotonic() < next_publish_) co_return publish_result_;
-  const std::string key = member_problems_key(settings_.instance);
-  Status<std::string> done;
+  const auto record = kMemberProblems.of(settings_.instance);
+  Status<> done;
   if (is_serious) {
-    done = co_await store_.put(key, text);
+    done = co_await record.write(store_, condition_);
   } else {
     // Deleting a missing object would leave a delete marker at each start.
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-    if (!object.ok() || *object) done = co_await store_.erase(key);
+    const Result<Stored<NodeCondition>> stored = co_await record.read(store_);
+    if (!stored.ok() || stored->value) done = co_await store_.erase(record.key);
   }
   published_ = done.ok() ? std::optional(text) : std::nullopt;
   if (!done.ok()) next_publish_ = effects_.clock.monotonic() + kProblemsRetry;

@@ -11,13 +11,13 @@
 #include "node/boot/bootstrap.h"
 #include "node/boot/disks.h"
 #include "node/program.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/certificates.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/report_page.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
 #include "node/swarm/unused_images.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -35,14 +35,14 @@ class NodeMonitor final : public Reporter {
   void metrics(Metrics& metrics) const override;
 
  private:
-  Task<void> poll(std::function<Task<Status<std::string>>()> pass, Duration interval, std::string subject);
-  Task<Status<std::string>> check();
-  Task<Status<std::string>> retry_mounts();
-  Task<Status<std::string>> check_docker();
-  Task<Status<std::string>> start_docker();
-  Task<Status<std::string>> systemctl(std::vector<std::string> arguments);
-  Task<Status<std::string>> remove_images();
-  Task<Status<std::string>> publish();
+  Task<void> poll(std::function<Task<Status<>>()> pass, Duration interval, std::string subject);
+  Task<Status<>> check();
+  Task<Status<>> retry_mounts();
+  Task<Status<>> check_docker();
+  Task<Status<>> start_docker();
+  Task<Status<>> systemctl(std::vector<std::string> arguments);
+  Task<Status<>> remove_images();
+  Task<Status<>> publish();
   void set_condition(NodeCondition condition);
 
   const ProgramEffects& effects_;
@@ -68,7 +68,7 @@ class NodeMonitor final : public Reporter {
   bool docker_lacked_disk_ = false;
   std::string docker_failure_;
   std::optional<std::string> published_;  // the bucket's object; empty if there is none, nullopt if unknown
-  Status<std::string> publish_result_;
+  Status<> publish_result_;
   Duration next_publish_{0};  // monotonic
 };
 

@@ -67,7 +67,7 @@ struct Program::Impl {
   }
 
   // Waits for the machine to answer. The error says what somebody has to mend.
-  Task<Status<std::string>> learn_settings() {
+  Task<Status<>> learn_settings() {
     const std::string node_file = NodePaths(options_.root).node_file;
     WarnOnce warnings(log_);
     while (true) {
@@ -78,7 +78,7 @@ struct Program::Impl {
           settings_.role_address = *address;
         if (const std::string* folder = aws::environment_value(environment_, "TERRACE_SHARED_FOLDER"))
           settings_.shared_folder = *folder;
-        co_return Status<std::string>();
+        co_return Status<>();
       }
       if (!read.error().passing) co_return Failure{read.error().message};
       warnings.warn("", read.error().message);
@@ -95,10 +95,10 @@ struct Program::Impl {
     session.config.connect_timeout = kAwsConnectTimeout;
     const aws::SessionEffects effects{effects_.loop, effects_.network, effects_.files, effects_.random,
                                       models_,       processes_,       aws_log_};
-    Result<std::unique_ptr<aws::Session>, std::string> opened =
+    Result<std::unique_ptr<aws::Session>> opened =
         co_await aws::Session::open(effects, std::move(session), environment_);
     if (!opened.ok()) {
-      give_up(opened.error());
+      give_up(opened.error().message);
       co_return false;
     }
     session_ = std::move(*opened);
@@ -111,21 +111,21 @@ struct Program::Impl {
   // For a node whose settings are not known.
   Task<bool> open_session_by_metadata() {
     const std::string path = "meta-data/placement/region";
-    const Result<std::optional<std::string>, std::string> region = co_await metadata_.get(path);
+    const Result<std::optional<std::string>> region = co_await metadata_.get(path);
     if (region.ok() && *region) co_return co_await open_session(**region);
-    give_up(region.ok() ? "the instance metadata has no region" : region.error());
+    give_up(region.ok() ? "the instance metadata has no region" : region.error().message);
     co_return false;
   }
 
   Task<void> bootstrap_once() {
     const bool opened = co_await open_session_by_metadata();
     if (!opened) co_return;
-    const Status<std::string> done = co_await bootstrap_->apply();
+    const Status<> done = co_await bootstrap_->apply();
     if (done.ok()) {
       co_await bootstrap_->settle();
       stop_.set();
     } else {
-      give_up(done.error());
+      give_up(done.error().message);
     }
   }
 
@@ -134,8 +134,8 @@ struct Program::Impl {
     effects_.loop.spawn(give_up_after(kConfigureTimeout));
     const bool opened = co_await open_session_by_metadata();
     if (!opened) co_return;
-    const Status<std::string> done = co_await bootstrap_->apply_early();
-    if (!done.ok()) give_up(done.error());
+    const Status<> done = co_await bootstrap_->apply_early();
+    if (!done.ok()) give_up(done.error().message);
     stop_.set();
   }
 
@@ -145,16 +145,16 @@ struct Program::Impl {
   }
 
   // The error says why this part does not run here.
-  Status<std::string> may_run() const {
+  Status<> may_run() const {
     const bool is_etcd = settings_.role == "etcd";
     if (options_.part == Part::kEtcd && !is_etcd)
       return Failure{"this is a node of role " + settings_.role + ": use \"terraced run\""};
     if ((options_.part == Part::kRebootLock || options_.part == Part::kRegister) && is_etcd)
-      return Failure{std::string("on an etcd node, this is part of \"terraced etcd\"")};
+      return Failure{"on an etcd node, this is part of \"terraced etcd\""};
     if (options_.part == Part::kSync && settings_.apps.empty())
-      return Failure{std::string("there is no application repository: set \"apps\" in node.json")};
+      return Failure{"there is no application repository: set \"apps\" in node.json"};
     if (settings_.reboot_window.empty()) return {};
-    const Result<RebootWindow, std::string> window = parse_reboot_window(settings_.reboot_window);
+    const Result<RebootWindow> window = parse_reboot_window(settings_.reboot_window);
     if (!window.ok()) return Failure{window.error()};
     return {};
   }
@@ -168,10 +168,10 @@ struct Program::Impl {
       co_await configure_once();
       co_return;
     }
-    Status<std::string> usable = co_await learn_settings();
+    Status<> usable = co_await learn_settings();
     if (usable.ok()) usable = may_run();
     if (!usable.ok()) {
-      log_.write(LogLevel::kError, usable.error());
+      log_.write(LogLevel::kError, usable.error().message);
       // A configuration brought it, and the next one may mend it.
       bool followed = false;
       if (options_.part == Part::kAll) followed = co_await open_session_by_metadata();
@@ -219,8 +219,8 @@ struct Program::Impl {
       co_await role_->run();
       co_return;
     }
-    const Status<std::string> heard = server_.listen(settings_.health);
-    if (!heard.ok()) log_.write(LogLevel::kError, "cannot serve health and metrics: " + heard.error());
+    const Status<> heard = server_.listen(settings_.health);
+    if (!heard.ok()) log_.write(LogLevel::kError, "cannot serve health and metrics: " + heard.error().message);
     co_await role_->run();
   }
 

@@ -14,7 +14,8 @@ SUBFOLDERS = {
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
              "apps/state", "apps/registry", "apps/runs", "apps/deploy", "apps/placement", "apps", ""],
     "cluster": ["", "directory", "secrets", "account", "edits", "states", "health", "etcd", "nodes", "selftest"],
-    "cli": ["", "views", "run", "commands", "commands/apps", "commands/lab", "commands/cluster"],
+    "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
+            "commands/cluster"],
 }
 NOT_IN_AGENT = {"aws_provider", "diag", "hcl", "lang", "schema"}
 
@@ -106,11 +107,11 @@ class SelfTest(unittest.TestCase):
         def count(path, target):
             return len(violations({path: f'#include "{target}"\n'}, {"node": []}))
 
-        self.assertEqual(count("node/apps/logs.cpp", "node/runtime/store.h"), 0)
+        self.assertEqual(count("node/apps/logs.cpp", "node/runtime/settings.h"), 0)
         self.assertEqual(count("node/program.cpp", "node/apps/deploy/step.h"), 0)
-        self.assertEqual(count("node/runtime/store.h", "node/etcd/agent.h"), 1)
+        self.assertEqual(count("node/runtime/settings.h", "node/etcd/agent.h"), 1)
         self.assertEqual(count("node/apps/logs.cpp", "node/program.h"), 1)
-        self.assertEqual(count("node/misc/x.cpp", "node/runtime/store.h"), 1)
+        self.assertEqual(count("node/misc/x.cpp", "node/runtime/settings.h"), 1)
 
     def test_the_client_of_aws_does_not_include_the_provider(self):
         allowed = {"aws": [], "aws_provider": ["aws"]}

@@ -3,3 +3,4 @@ add_test(NAME layers COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/lay
 add_test(NAME layers/operations COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/operations.py)
 add_test(NAME layers/permissions COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/permissions.py)
 add_test(NAME layers/awaits COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/awaits.py)
+add_test(NAME layers/calls COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/calls.py)

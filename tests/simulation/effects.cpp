@@ -1,6 +1,7 @@
 #include "simulation/effects.h"
 
 #include "node/etcd/documents.h"
+#include "records/catalog.h"
 
 namespace terrace::simulation {
 
@@ -17,59 +18,58 @@ Effects::Fate Effects::draw_fate() {
   return draw < 0.07 ? Fate::kLate : Fate::kDone;
 }
 
-Task<Result<Cluster, std::string>> Effects::members(std::string endpoint) {
+Task<Result<Cluster>> Effects::members(std::string endpoint) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr) co_return Failure{kNoAnswer};
-  Result<Cluster, std::string> answer = world_.members(*via);
+  Result<Cluster> answer = world_.members(*via);
   co_await travel();
   co_return answer;
 }
 
-Task<Result<EtcdStatus, std::string>> Effects::status(std::string endpoint) {
+Task<Result<EtcdStatus>> Effects::status(std::string endpoint) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr) co_return Failure{kNoAnswer};
-  Result<EtcdStatus, std::string> answer = world_.status(*via);
+  Result<EtcdStatus> answer = world_.status(*via);
   co_await travel();
   co_return answer;
 }
 
-Task<Result<uint64_t, std::string>> Effects::add(std::string endpoint, std::string address, bool as_learner) {
+Task<Result<uint64_t>> Effects::add(std::string endpoint, std::string address, bool as_learner) {
   co_await travel();
   const Fate fate = draw_fate();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || fate == Fate::kLostBefore) co_return Failure{kNoAnswer};
-  Result<uint64_t, std::string> answer = world_.add(machine_, *via, address, as_learner);
+  Result<uint64_t> answer = world_.add(machine_, *via, address, as_learner);
   co_await travel();
   if (fate != Fate::kDone) co_return Failure{kNoAnswer};
   co_return answer;
 }
 
-Task<Status<std::string>> Effects::promote(std::string endpoint, uint64_t member) {
+Task<Status<>> Effects::promote(std::string endpoint, uint64_t member) {
   co_await travel();
   const Fate fate = draw_fate();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || fate == Fate::kLostBefore) co_return Failure{kNoAnswer};
-  Status<std::string> answer = world_.promote(machine_, *via, member);
+  Status<> answer = world_.promote(machine_, *via, member);
   co_await travel();
   if (fate != Fate::kDone) co_return Failure{kNoAnswer};
   co_return answer;
 }
 
-Task<Status<std::string>> Effects::remove(std::string endpoint, uint64_t member) {
+Task<Status<>> Effects::remove(std::string endpoint, uint64_t member) {
   co_await travel();
   const Fate fate = draw_fate();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || fate == Fate::kLostBefore) co_return Failure{kNoAnswer};
-  Status<std::string> answer = world_.remove(machine_, *via, member);
+  Status<> answer = world_.remove(machine_, *via, member);
   co_await travel();
   if (fate != Fate::kDone) co_return Failure{kNoAnswer};
   co_return answer;
 }
 
-Task<Result<std::optional<uint64_t>, std::string>> Effects::lock(std::string endpoint, std::string, std::string,
-                                                                 int seconds) {
+Task<Result<std::optional<uint64_t>>> Effects::lock(std::string endpoint, std::string, std::string, int seconds) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || world_.leader(via->data->token, *via) == nullptr) co_return Failure{kNoAnswer};
@@ -84,27 +84,27 @@ Task<Result<std::optional<uint64_t>, std::string>> Effects::lock(std::string end
   co_return lease;
 }
 
-Task<Status<std::string>> Effects::unlock(std::string endpoint, uint64_t lease) {
+Task<Status<>> Effects::unlock(std::string endpoint, uint64_t lease) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || world_.leader(via->data->token, *via) == nullptr) co_return Failure{kNoAnswer};
   World::Lock& lock = world_.locks[via->data->token];
   if (lock.lease == lease) lock.until = Duration{0};
   co_await travel();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Result<bool, std::string> Effects::has_data() {
+Result<bool> Effects::has_data() {
   if (world_.has_no_disk(machine_)) return Failure{kNoDisk};
   return machine_.data.has_value();
 }
 
-Result<std::optional<Record>, std::string> Effects::record() {
+Result<std::optional<Record>> Effects::record() {
   if (world_.has_no_disk(machine_)) return Failure{kNoDisk};
   return machine_.record;
 }
 
-Status<std::string> Effects::write_record(const Record& record) {
+Status<> Effects::write_record(const Record& record) {
   if (world_.has_no_disk(machine_)) return Failure{kNoDisk};
   if (machine_.life != life_) return {};
   const bool serves_first =
@@ -114,9 +114,9 @@ Status<std::string> Effects::write_record(const Record& record) {
   return {};
 }
 
-Task<Status<std::string>> Effects::start(node::EtcdStart how) {
+Task<Status<>> Effects::start(node::EtcdStart how) {
   co_await travel();
-  Status<std::string> started = world_.start(machine_, how);
+  Status<> started = world_.start(machine_, how);
   co_await travel();
   co_return started;
 }
@@ -128,7 +128,7 @@ Task<void> Effects::stop() {
 }
 
 // Data first, record after: a crash between them is one of the cases.
-Task<Status<std::string>> Effects::put_aside() {
+Task<Status<>> Effects::put_aside() {
   co_await travel();
   world_.stop(machine_);
   if (world_.has_no_disk(machine_)) co_return Failure{kNoDisk};
@@ -137,25 +137,25 @@ Task<Status<std::string>> Effects::put_aside() {
   machine_.data.reset();
   co_await travel();
   machine_.record.reset();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> Effects::restore(Record record, std::string key) {
+Task<Status<>> Effects::restore(Record record, std::string key) {
   co_await travel();
   if (!world_.store_answers(machine_)) co_return Failure{kNoAnswer};
   const auto found = world_.snapshots.find(key);
-  if (found == world_.snapshots.end()) co_return Failure{std::string("no such snapshot")};
+  if (found == world_.snapshots.end()) co_return Failure{"no such snapshot"};
   if (world_.has_no_disk(machine_)) co_return Failure{kNoDisk};
   world_.make_restored(machine_, record, found->second);
   co_await travel();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::optional<node::StoredObject>, std::string>> Effects::get(std::string key) {
+Task<Result<std::optional<StoredObject>>> Effects::get(std::string key, size_t) {
   ++machine_.store_reads;
   co_await travel();
   if (!world_.store_answers(machine_)) co_return Failure{kNoAnswer};
-  std::optional<node::StoredObject> object;
+  std::optional<StoredObject> object;
   if (const auto found = world_.store.find(key); found != world_.store.end()) object = found->second;
   co_await travel();
   co_return object;
@@ -165,10 +165,10 @@ bool Effects::write(const std::string& key, const std::string& content, Conditio
   const auto found = world_.store.find(key);
   if (condition == Condition::kAbsent && found != world_.store.end()) return false;
   if (condition == Condition::kMatch && (found == world_.store.end() || found->second.etag != etag)) return false;
-  if (key == node::kMarkerKey) {
+  if (key == kMarker.key) {
     world_.write_marker(content);
   } else {
-    world_.store[key] = node::StoredObject{content, std::to_string(++world_.etag)};
+    world_.store[key] = StoredObject{content, std::to_string(++world_.etag)};
   }
   return true;
 }
@@ -180,8 +180,8 @@ Task<void> Effects::write_later(World& world, Effects& effects, std::string key,
   effects.write(key, content, condition, etag);
 }
 
-Task<Result<bool, std::string>> Effects::write_remotely(std::string key, std::string content, Condition condition,
-                                                        std::string etag) {
+Task<Result<bool>> Effects::write_remotely(std::string key, std::string content, Condition condition,
+                                           std::string etag) {
   co_await travel();
   const Fate fate = draw_fate();
   if (!world_.store_answers(machine_) || fate == Fate::kLostBefore) co_return Failure{kNoAnswer};
@@ -195,25 +195,25 @@ Task<Result<bool, std::string>> Effects::write_remotely(std::string key, std::st
   co_return done;
 }
 
-Task<Status<std::string>> Effects::put(std::string key, std::string content) {
+Task<Status<>> Effects::put(std::string key, std::string content) {
   const std::string none;
-  const Result<bool, std::string> done = co_await write_remotely(key, content, Condition::kNone, none);
+  const Result<bool> done = co_await write_remotely(key, content, Condition::kNone, none);
   if (!done.ok()) co_return Failure{done.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<bool, std::string>> Effects::put_if_absent(std::string key, std::string content) {
+Task<Result<bool>> Effects::put_if_absent(std::string key, std::string content) {
   const std::string none;
-  Result<bool, std::string> done = co_await write_remotely(key, content, Condition::kAbsent, none);
+  Result<bool> done = co_await write_remotely(key, content, Condition::kAbsent, none);
   co_return done;
 }
 
-Task<Result<bool, std::string>> Effects::put_if_match(std::string key, std::string content, std::string etag) {
-  Result<bool, std::string> done = co_await write_remotely(key, content, Condition::kMatch, etag);
+Task<Result<bool>> Effects::put_if_match(std::string key, std::string content, std::string etag) {
+  Result<bool> done = co_await write_remotely(key, content, Condition::kMatch, etag);
   co_return done;
 }
 
-Task<Result<std::vector<std::string>, std::string>> Effects::list_keys(std::string prefix) {
+Task<Result<std::vector<std::string>>> Effects::list_keys(std::string prefix) {
   co_await travel();
   if (!world_.store_answers(machine_)) co_return Failure{kNoAnswer};
   std::vector<std::string> keys;
@@ -223,9 +223,9 @@ Task<Result<std::vector<std::string>, std::string>> Effects::list_keys(std::stri
   co_return keys;
 }
 
-Task<Result<std::optional<node::StoredObject>, std::string>> Effects::get_cached(std::string key) {
+Task<Result<std::optional<StoredObject>>> Effects::get_cached(std::string key, size_t) {
   if (world_.now() < cached_until_) co_return cached_;
-  Result<std::optional<node::StoredObject>, std::string> object = co_await get(key);
+  Result<std::optional<StoredObject>> object = co_await get(key, kNoLimit);
   if (!object.ok()) co_return object;
   cached_ = *object;
   cached_until_ = world_.now() + std::chrono::seconds(90);
@@ -255,30 +255,30 @@ Task<std::set<std::string>> Effects::terminated(std::set<std::string> instances)
   co_return instances;
 }
 
-Task<Result<bool, std::string>> Effects::is_announced() {
+Task<Result<bool>> Effects::is_announced() {
   co_return machine_.held_until.has_value();
 }
 
-Task<Status<std::string>> Effects::extend() {
+Task<Status<>> Effects::extend() {
   co_await travel();
   const Fate fate = draw_fate();
   if (fate == Fate::kLostBefore || !world_.extend(machine_) || fate != Fate::kDone) co_return Failure{kNoAnswer};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> Effects::release() {
+Task<Status<>> Effects::release() {
   co_await travel();
   world_.release(machine_);
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> Effects::take(std::string endpoint, std::string) {
+Task<Status<>> Effects::take(std::string endpoint, std::string) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);
   if (via == nullptr || !world_.store_answers(machine_)) co_return Failure{kNoAnswer};
   world_.snapshot(*via);
   co_await travel();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::simulation

@@ -201,13 +201,13 @@ void World::judge_change(const std::string& token, const std::vector<Member>& be
              std::to_string(count_voters(after)));
 }
 
-Result<Cluster, std::string> World::members(Machine& via) {
+Result<Cluster> World::members(Machine& via) {
   Machine* chief = leader(via.data->token, via);
-  if (chief == nullptr) return Failure{std::string("etcdserver: request timed out")};
+  if (chief == nullptr) return Failure{"etcdserver: request timed out"};
   return Cluster{via.data->cluster_id, "", *chief->data->config()};
 }
 
-Result<EtcdStatus, std::string> World::status(Machine& via) {
+Result<EtcdStatus> World::status(Machine& via) {
   EtcdStatus status;
   status.cluster_id = via.data->cluster_id;
   status.member_id = via.data->member_id;
@@ -215,20 +215,20 @@ Result<EtcdStatus, std::string> World::status(Machine& via) {
   return status;
 }
 
-Result<uint64_t, std::string> World::add(Machine& caller, Machine& via, const std::string& address, bool as_learner) {
+Result<uint64_t> World::add(Machine& caller, Machine& via, const std::string& address, bool as_learner) {
   const std::string token = via.data->token;
   Machine* chief = leader(token, via);
-  if (chief == nullptr) return Failure{std::string("etcdserver: request timed out")};
+  if (chief == nullptr) return Failure{"etcdserver: request timed out"};
   std::vector<Member> members = *chief->data->config();
   for (const Member& each : members) {
-    if (each.address == address) return Failure{std::string("etcdserver: Peer URLs already exists")};
-    if (each.learner && as_learner) return Failure{std::string("etcdserver: too many learner members in cluster")};
+    if (each.address == address) return Failure{"etcdserver: Peer URLs already exists"};
+    if (each.learner && as_learner) return Failure{"etcdserver: too many learner members in cluster"};
     if (each.learner || !chaos.strict_reconfiguration) continue;
     const bool healthy = std::any_of(machines_.begin(), machines_.end(), [&](const Machine& machine) {
       return active(machine) && machine.data->token == token && machine.data->member_id == each.id &&
              connected(*chief, machine) && now() - machine.running_since >= kHealthInterval;
     });
-    if (!healthy) return Failure{std::string("etcdserver: unhealthy cluster")};
+    if (!healthy) return Failure{"etcdserver: unhealthy cluster"};
   }
   const std::vector<Member> before = members;
   Member member;
@@ -237,43 +237,42 @@ Result<uint64_t, std::string> World::add(Machine& caller, Machine& via, const st
   member.learner = as_learner;
   members.push_back(member);
   if (!propose(via, Entry{0, -1, std::make_shared<const std::vector<Member>>(members)}))
-    return Failure{std::string("etcdserver: request timed out")};
+    return Failure{"etcdserver: request timed out"};
   say(caller.id + " added member " + std::to_string(member.id));
   judge_change(token, before, members);
   return member.id;
 }
 
-Status<std::string> World::promote(Machine& caller, Machine& via, uint64_t id) {
+Status<> World::promote(Machine& caller, Machine& via, uint64_t id) {
   const std::string token = via.data->token;
   Machine* chief = leader(token, via);
-  if (chief == nullptr) return Failure{std::string("etcdserver: request timed out")};
+  if (chief == nullptr) return Failure{"etcdserver: request timed out"};
   std::vector<Member> members = *chief->data->config();
   const std::vector<Member> before = members;
   auto member = std::find_if(members.begin(), members.end(), [&](const Member& each) { return each.id == id; });
-  if (member == members.end()) return Failure{std::string("etcdserver: member not found")};
-  if (!member->learner) return Failure{std::string("etcdserver: can only promote a learner member")};
+  if (member == members.end()) return Failure{"etcdserver: member not found"};
+  if (!member->learner) return Failure{"etcdserver: can only promote a learner member"};
   const bool in_sync = std::any_of(machines_.begin(), machines_.end(), [&](const Machine& each) {
     return active(each) && each.data->token == token && each.data->member_id == id && connected(each, *chief) &&
            each.data->log.size() * 10 >= chief->data->log.size() * 9;
   });
-  if (!in_sync)
-    return Failure{std::string("etcdserver: can only promote a learner member which is in sync with leader")};
+  if (!in_sync) return Failure{"etcdserver: can only promote a learner member which is in sync with leader"};
   member->learner = false;
   if (!propose(via, Entry{0, -1, std::make_shared<const std::vector<Member>>(members)}))
-    return Failure{std::string("etcdserver: request timed out")};
+    return Failure{"etcdserver: request timed out"};
   say(caller.id + " promoted member " + std::to_string(id));
   judge_change(token, before, members);
   return {};
 }
 
-Status<std::string> World::remove(Machine& caller, Machine& via, uint64_t id) {
+Status<> World::remove(Machine& caller, Machine& via, uint64_t id) {
   const std::string token = via.data->token;
   Machine* chief = leader(token, via);
-  if (chief == nullptr) return Failure{std::string("etcdserver: request timed out")};
+  if (chief == nullptr) return Failure{"etcdserver: request timed out"};
   std::vector<Member> members = *chief->data->config();
   const std::vector<Member> before = members;
   auto member = std::find_if(members.begin(), members.end(), [&](const Member& each) { return each.id == id; });
-  if (member == members.end()) return Failure{std::string("etcdserver: member not found")};
+  if (member == members.end()) return Failure{"etcdserver: member not found"};
   const Member gone = *member;
   const auto is_active = [&](uint64_t each_id) {
     return std::any_of(machines_.begin(), machines_.end(), [&](const Machine& each) {
@@ -284,12 +283,11 @@ Status<std::string> World::remove(Machine& caller, Machine& via, uint64_t id) {
     size_t answering = 0;
     for (const Member& each : members)
       if (!each.learner && is_active(each.id)) ++answering;
-    if (answering - 1 < 1 + (count_voters(members) - 1) / 2)
-      return Failure{std::string("etcdserver: unhealthy cluster")};
+    if (answering - 1 < 1 + (count_voters(members) - 1) / 2) return Failure{"etcdserver: unhealthy cluster"};
   }
   members.erase(member);
   if (!propose(via, Entry{0, -1, std::make_shared<const std::vector<Member>>(members)}))
-    return Failure{std::string("etcdserver: request timed out")};
+    return Failure{"etcdserver: request timed out"};
   say(caller.id + " removed member " + std::to_string(id) + " (" + gone.name + ")");
   judge_change(token, before, members);
   const Machine* victim = gone.name.empty() ? nullptr : machine_of(gone.name);
@@ -305,19 +303,19 @@ void World::stop(Machine& machine) {
   machine.kept = false;
 }
 
-Status<std::string> World::start(Machine& machine, const node::EtcdStart& how) {
+Status<> World::start(Machine& machine, const node::EtcdStart& how) {
   if (machine.running) return {};
   machine.how = how;
   machine.kept = chaos.supervisor;
-  if (has_no_disk(machine)) return Failure{std::string("no disk")};
+  if (has_no_disk(machine)) return Failure{"no disk"};
   if (!machine.data) {
-    if (!how.fresh) return Failure{std::string("no data")};
+    if (!how.fresh) return Failure{"no data"};
     Data data;
     data.token = how.token;
     if (how.existing) {
       for (const Member& each : how.members)
         if (each.name == machine.id && each.address == machine.address) data.member_id = each.id;
-      if (data.member_id == 0) return Failure{std::string("couldn't find local name in the initial cluster")};
+      if (data.member_id == 0) return Failure{"couldn't find local name in the initial cluster"};
       if (machine.record) data.cluster_id = machine.record->cluster_id;
     } else {
       data.member_id = next_member_++;

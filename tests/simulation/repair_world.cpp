@@ -5,7 +5,6 @@
 namespace terrace::simulation {
 
 using namespace std::chrono_literals;
-using node::RepairHold;
 
 namespace {
 
@@ -23,7 +22,7 @@ const std::string kTimeout = "timed out";
 }  // namespace
 
 // The effects of one etcd node. Requests are delayed and may fail, also after they took effect.
-class RepairWorld::Agent final : public node::RepairEffects, public node::ClusterGroups, public node::DurableStore {
+class RepairWorld::Agent final : public node::RepairEffects, public node::ClusterGroups, public DurableStore {
  public:
   Agent(RepairWorld& world, RepairMachine& machine)
       : world_(world),
@@ -53,7 +52,7 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
     co_return survey;
   }
 
-  Task<Status<std::string>> observe(node::RepairView* view) override {
+  Task<Status<>> observe(node::RepairView* view) override {
     co_await travel();
     if (!leads()) co_return Failure{kTimeout};
     view->has_swarm = world_.chaos_.has_swarm;
@@ -67,10 +66,10 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
       if (machine != nullptr) describe(*machine, node);
     }
     co_await travel();
-    co_return Status<std::string>();
+    co_return Status<>();
   }
 
-  Task<Result<bool, std::string>> mark_unhealthy(std::string instance) override {
+  Task<Result<bool>> mark_unhealthy(std::string instance) override {
     if (world_.now() < world_.denied_until_) co_return false;
     co_await world_.loop().sleep(world_.draw_duration(0, 10));
     const double fate = world_.calm_ ? 1 : world_.draw();
@@ -97,10 +96,10 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
   }
   Task<std::set<std::string>> terminated(std::set<std::string>) override { co_return std::set<std::string>(); }
 
-  Task<Result<std::optional<node::StoredObject>, std::string>> get(std::string) override {
+  Task<Result<std::optional<StoredObject>>> get(std::string, size_t) override {
     co_await travel();
     world_.last_request_ = world_.now();
-    std::optional<node::StoredObject> object;
+    std::optional<StoredObject> object;
     if (!world_.object_.empty()) {
       object.emplace().body = world_.object_;
       object->etag = std::to_string(world_.etag_);
@@ -108,10 +107,10 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
     co_await travel();
     co_return object;
   }
-  Task<Result<bool, std::string>> put_if_absent(std::string key, std::string content) override {
+  Task<Result<bool>> put_if_absent(std::string key, std::string content) override {
     return put_if_match(std::move(key), std::move(content), "0");
   }
-  Task<Result<bool, std::string>> put_if_match(std::string, std::string content, std::string etag) override {
+  Task<Result<bool>> put_if_match(std::string, std::string content, std::string etag) override {
     co_await travel();
     world_.last_request_ = world_.now();
     if (world_.rules_.conditional_writes && etag != std::to_string(world_.etag_)) co_return false;
@@ -125,12 +124,12 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
     if (fate < 0.06) co_return Failure{kTimeout};
     co_return true;
   }
-  Task<Status<std::string>> put(std::string, std::string) override {
+  Task<Status<>> put(std::string, std::string) override {
     world_.violated("the record is written without a condition");
-    co_return Status<std::string>();
+    co_return Status<>();
   }
-  Task<Result<std::vector<std::string>, std::string>> list_keys(std::string) override {
-    co_return Failure{std::string("auto-repair lists no objects")};
+  Task<Result<std::vector<std::string>>> list_keys(std::string) override {
+    co_return Failure{"auto-repair lists no objects"};
   }
 
  private:
@@ -235,8 +234,8 @@ RepairMachine* RepairWorld::find(const std::string& id) const {
   return found == machines_.end() ? nullptr : *found;
 }
 
-node::RepairRecord RepairWorld::record() const {
-  return object_.empty() ? node::RepairRecord() : *node::parse_repair_record(object_);
+RepairRecord RepairWorld::record() const {
+  return object_.empty() ? RepairRecord() : *from_text<RepairRecord>(object_);
 }
 
 // ---- Invariants ---------------------------------------------------------------------------------------------------
@@ -251,7 +250,7 @@ std::vector<std::string> RepairWorld::protections_of(const RepairMachine& machin
   add(is_up(machine) && has(machine, NodeFault::kErased), "only its registry entry is missing");
   add(machine.fault == NodeFault::kRebooting, "it reboots by the lock");
   add(machine.has_data, "it has a volume");
-  add(paused_ == node::kAllNodes || paused_ == machine.id, "auto-repair is paused");
+  add(paused_ == kAllNodes || paused_ == machine.id, "auto-repair is paused");
   add(now() < roll_until_, "a roll is running");
   add(now() < restore_until_, "etcd is being restored");
   add(now() < suspended_until_, "its group has suspended ReplaceUnhealthy");
@@ -293,10 +292,10 @@ void RepairWorld::mark(const std::string& id) {
 // After the calm, a node that is still broken must be one that only an operator may replace, and the record says so.
 void RepairWorld::check_the_end() {
   if (leader_ == nullptr || leader_->is_old) return;
-  const node::RepairRecord last = record();
+  const RepairRecord last = record();
   for (const RepairMachine* machine : machines_) {
     if (works(*machine) || now() - machine->launched < 30min || machine->terminating_since) continue;
-    const auto entry = std::ranges::find(last.failed, machine->id, &node::FailedNode::instance);
+    const auto entry = std::ranges::find(last.failed, machine->id, &FailedNode::instance);
     const RepairHold hold = entry == last.failed.end() ? RepairHold::kNone : entry->hold;
     const bool needs_operator = (hold == RepairHold::kVolumes && machine->has_data) ||
                                 (hold == RepairHold::kDataUnknown && machine->has_run) || hold == RepairHold::kOutage ||
@@ -386,8 +385,8 @@ void RepairWorld::break_node(RepairMachine& machine, NodeFault fault, Duration a
   say(machine.id + " gets fault " + std::to_string(static_cast<int>(fault)));
 }
 
-void RepairWorld::edit_record(const std::function<void(node::RepairRecord&)>& edit) {
-  node::RepairRecord changed = record();
+void RepairWorld::edit_record(const std::function<void(RepairRecord&)>& edit) {
+  RepairRecord changed = record();
   edit(changed);
   object_ = to_text(changed);
   ++etag_;
@@ -427,15 +426,15 @@ void RepairWorld::inject(RepairEvent event) {
       return;
     case RepairEvent::kPause:
       if (!paused_.empty()) return;
-      paused_ = draw() < 0.5 ? node::kAllNodes : machine.id;
-      return edit_record([&](node::RepairRecord& record) { record.pauses[paused_] = {}; });
+      paused_ = draw() < 0.5 ? kAllNodes : machine.id;
+      return edit_record([&](RepairRecord& record) { record.pauses[paused_] = {}; });
     case RepairEvent::kResume:
       paused_.clear();
       // The operator accepts that another node is replaced, but only after a failure that the record shows.
-      for (const node::NodeReplacement& each : record().replacements) {
-        if (each.state == node::NodeReplacement::State::kFailed) awaited_.erase(each.role);
+      for (const NodeReplacement& each : record().replacements) {
+        if (each.state == NodeReplacement::State::kFailed) awaited_.erase(each.role);
       }
-      return edit_record(node::resume_repairs);
+      return edit_record(resume_repairs);
     case RepairEvent::kRoll:
       roll_until_ = until;
       return;

@@ -102,8 +102,8 @@ class RepairWorld final : public Scenario {
   void start_agent(RepairMachine& machine);
   void inject(RepairEvent event);
   void break_node(RepairMachine& machine, NodeFault fault, Duration after);
-  void edit_record(const std::function<void(node::RepairRecord&)>& edit);
-  node::RepairRecord record() const;
+  void edit_record(const std::function<void(RepairRecord&)>& edit);
+  RepairRecord record() const;
 
   bool has(const RepairMachine& machine, NodeFault fault) const;
   bool is_in_outage(const RepairMachine& machine) const;

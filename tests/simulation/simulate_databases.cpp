@@ -15,9 +15,7 @@
 namespace terrace::simulation {
 namespace {
 
-using node::DatabaseRecord;
 using node::LoginChange;
-using node::StoredObject;
 using std::chrono::minutes;
 
 constexpr const char* kApp = "shop";
@@ -47,12 +45,12 @@ class DatabaseWorld : public Scenario {
 
  private:
   // A node's keeper, and its way to the world. Each request may be lost, lose its response, or outlive the keeper.
-  class Node final : public node::DurableStore, public node::DatabaseEffects {
+  class Node final : public DurableStore, public node::DatabaseEffects {
    public:
     Node(DatabaseWorld& world, const std::string& name)
         : world_(world), log_(world, name), keeper(world.loop_, *this, *this, log_, world.policy_) {}
 
-    Task<Result<std::optional<StoredObject>, std::string>> get(std::string) override {
+    Task<Result<std::optional<StoredObject>>> get(std::string, size_t) override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
       const std::optional<StoredObject> book = world_.book_;
@@ -60,10 +58,10 @@ class DatabaseWorld : public Scenario {
       if (!is_answered) co_return lost();
       co_return book;
     }
-    Task<Result<bool, std::string>> put_if_absent(std::string key, std::string content) override {
+    Task<Result<bool>> put_if_absent(std::string key, std::string content) override {
       return put_if_match(std::move(key), std::move(content), "");
     }
-    Task<Result<bool, std::string>> put_if_match(std::string, std::string content, std::string etag) override {
+    Task<Result<bool>> put_if_match(std::string, std::string content, std::string etag) override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
       const bool matches = world_.book_.value_or(StoredObject()).etag == etag;
@@ -72,16 +70,15 @@ class DatabaseWorld : public Scenario {
       if (!is_answered) co_return lost();
       co_return matches;
     }
-    Task<Status<std::string>> put(std::string, std::string) override { std::abort(); }
-    Task<Result<std::vector<std::string>, std::string>> list_keys(std::string) override { std::abort(); }
+    Task<Status<>> put(std::string, std::string) override { std::abort(); }
+    Task<Result<std::vector<std::string>>> list_keys(std::string) override { std::abort(); }
 
-    Task<Result<std::map<std::string, node::RotationRequest>, std::string>> read_requests(
-        std::set<std::string>) override {
+    Task<Result<std::map<std::string, RotationRequest>>> read_requests(std::set<std::string>) override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
       co_return world_.requests_;
     }
-    Task<Result<std::map<std::string, node::StoredUrl>, std::string>> read_urls(std::set<std::string>) override {
+    Task<Result<std::map<std::string, node::StoredUrl>>> read_urls(std::set<std::string>) override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
       std::map<std::string, node::StoredUrl> urls;
@@ -107,12 +104,12 @@ class DatabaseWorld : public Scenario {
       if (!is_written) co_return Failure{node::UrlWriteError{"refused", false}};
       co_return Status<node::UrlWriteError>();
     }
-    Task<Result<node::DatabaseServer, std::string>> find_server() override {
+    Task<Result<node::DatabaseServer>> find_server() override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
       co_return node::DatabaseServer{"db", "5432", "", ""};
     }
-    Task<Status<std::string>> change_login(node::DatabaseServer, LoginChange change) override {
+    Task<Status<>> change_login(node::DatabaseServer, LoginChange change) override {
       if (world_.fails(0.1)) {  // the container outlives its timeout
         world_.loop_.spawn(world_.change_late(change));
         co_return lost();
@@ -122,7 +119,7 @@ class DatabaseWorld : public Scenario {
       const bool is_changed = world_.change_login(change);
       const bool is_answered = co_await travel();
       if (!is_changed || !is_answered) co_return lost();
-      co_return Status<std::string>();
+      co_return Status<>();
     }
     std::string new_password() override { return std::to_string(++world_.drawn_passwords_); }
 
@@ -130,7 +127,7 @@ class DatabaseWorld : public Scenario {
     bool is_dead = false;
 
    private:
-    static Failure<std::string> lost() { return {"no response"}; }
+    static Failure<Error> lost() { return {"no response"}; }
 
     // Takes a request or a response on its way. Returns whether it arrives.
     Task<bool> travel() {
@@ -236,7 +233,7 @@ class DatabaseWorld : public Scenario {
 
   // ---- Operators and leaders ----
 
-  DatabaseRecord record() const { return book_ ? (*node::parse_database_book(book_->body))[kApp] : DatabaseRecord(); }
+  DatabaseRecord record() const { return book_ ? (*from_text<DatabaseBook>(book_->body))[kApp] : DatabaseRecord(); }
 
   void request_rotation() {
     requests_[kApp] = {std::to_string(now().count()), record().current.serial};
@@ -306,7 +303,7 @@ class DatabaseWorld : public Scenario {
   node::DatabasePolicy policy_;
   std::deque<Node> nodes_;  // the last one leads
   std::optional<StoredObject> book_;
-  std::map<std::string, node::RotationRequest> requests_;
+  std::map<std::string, RotationRequest> requests_;
   bool is_notified_ = false;
   std::optional<Secret> secret_;
   int versions_ = 0;

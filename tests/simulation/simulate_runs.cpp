@@ -14,9 +14,6 @@
 namespace terrace::simulation {
 namespace {
 
-using node::Run;
-using node::RunBook;
-using node::RunState;
 using node::RunTask;
 
 constexpr int64_t kFirstSecond = 1'800'000'000;
@@ -82,7 +79,7 @@ class RunWorld : public Scenario {
 
   void deploy() {
     if (!app_.migrations.empty()) {
-      const Run* run = migration_run(book_, "shop", "migrate", app_.version, app_.request);
+      const Run* run = node::migration_run(book_, "shop", "migrate", app_.version, app_.request);
       if (run == nullptr || run->is_active()) return;
       app_.migrations.clear();
       app_.is_settled = app_.is_good = true;

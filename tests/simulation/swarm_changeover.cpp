@@ -15,7 +15,7 @@ Task<void> SwarmWorld::roll_group(std::string role, bool to_old) {
     if (draw() < 0.5) {
       launch(role);
       co_await loop_.sleep(draw_duration(30, 40));
-      if (machine.alive) co_await depart(machine, machine.incarnation, node::Leaving::kScaleIn);
+      if (machine.alive) co_await depart(machine, machine.incarnation, Leaving::kScaleIn);
       co_await loop_.sleep(draw_duration(10, 20));
     } else {
       say(machine.id + (to_old ? " gets the old agent" : " gets the new agent"));
@@ -23,7 +23,7 @@ Task<void> SwarmWorld::roll_group(std::string role, bool to_old) {
       if (machine.on) loop_.spawn(restart(machine, ++machine.incarnation, draw_duration(0.5, 3)));
       // The last old agent is gone, and a forged key waits for the first new one.
       if (chaos.forger && is_guarded_ && role == "etcd" && chaos.managers == 1 && state_) {
-        node::SwarmState forged = *state_;
+        SwarmState forged = *state_;
         ++forged.generation;
         set_key(to_text(forged));
       }
@@ -50,7 +50,7 @@ Task<void> SwarmWorld::roll() {
 }
 
 void SwarmWorld::forge_key(const SwarmMachine& victim) {
-  node::SwarmState forged = state_.value_or(node::SwarmState{});
+  SwarmState forged = state_.value_or(SwarmState{});
   switch (draw_below(9)) {
     case 0:
       forged.id = "another";
@@ -59,7 +59,7 @@ void SwarmWorld::forge_key(const SwarmMachine& victim) {
       forged.generation = draw() < 0.5 ? forged.generation + 1 : UINT64_MAX;
       break;
     case 2:
-      forged = node::SwarmState{draw() < 0.5 ? "" : forged.id, forged.generation + 1, victim.id, "", {}, {}};
+      forged = SwarmState{draw() < 0.5 ? "" : forged.id, forged.generation + 1, victim.id, "", {}, {}};
       break;
     case 3:
       forged.managers = {{victim.id, victim.address}};
@@ -93,10 +93,10 @@ void SwarmWorld::forge_entry(const SwarmMachine& victim) {
       forged.role = draw() < 0.5 ? "admiral" : victim.role == "etcd" ? "worker" : "etcd";
       break;
     case 1:
-      forged.leaving = static_cast<node::Leaving>(draw_below(4));
+      forged.leaving = static_cast<Leaving>(draw_below(4));
       break;
     case 2:
-      forged.membership = node::SwarmMembership{};
+      forged.membership = SwarmMembership{};
       break;
     case 3:
       forged.membership->node = other->data && draw() < 0.5 ? other->data->node : "node-0";

@@ -9,7 +9,7 @@ const std::string kUnconditional = "the swarm agent only reads and swaps one obj
 
 // ---- Docker ----
 
-Task<Result<node::Engine, std::string>> SwarmEffects::poll() {
+Task<Result<node::Engine>> SwarmEffects::poll() {
   ++machine_.requests.passes;
   ++machine_.requests.docker;
   co_await travel();
@@ -21,58 +21,58 @@ Task<Result<node::Engine, std::string>> SwarmEffects::poll() {
   co_return engine;
 }
 
-Task<Status<std::string>> SwarmEffects::call_docker(std::function<Status<std::string>()> call) {
+Task<Status<>> SwarmEffects::call_docker(std::function<Status<>()> call) {
   ++machine_.requests.docker;
   co_await travel();
-  Status<std::string> done = call();
+  Status<> done = call();
   co_await travel();
   co_return done;
 }
 
-Task<Status<std::string>> SwarmEffects::init(bool force) {
+Task<Status<>> SwarmEffects::init(bool force) {
   return call_docker([this, force] { return world_.init(machine_, force); });
 }
 
-Task<Status<std::string>> SwarmEffects::join(std::vector<std::string> addresses, std::string token) {
+Task<Status<>> SwarmEffects::join(std::vector<std::string> addresses, std::string token) {
   ++machine_.requests.docker;
   co_await travel();
-  Status<std::string> done = world_.join(machine_, addresses, token);
+  Status<> done = world_.join(machine_, addresses, token);
   if (!done.ok()) co_await world_.loop().sleep(std::chrono::seconds(20));
   co_await travel();
   co_return done;
 }
 
-Task<Status<std::string>> SwarmEffects::leave() {
+Task<Status<>> SwarmEffects::leave() {
   return call_docker([this] {
     world_.leave(machine_);
-    return Status<std::string>();
+    return Status<>();
   });
 }
 
-Task<Status<std::string>> SwarmEffects::change(node::SwarmEntry entry) {
+Task<Status<>> SwarmEffects::change(node::SwarmEntry entry) {
   return call_docker([this, entry = std::move(entry)] { return world_.change(machine_, entry); });
 }
 
-Task<Status<std::string>> SwarmEffects::remove(std::string entry) {
+Task<Status<>> SwarmEffects::remove(std::string entry) {
   return call_docker([this, entry = std::move(entry)] { return world_.remove(machine_, entry); });
 }
 
-Task<Status<std::string>> SwarmEffects::set_heartbeat(Duration period) {
-  return call_docker([this, period]() -> Status<std::string> {
-    if (world_.leader_for(machine_) == nullptr) return Failure{std::string("The swarm does not have a leader.")};
+Task<Status<>> SwarmEffects::set_heartbeat(Duration period) {
+  return call_docker([this, period]() -> Status<> {
+    if (world_.leader_for(machine_) == nullptr) return Failure{"The swarm does not have a leader."};
     machine_.data->raft->heartbeat = period;
     return {};
   });
 }
 
-Status<std::string> SwarmEffects::write_record(const node::SwarmRecord& record) {
+Status<> SwarmEffects::write_record(const SwarmRecord& record) {
   if (machine_.incarnation == incarnation_) machine_.record = record;
   return {};
 }
 
 // ---- etcd, and the other agents ----
 
-Task<Result<bool, std::string>> SwarmEffects::compare_and_swap(bool is_reachable, std::function<bool()> swap) {
+Task<Result<bool>> SwarmEffects::compare_and_swap(bool is_reachable, std::function<bool()> swap) {
   co_await travel();
   const double fate = world_.draw();
   if (!is_reachable || fate < 0.01) co_return Failure{kTimeoutError};
@@ -82,7 +82,7 @@ Task<Result<bool, std::string>> SwarmEffects::compare_and_swap(bool is_reachable
   co_return done;
 }
 
-Task<Result<node::SwarmRegistry::Key, std::string>> SwarmEffects::read_key() {
+Task<Result<node::SwarmRegistry::Key>> SwarmEffects::read_key() {
   ++machine_.requests.etcd;
   co_await travel();
   if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
@@ -92,14 +92,14 @@ Task<Result<node::SwarmRegistry::Key, std::string>> SwarmEffects::read_key() {
   co_return key;
 }
 
-Task<Result<bool, std::string>> SwarmEffects::write_key(std::string text, uint64_t revision) {
+Task<Result<bool>> SwarmEffects::write_key(std::string text, uint64_t revision) {
   ++machine_.requests.etcd;
   return compare_and_swap(world_.etcd_responds(machine_), [this, text = std::move(text), revision] {
     return world_.etcd_responds(machine_) && world_.write_key(machine_, text, revision);
   });
 }
 
-Task<Result<std::vector<node::SwarmPeer>, std::string>> SwarmEffects::nodes() {
+Task<Result<std::vector<node::SwarmPeer>>> SwarmEffects::nodes() {
   ++machine_.requests.etcd;
   co_await travel();
   if (!world_.etcd_responds(machine_) || world_.is_registry_too_large()) co_return Failure{kTimeoutError};
@@ -108,14 +108,14 @@ Task<Result<std::vector<node::SwarmPeer>, std::string>> SwarmEffects::nodes() {
   co_return peers;
 }
 
-Task<Status<std::string>> SwarmEffects::report(node::SwarmStatus status) {
+Task<Status<>> SwarmEffects::report(SwarmStatus status) {
   ++machine_.requests.etcd;
   co_await travel();
   machine_.status = status;
   if (!world_.etcd_responds(machine_)) co_return Failure{kTimeoutError};
   world_.report(machine_);
   co_await travel();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // An old agent asks nobody: it takes each node's status from the registry.
@@ -128,33 +128,33 @@ Task<node::SwarmRegistry::Response> SwarmEffects::ask(std::string instance, std:
 
 // ---- AWS ----
 
-Task<Result<std::optional<node::StoredObject>, std::string>> SwarmEffects::get(std::string) {
-  if (is_old_) co_return std::optional<node::StoredObject>();
+Task<Result<std::optional<StoredObject>>> SwarmEffects::get(std::string, size_t) {
+  if (is_old_) co_return std::optional<StoredObject>();
   ++machine_.requests.aws;
   co_await travel();
   if (!world_.aws_responds(machine_)) co_return Failure{kTimeoutError};
-  std::optional<node::StoredObject> object = world_.object();
+  std::optional<StoredObject> object = world_.object();
   co_await travel();
   co_return object;
 }
 
-Task<Result<bool, std::string>> SwarmEffects::put_if_absent(std::string key, std::string content) {
+Task<Result<bool>> SwarmEffects::put_if_absent(std::string key, std::string content) {
   return put_if_match(std::move(key), std::move(content), "");
 }
 
-Task<Result<bool, std::string>> SwarmEffects::put_if_match(std::string, std::string content, std::string etag) {
+Task<Result<bool>> SwarmEffects::put_if_match(std::string, std::string content, std::string etag) {
   ++machine_.requests.aws;
   return compare_and_swap(world_.aws_responds(machine_), [this, content = std::move(content), etag = std::move(etag)] {
     return world_.write_object(machine_, content, etag);
   });
 }
 
-Task<Status<std::string>> SwarmEffects::put(std::string, std::string) {
+Task<Status<>> SwarmEffects::put(std::string, std::string) {
   world_.violated(kUnconditional);
   co_return Failure{kUnconditional};
 }
 
-Task<Result<std::vector<std::string>, std::string>> SwarmEffects::list_keys(std::string) {
+Task<Result<std::vector<std::string>>> SwarmEffects::list_keys(std::string) {
   world_.violated(kUnconditional);
   co_return Failure{kUnconditional};
 }

@@ -8,41 +8,41 @@ namespace terrace::simulation {
 // A request is delayed, may fail, and may take effect although its response is lost.
 class SwarmEffects final : public node::SwarmEngine,
                            public node::SwarmRegistry,
-                           public node::DurableStore,
+                           public DurableStore,
                            public node::ClusterGroups {
  public:
   SwarmEffects(SwarmWorld& world, SwarmMachine& machine)
       : world_(world), machine_(machine), incarnation_(machine.incarnation), is_old_(machine.is_old) {}
 
-  Task<Result<node::Engine, std::string>> poll() override;
-  Task<Status<std::string>> init(bool force) override;
-  Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) override;
-  Task<Status<std::string>> leave() override;
-  Task<Status<std::string>> change(node::SwarmEntry entry) override;
-  Task<Status<std::string>> remove(std::string entry) override;
-  Task<Status<std::string>> set_heartbeat(Duration period) override;
-  Result<std::optional<node::SwarmRecord>, std::string> record() override { return machine_.record; }
-  Status<std::string> write_record(const node::SwarmRecord& record) override;
+  Task<Result<node::Engine>> poll() override;
+  Task<Status<>> init(bool force) override;
+  Task<Status<>> join(std::vector<std::string> addresses, std::string token) override;
+  Task<Status<>> leave() override;
+  Task<Status<>> change(node::SwarmEntry entry) override;
+  Task<Status<>> remove(std::string entry) override;
+  Task<Status<>> set_heartbeat(Duration period) override;
+  Result<std::optional<SwarmRecord>> record() override { return machine_.record; }
+  Status<> write_record(const SwarmRecord& record) override;
 
-  Task<Result<Key, std::string>> read_key() override;
-  Task<Result<bool, std::string>> write_key(std::string text, uint64_t revision) override;
-  Task<Result<std::vector<node::SwarmPeer>, std::string>> nodes() override;
-  Task<Status<std::string>> report(node::SwarmStatus status) override;
+  Task<Result<Key>> read_key() override;
+  Task<Result<bool>> write_key(std::string text, uint64_t revision) override;
+  Task<Result<std::vector<node::SwarmPeer>>> nodes() override;
+  Task<Status<>> report(SwarmStatus status) override;
   Task<Response> ask(std::string instance, std::string address) override;
 
-  Task<Result<std::optional<node::StoredObject>, std::string>> get(std::string key) override;
-  Task<Status<std::string>> put(std::string key, std::string content) override;
-  Task<Result<bool, std::string>> put_if_absent(std::string key, std::string content) override;
-  Task<Result<bool, std::string>> put_if_match(std::string key, std::string content, std::string etag) override;
-  Task<Result<std::vector<std::string>, std::string>> list_keys(std::string prefix) override;
+  Task<Result<std::optional<StoredObject>>> get(std::string key, size_t) override;
+  Task<Status<>> put(std::string key, std::string content) override;
+  Task<Result<bool>> put_if_absent(std::string key, std::string content) override;
+  Task<Result<bool>> put_if_match(std::string key, std::string content, std::string etag) override;
+  Task<Result<std::vector<std::string>>> list_keys(std::string prefix) override;
 
   Task<Listed> list(Duration max_age) override;
   Task<std::set<std::string>> terminated(std::set<std::string> instances) override;
 
  private:
   Task<void> travel() { return world_.travel(machine_, incarnation_); }
-  Task<Status<std::string>> call_docker(std::function<Status<std::string>()> call);
-  Task<Result<bool, std::string>> compare_and_swap(bool is_reachable, std::function<bool()> swap);
+  Task<Status<>> call_docker(std::function<Status<>()> call);
+  Task<Result<bool>> compare_and_swap(bool is_reachable, std::function<bool()> swap);
 
   SwarmWorld& world_;
   SwarmMachine& machine_;

@@ -107,10 +107,9 @@ Engine SwarmWorld::poll(SwarmMachine& machine) {
   return engine;
 }
 
-Status<std::string> SwarmWorld::init(SwarmMachine& machine, bool force) {
-  if (!force && machine.data) return Failure{std::string("This node is already part of a swarm.")};
-  if (force && (!machine.data || !machine.data->manager))
-    return Failure{std::string("This node is not a swarm manager.")};
+Status<> SwarmWorld::init(SwarmMachine& machine, bool force) {
+  if (!force && machine.data) return Failure{"This node is already part of a swarm."};
+  if (force && (!machine.data || !machine.data->manager)) return Failure{"This node is not a swarm manager."};
   if (machine.role != "etcd") violated(machine.id + " is a worker, and starts a swarm");
   check_undisturbed(&machine, " starts a swarm");
   auto raft = std::make_shared<Raft>();
@@ -145,9 +144,8 @@ Status<std::string> SwarmWorld::init(SwarmMachine& machine, bool force) {
   return {};
 }
 
-Status<std::string> SwarmWorld::join(SwarmMachine& machine, const std::vector<std::string>& addresses,
-                                     const std::string& token) {
-  if (machine.data) return Failure{std::string("This node is already part of a swarm.")};
+Status<> SwarmWorld::join(SwarmMachine& machine, const std::vector<std::string>& addresses, const std::string& token) {
+  if (machine.data) return Failure{"This node is already part of a swarm."};
   EngineData data;
   data.node = "node-" + std::to_string(next_node_++);
   by_entry_[data.node] = &machine;
@@ -155,7 +153,7 @@ Status<std::string> SwarmWorld::join(SwarmMachine& machine, const std::vector<st
     SwarmMachine* there = machine_at(address);
     if (there == nullptr || there->side != machine.side || leader_for(*there) == nullptr) continue;
     const std::shared_ptr<Raft>& raft = there->data->raft;
-    if (token != token_of(*raft)) return Failure{std::string("A valid join token is necessary to join this cluster")};
+    if (token != token_of(*raft)) return Failure{"A valid join token is necessary to join this cluster"};
     SwarmEntry entry;
     entry.id = data.node;
     entry.address = machine.address;
@@ -168,7 +166,7 @@ Status<std::string> SwarmWorld::join(SwarmMachine& machine, const std::vector<st
   }
   data.known.insert(addresses.begin(), addresses.end());
   machine.data = data;
-  return Failure{std::string("Timeout was reached before node joined.")};
+  return Failure{"Timeout was reached before node joined."};
 }
 
 // Leaves the swarm, and checks that this did not discard the last manager's data.
@@ -185,8 +183,8 @@ void SwarmWorld::leave(SwarmMachine& machine) {
     violated(machine.id + " leaves, and was the last manager");
 }
 
-Status<std::string> SwarmWorld::change(SwarmMachine& machine, const SwarmEntry& entry) {
-  if (leader_for(machine) == nullptr) return Failure{std::string("The swarm does not have a leader.")};
+Status<> SwarmWorld::change(SwarmMachine& machine, const SwarmEntry& entry) {
+  if (leader_for(machine) == nullptr) return Failure{"The swarm does not have a leader."};
   Raft& raft = *machine.data->raft;
   const auto found = raft.entries.find(entry.id);
   if (found == raft.entries.end()) return Failure{"node " + entry.id + " not found"};
@@ -212,8 +210,8 @@ Status<std::string> SwarmWorld::change(SwarmMachine& machine, const SwarmEntry& 
   return {};
 }
 
-Status<std::string> SwarmWorld::remove(SwarmMachine& machine, const std::string& entry) {
-  if (leader_for(machine) == nullptr) return Failure{std::string("The swarm does not have a leader.")};
+Status<> SwarmWorld::remove(SwarmMachine& machine, const std::string& entry) {
+  if (leader_for(machine) == nullptr) return Failure{"The swarm does not have a leader."};
   Raft& raft = *machine.data->raft;
   if (raft.members.contains(entry)) return Failure{"node " + entry + " is a cluster manager"};
   check_undisturbed(machine_with(entry), " is removed");

@@ -144,7 +144,7 @@ void VolumeWorld::record(const node::DockerView& docker) {
   std::erase_if(terminated, [&](const std::string& instance) { return !is_terminated(instance); });
   const std::set<std::string> gone = gone_.observe(volume_policy_, ledger_, groups, std::move(terminated));
   ledger_ = node::next_ledger(ledger_, docker, gone, {{"shop", "request"}});
-  const auto home = std::ranges::find(ledger_, "db", &node::VolumeHome::service);
+  const auto home = std::ranges::find(ledger_, "db", &VolumeHome::service);
   const bool runs = std::ranges::any_of(docker.tasks, [&](const Json& task) {
     return text_at(task, "ServiceID") == "db" && data_ != nullptr && machine_with(text_at(task, "NodeID")) == data_;
   });
@@ -155,7 +155,7 @@ void VolumeWorld::record(const node::DockerView& docker) {
 }
 
 void VolumeWorld::scale_in(const node::DockerView& docker) {
-  const node::NodeVolumes volumes = node::volumes_by_instance(ledger_, docker);
+  const NodeVolumes volumes = node::volumes_by_instance(ledger_, docker);
   const std::string spare = node::spare_worker(docker, volumes, volume_policy_).value_or("");
   if (spare != spare_) spare_since_ = now();
   spare_ = spare;
@@ -168,7 +168,7 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
   if (has_volume || &machine == data_) violated(spare + " is terminated as spare, and has a volume");
   ++scale_ins_;
   spare_.clear();
-  loop_.spawn(depart(machine, machine.incarnation, node::Leaving::kScaleIn));
+  loop_.spawn(depart(machine, machine.incarnation, Leaving::kScaleIn));
 }
 
 void VolumeWorld::rebalance(Raft& raft, const node::DockerView& docker) {
@@ -189,7 +189,7 @@ Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool becam
   const bool was_recorded = is_recorded_;
   record(docker);
   if (is_recorded_ && !was_recorded && losses_ > 0 &&
-      std::ranges::find(ledger_, "db", &node::VolumeHome::service)->loss.empty())
+      std::ranges::find(ledger_, "db", &VolumeHome::service)->loss.empty())
     violated("db has lost its data, and nobody is told");
   deploy(raft, docker);
   rebalance(raft, docker);

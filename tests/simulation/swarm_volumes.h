@@ -34,7 +34,7 @@ class VolumeWorld final : public SwarmWorld {
   node::DockerView docker_view(Raft& raft);
 
   node::VolumePolicy volume_policy_;
-  node::VolumeLedger ledger_;  // in the bucket
+  VolumeLedger ledger_;  // in the bucket
   node::GoneInstances gone_;
   std::string spare_;
   Duration spare_since_{0};

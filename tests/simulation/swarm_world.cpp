@@ -7,9 +7,7 @@
 
 namespace terrace::simulation {
 
-using node::Leaving;
 using node::SwarmPeer;
-using node::SwarmState;
 
 namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(12);
@@ -125,7 +123,7 @@ SwarmMachine& SwarmWorld::launch(const std::string& role) {
 
 void SwarmWorld::boot(SwarmMachine& machine) {
   machine.agent_incarnation = ++machine.incarnation;
-  machine.status = node::SwarmStatus{};
+  machine.status = SwarmStatus{};
   Agent& agent = *agents_.emplace_back(std::make_unique<Agent>(*this, machine));
   machine.agent = &agent.agent;
   loop_.spawn(agent.agent.run());
@@ -184,7 +182,7 @@ node::SwarmRegistry::Response SwarmWorld::ask(const SwarmMachine& from, const st
 
 void SwarmWorld::report(SwarmMachine& machine) {
   SwarmPeer peer;
-  static_cast<node::SwarmStatus&>(peer) = machine.status;
+  static_cast<SwarmStatus&>(peer) = machine.status;
   peer.instance = machine.id;
   peer.address = machine.address;
   peer.role = machine.role;
@@ -248,7 +246,7 @@ void SwarmWorld::check_undisturbed(const SwarmMachine* machine, const std::strin
 }
 
 void SwarmWorld::accept_state(const SwarmMachine& machine, const std::string& text) {
-  const Result<SwarmState, std::string> state = node::parse_swarm_state(text);
+  const Result<SwarmState> state = from_text<SwarmState>(text);
   if (!state.ok()) return;
   check_write(machine, *state);
   state_ = *state;
@@ -271,7 +269,7 @@ bool SwarmWorld::write_object(SwarmMachine& machine, const std::string& text, co
   if (etag != (object_ ? object_->etag : "")) return false;
   accept_state(machine, text);
   stored_texts_.insert(text);
-  object_ = node::StoredObject{text, text};  // as in S3, the same content has the same ETag
+  object_ = StoredObject{text, text};  // as in S3, the same content has the same ETag
   return true;
 }
 
@@ -294,7 +292,7 @@ Task<void> SwarmWorld::autoscale() {
 
 // Drains a node for a scale-in or a reboot, then terminates or reboots it.
 Task<void> SwarmWorld::depart(SwarmMachine& machine, uint64_t incarnation, Leaving why) {
-  say(machine.id + " is to go: " + node::to_string(why));
+  say(machine.id + " is to go: " + to_string(why));
   if (why == Leaving::kScaleIn) machine.is_departing = true;
   const Duration limit = now() + std::chrono::minutes(4);
   while (now() < limit && machine.alive && machine.incarnation == incarnation) {
@@ -359,7 +357,7 @@ void SwarmWorld::inject_fault() {
       if (!chaos.snapshots || snapshots_.empty() || draw() < 0.5) return;
       const auto& [state, registrations] =
           snapshots_[static_cast<size_t>(draw_below(static_cast<int>(snapshots_.size())))];
-      if (!object_ || object_->body == node::kStateInEtcd) state_ = state;
+      if (!object_ || object_->body == to_text(SwarmObject())) state_ = state;
       set_key(to_text(state));
       registry_ = registrations;
       for (auto& [instance, registration] : registry_) registration = {registration.peer, now() + kLease, now()};
@@ -460,7 +458,7 @@ std::string SwarmWorld::describe() {
     if (each.data) text += " " + each.data->node + (each.data->manager ? " (manager)" : "");
     if (each.data && each.data->raft != nullptr) text += " of " + each.data->raft->swarm;
     if (each.agent != nullptr)
-      text += ": " + std::string(node::to_string(each.agent->last().kind)) + ": " + each.agent->last().why + " " +
+      text += ": " + std::string(to_string(each.agent->last().kind)) + ": " + each.agent->last().why + " " +
               each.agent->error();
   }
   return text;

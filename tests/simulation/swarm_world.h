@@ -76,8 +76,8 @@ struct SwarmMachine {
   Duration frozen_until{0};
   int side = 0;  // of a network partition; etcd is on side 0
   std::optional<EngineData> data;
-  std::optional<node::SwarmRecord> record;
-  node::SwarmStatus status;
+  std::optional<SwarmRecord> record;
+  SwarmStatus status;
   std::set<std::string> reachable;  // managers, as of its last poll
   node::SwarmAgent* agent = nullptr;
   uint64_t agent_incarnation = 0;
@@ -135,11 +135,11 @@ class SwarmWorld : public Scenario {
   // Returns the leader if this manager reaches one.
   SwarmMachine* leader_for(const SwarmMachine& machine);
   node::Engine poll(SwarmMachine& machine);
-  Status<std::string> init(SwarmMachine& machine, bool force);
-  Status<std::string> join(SwarmMachine& machine, const std::vector<std::string>& addresses, const std::string& token);
+  Status<> init(SwarmMachine& machine, bool force);
+  Status<> join(SwarmMachine& machine, const std::vector<std::string>& addresses, const std::string& token);
   void leave(SwarmMachine& machine);
-  Status<std::string> change(SwarmMachine& machine, const node::SwarmEntry& entry);
-  Status<std::string> remove(SwarmMachine& machine, const std::string& entry);
+  Status<> change(SwarmMachine& machine, const node::SwarmEntry& entry);
+  Status<> remove(SwarmMachine& machine, const std::string& entry);
 
   // etcd, the agents and AWS.
   bool etcd_responds(const SwarmMachine& machine) const { return machine.side == 0 && etcd_down_until_ <= now(); }
@@ -152,7 +152,7 @@ class SwarmWorld : public Scenario {
   void renew(SwarmMachine& machine);
   node::SwarmRegistry::Response ask(const SwarmMachine& from, const std::string& instance, const std::string& address);
   bool aws_responds(const SwarmMachine& machine) const { return machine.side == 0 && aws_down_until_ <= now(); }
-  const std::optional<node::StoredObject>& object() const { return object_; }
+  const std::optional<StoredObject>& object() const { return object_; }
   // `etag` is empty if the object must be missing.
   bool write_object(SwarmMachine& machine, const std::string& text, const std::string& etag);
   node::GroupListing listing() const;
@@ -182,7 +182,7 @@ class SwarmWorld : public Scenario {
   void apply_roles(const std::shared_ptr<Raft>& raft);
   void set_key(const std::string& text);  // deletes it if `text` is empty
   void accept_state(const SwarmMachine& machine, const std::string& text);
-  void check_write(const SwarmMachine& machine, const node::SwarmState& next);
+  void check_write(const SwarmMachine& machine, const SwarmState& next);
   void check_undisturbed(const SwarmMachine* machine, const std::string& event);
   bool has_quorum(const Raft& raft, const SwarmMachine& from) const;
 
@@ -191,7 +191,7 @@ class SwarmWorld : public Scenario {
   Task<void> autoscale();
   Task<void> inject_faults();
   Task<void> restart(SwarmMachine& machine, uint64_t incarnation, Duration after);
-  Task<void> depart(SwarmMachine& machine, uint64_t incarnation, node::Leaving why);
+  Task<void> depart(SwarmMachine& machine, uint64_t incarnation, Leaving why);
   void inject_fault();
   bool settled();
   std::string describe();
@@ -214,12 +214,12 @@ class SwarmWorld : public Scenario {
   std::map<std::string, SwarmMachine*> by_id_;
   std::map<std::string, SwarmMachine*> by_address_;  // the last one that had it
   std::map<std::string, SwarmMachine*> by_entry_;
-  std::optional<node::SwarmState> state_;  // the last one that an agent decided on, wherever it is stored
+  std::optional<SwarmState> state_;  // the last one that an agent decided on, wherever it is stored
   node::SwarmRegistry::Key key_;
-  std::optional<node::StoredObject> object_;
+  std::optional<StoredObject> object_;
   std::set<std::string> stored_texts_;  // all that the object has held
   uint64_t revision_ = 0;
-  std::vector<std::pair<node::SwarmState, std::map<std::string, Registration>>> snapshots_;
+  std::vector<std::pair<SwarmState, std::map<std::string, Registration>>> snapshots_;
   std::map<std::string, Registration> registry_;
   std::map<std::string, Registration> forged_;  // entries that the forger keeps writing
   std::map<std::string, bool> launches_old_;    // by role

@@ -9,10 +9,17 @@ function(terrace_simulation name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
-set(shared aws/timestamp base/clock base/duration base/encoding base/json_fields base/loop base/ordered_reader base/random base/text
+set(shared aws/timestamp base/architecture base/error base/clock base/duration base/encoding base/json_fields base/loop base/ordered_reader base/random base/text
   node/etcd/membership)
 list(TRANSFORM shared REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/src/\\1.cpp")
 add_library(simulation_base STATIC ${shared})
+file(GLOB records CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/records/*.cpp)
+list(FILTER records EXCLUDE REGEX bucket_store)
+add_library(simulation_records OBJECT ${records})
+terrace_unity_build(simulation_records)
+target_include_directories(simulation_records PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_compile_options(simulation_records PRIVATE -O2)
+target_sources(simulation_base PRIVATE $<TARGET_OBJECTS:simulation_records>)
 target_include_directories(simulation_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(simulation_base PUBLIC -O2)
 target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto ZLIB::ZLIB)
@@ -22,13 +29,13 @@ terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.
 terrace_simulation(simulate-swarm MODEL simulate_swarm.cpp swarm_world.cpp swarm_model.cpp swarm_effects.cpp
   swarm_changeover.cpp swarm_scale.cpp swarm_volumes.cpp
   AGENT swarm/swarm.cpp swarm/swarm_leader.cpp swarm/swarm_agent.cpp swarm/swarm_store.cpp swarm/swarm_peers.cpp
-  swarm/swarm_documents.cpp apps/tasks/balance.cpp apps/tasks/capacity.cpp apps/versions/changes.cpp apps/tasks/placement.cpp apps/tasks/slots.cpp
+  apps/tasks/balance.cpp apps/tasks/capacity.cpp apps/versions/changes.cpp apps/tasks/placement.cpp apps/tasks/slots.cpp
   apps/tasks/tasks.cpp apps/tasks/volume_lock.cpp apps/tasks/volumes.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-repair MODEL simulate_repair.cpp repair_world.cpp
-  AGENT repair/repair.cpp repair/repair_record.cpp repair/repairer.cpp repair/volume_watch.cpp)
+  AGENT repair/repair.cpp repair/repairer.cpp repair/volume_watch.cpp)
 terrace_simulation(simulate-runs MODEL simulate_runs.cpp AGENT apps/runs/runs.cpp ../compose/cron.cpp)
 terrace_simulation(simulate-databases MODEL simulate_databases.cpp
-  AGENT database/rotation.cpp database/database_documents.cpp database/database_keeper.cpp)
+  AGENT database/rotation.cpp database/database_url.cpp database/database_keeper.cpp)
 
 # They only compute, so they are scheduled like the computing acceptance tests.
 function(simulation_test name program)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/etcd/documents.h"
+#include "records/catalog.h"
 #include "simulation/drills.h"
 #include "simulation/effects.h"
 
@@ -246,7 +247,7 @@ Task<void> World::close(Instance instance, Duration after) {
 }
 
 void World::write_marker(std::string content) {
-  store[node::kMarkerKey] = node::StoredObject{content, std::to_string(++etag)};
+  store[kMarker.key] = StoredObject{content, std::to_string(++etag)};
   marker_versions.push_back(std::move(content));
 }
 
@@ -276,7 +277,7 @@ void World::break_object() {
   std::advance(object, draw_below(static_cast<int>(store.size())));
   const char* texts[] = {"", "[]", "{\"version\": 1}", "{\"version\": \"1\", \"generation\": -1}",
                          "{\"version\": 1, \"generation\": true, \"state\": 3, \"data\": 1}"};
-  object->second = node::StoredObject{texts[draw_below(5)], std::to_string(++etag)};
+  object->second = StoredObject{texts[draw_below(5)], std::to_string(++etag)};
   say("somebody breaks " + object->first);
 }
 
@@ -284,16 +285,16 @@ void World::break_object() {
 bool World::mends_marker() {
   std::vector<std::string> broken;
   for (const auto& [key, object] : store) {
-    const bool is_marker = key == node::kMarkerKey;
-    const bool is_report = key.starts_with(node::kReportPrefix);
-    if ((is_marker && !node::parse_marker(object.body).ok()) || (is_report && !node::parse_report(object.body).ok()))
+    const bool is_marker = key == kMarker.key;
+    const bool is_report = key.starts_with(kMemberReport.prefix());
+    if ((is_marker && !from_text<Marker>(object.body).ok()) || (is_report && !from_text<Report>(object.body).ok()))
       broken.push_back(key);
   }
   const bool told = std::any_of(machines_.begin(), machines_.end(), [](const Machine& each) {
     return each.alive && each.agent != nullptr &&
            each.agent->action().why.find("delete that object") != std::string::npos;
   });
-  if (told && store.contains(node::kMarkerKey)) broken.emplace_back(node::kMarkerKey);
+  if (told && store.contains(kMarker.key)) broken.emplace_back(kMarker.key);
   if (broken.empty()) {
     marker_wrong_since_ = Duration{0};
     return false;
@@ -301,7 +302,7 @@ bool World::mends_marker() {
   if (marker_wrong_since_ == Duration{0}) marker_wrong_since_ = now();
   if (now() - marker_wrong_since_ < std::chrono::seconds(60)) return true;
   for (const std::string& key : broken) {
-    const std::string prefix = node::kReportPrefix;
+    const std::string prefix = kMemberReport.prefix();
     const bool is_report = key.starts_with(prefix);
     Machine* owner = is_report ? machine_of(key.substr(prefix.size(), key.size() - prefix.size() - 5)) : nullptr;
     if (owner != nullptr && owner->alive) {
@@ -498,7 +499,7 @@ void World::harm() {
       break;
     case 11:
       if (chaos.marker_losses && draw() < 0.5) {
-        if (store.erase(node::kMarkerKey) > 0) say("the marker is lost");
+        if (store.erase(kMarker.key) > 0) say("the marker is lost");
       } else if (chaos.resizes) {
         const int sizes[] = {1, 3, 5};
         group_.desired = sizes[draw_below(3)];
@@ -533,13 +534,13 @@ void World::harm() {
       say("the disk of " + victim->id + " is away");
       break;
     case 17: {
-      if (!chaos.foreign_markers || !store.contains(node::kMarkerKey)) return;
-      node::Marker marker;
+      if (!chaos.foreign_markers || !store.contains(kMarker.key)) return;
+      Marker marker;
       marker.token = "of another region";
       marker.generation = static_cast<uint64_t>(1 + draw_below(4));
       marker.cluster_id = 99;
       marker.seed = "i-elsewhere";
-      write_marker(node::to_text(marker));
+      write_marker(to_text(marker));
       say("the marker is that of another cluster");
       break;
     }
@@ -581,26 +582,26 @@ Task<void> World::do_harm() {
 
 bool World::has_reported_data() const {
   return std::any_of(store.begin(), store.end(), [](const auto& object) {
-    if (!object.first.starts_with(node::kReportPrefix)) return false;
-    const Result<node::Report, std::string> report = node::parse_report(object.second.body);
+    if (!object.first.starts_with(kMemberReport.prefix())) return false;
+    const Result<Report> report = from_text<Report>(object.second.body);
     return report.ok() && report->has_data;
   });
 }
 
 // The marker is lost, and so are the data: without a snapshot the operator removes the reports that tell of them.
 void World::begin_with_nothing() {
-  std::erase_if(store, [](const auto& object) { return object.first.starts_with(node::kReportPrefix); });
+  std::erase_if(store, [](const auto& object) { return object.first.starts_with(kMemberReport.prefix()); });
   say("the operator removes the reports");
 }
 
 void World::request_restore() {
   ++generation_;
-  node::Marker marker;
-  marker.kind = node::Marker::Kind::kRestore;
+  Marker marker;
+  marker.kind = Marker::Kind::kRestore;
   marker.generation = generation_;
   marker.snapshot = std::to_string(snapshots.size());
   marker.restore = "request-" + std::to_string(generation_);
-  write_marker(node::to_text(marker));
+  write_marker(to_text(marker));
   say("the operator restores snapshot " + marker.snapshot);
 }
 
@@ -618,10 +619,10 @@ Task<void> World::operate() {
       if (each.data && active(each) && draw() < 0.3) snapshot(each);
     }
     if (mends_marker()) continue;
-    const auto object = store.find(node::kMarkerKey);
+    const auto object = store.find(kMarker.key);
     if (object != store.end()) {
-      const Result<node::Marker, std::string> marker = node::parse_marker(object->second.body);
-      if (marker->kind == node::Marker::Kind::kRestore) continue;
+      const Result<Marker> marker = from_text<Marker>(object->second.body);
+      if (marker->kind == Marker::Kind::kRestore) continue;
       // An operator knows the cluster, and is not misled by a marker of another one.
       if (token.empty() || !newest_config(marker->token)->empty()) token = marker->token;
     } else if (!has_reported_data()) {
@@ -684,7 +685,7 @@ std::string World::picture() {
     text += "\n    " + each.id + (each.running ? " runs" : " stands still");
     if (each.data) text += ", member " + std::to_string(each.data->member_id) + " of " + each.data->token;
     if (each.agent != nullptr)
-      text += ", " + std::string(node::to_string(each.agent->action().kind)) + ": " + each.agent->action().why + " " +
+      text += ", " + std::string(to_string(each.agent->action().kind)) + ": " + each.agent->action().why + " " +
               each.agent->error();
   }
   return text;

@@ -16,10 +16,8 @@
 namespace terrace::simulation {
 
 using node::Cluster;
-using node::EtcdStatus;
 using node::GroupView;
 using node::Instance;
-using node::Member;
 using node::Policy;
 using node::Record;
 
@@ -137,12 +135,12 @@ class World : public Scenario {
   Machine* reach(const Machine& from, const std::string& endpoint);
   Machine* leader(const std::string& token, Machine& from);
   bool propose(Machine& via, Entry entry);
-  Result<Cluster, std::string> members(Machine& via);
-  Result<EtcdStatus, std::string> status(Machine& via);
-  Result<uint64_t, std::string> add(Machine& caller, Machine& via, const std::string& address, bool as_learner);
-  Status<std::string> promote(Machine& caller, Machine& via, uint64_t member);
-  Status<std::string> remove(Machine& caller, Machine& via, uint64_t member);
-  Status<std::string> start(Machine& machine, const node::EtcdStart& how);
+  Result<Cluster> members(Machine& via);
+  Result<EtcdStatus> status(Machine& via);
+  Result<uint64_t> add(Machine& caller, Machine& via, const std::string& address, bool as_learner);
+  Status<> promote(Machine& caller, Machine& via, uint64_t member);
+  Status<> remove(Machine& caller, Machine& via, uint64_t member);
+  Status<> start(Machine& machine, const node::EtcdStart& how);
   void stop(Machine& machine);
   void snapshot(Machine& via);
 
@@ -151,7 +149,7 @@ class World : public Scenario {
     Duration until{0};
   };
   std::map<std::string, Lock> locks;  // by token
-  std::map<std::string, node::StoredObject> store;
+  std::map<std::string, StoredObject> store;
   uint64_t etag = 0;
   std::vector<std::string> marker_versions;
   std::map<std::string, std::vector<Entry>> snapshots;

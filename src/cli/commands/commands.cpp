@@ -4,9 +4,9 @@
 #include "cli/activity.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/root_commands.h"
+#include "cli/run/cluster/each_stack.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/each_stack.h"
-#include "cli/run/stack_folder.h"
 #include "cluster/values.h"
 #include "hcl/scanner.h"
 
@@ -281,6 +281,7 @@ int run_command(Context& context, const Command& command, const Arguments& argum
     return argument == "-json" || argument == "-json=1" || argument.starts_with("-json=t") ||
            argument.starts_with("-json=T");
   });
+  context.is_for_programs = is_for_programs;
   context.terminal.set_for_result(is_for_programs || std::ranges::count(kReporting, command.name) == 0);
   // No status line for JSON output, or for commands that draw on the terminal themselves.
   const bool draws = command.name == "menu" || command.name == "lab" || command.name == "dashboard";

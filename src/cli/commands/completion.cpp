@@ -10,8 +10,8 @@
 
 #include "base/shell.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/each_stack.h"
 #include "cli/run/own_process.h"
 
 namespace terrace::cli {

@@ -3,7 +3,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/run/own_process.h"
-#include "cli/run/providers.h"
+#include "cli/run/providers/providers.h"
 #include "cli/run/root_state.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/state_view.h"

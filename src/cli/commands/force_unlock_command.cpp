@@ -6,7 +6,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cli/commands/root_commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 
 namespace terrace::cli {

@@ -7,7 +7,7 @@
 
 #include "apply/directory_view.h"
 #include "cli/context.h"
-#include "cli/run/providers.h"
+#include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 
 namespace terrace::cli {

@@ -7,7 +7,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
-#include "cli/run/providers.h"
+#include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/drawing.h"
 #include "cli/views/picture.h"

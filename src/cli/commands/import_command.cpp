@@ -7,9 +7,9 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
-#include "cli/run/providers.h"
+#include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
-#include "cli/run/stack_import.h"
+#include "cli/run/stacks/stack_import.h"
 #include "state/address.h"
 
 namespace terrace::cli {

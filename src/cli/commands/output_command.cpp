@@ -6,8 +6,8 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
+#include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/each_stack.h"
 #include "cli/run/root_state.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cli/context.h"
-#include "cli/run/cluster_run.h"
 #include "cli/run/run_flags.h"
+#include "cli/run/stacks/cluster_run.h"
 
 namespace terrace::cli {
 

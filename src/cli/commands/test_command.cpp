@@ -5,7 +5,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/run/own_process.h"
-#include "cli/run/providers.h"
+#include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/views/test_command_views.h"

@@ -184,16 +184,16 @@ class Examination {
   }
 
   Task<void> images() {
-    std::set<node::Architecture> architectures;
-    for (const auto& each : desired_types()) architectures.insert(node::architecture_of_type(each.first));
+    std::set<Architecture> architectures;
+    for (const auto& each : desired_types()) architectures.insert(architecture_of_type(each.first));
     const std::string given = values_.text("image_id");
-    for (const node::Architecture architecture : architectures) {
+    for (const Architecture architecture : architectures) {
       Task<void> check = given.empty() ? channel_image(architecture) : given_image(given, architecture);
       co_await check;
     }
   }
 
-  Task<void> given_image(std::string id, node::Architecture architecture) {
+  Task<void> given_image(std::string id, Architecture architecture) {
     Json params = Json::object();
     params["Filters"] = filter_by("image-id", {id});
     const aws::ApiResult response = co_await call("ec2", "DescribeImages", std::move(params));
@@ -202,16 +202,16 @@ class Examination {
                       fmt::format("{} has no image {} that this account can use", backend_.region(), id),
                       "Fix image_id in cluster.tfvars, or remove it to use the newest image of the channel.");
     const std::string actual = text_at(list_at(*response, "Images").front(), "Architecture");
-    if (actual != node::to_string(architecture))
+    if (actual != to_string(architecture))
       co_return found(
           Finding::Level::kError, "image",
-          fmt::format("{} is for {}, and some nodes are {}", id, actual, node::to_string(architecture)),
+          fmt::format("{} is for {}, and some nodes are {}", id, actual, to_string(architecture)),
           "image_id applies to all groups. To pin a release for both architectures, set os_version instead.");
     images_[architecture] = id;
     found(Finding::Level::kOk, "image", id);
   }
 
-  Task<void> channel_image(node::Architecture architecture) {
+  Task<void> channel_image(Architecture architecture) {
     const std::string channel = values_.text("update_channel", "stable");
     const OperatingSystem* system = find_operating_system(values_.text("os", "flatcar"));
     if (system == nullptr) co_return;
@@ -221,7 +221,7 @@ class Examination {
     if (!*newest)
       co_return found(Finding::Level::kError, "image",
                       fmt::format("{} of the channel {} is not published {}in {}", system->name, channel,
-                                  architecture == node::Architecture::kArm64 ? "for arm64 " : "", backend_.region()),
+                                  architecture == Architecture::kArm64 ? "for arm64 " : "", backend_.region()),
                       "Choose another region or update_channel, or set image_id to a copy of your own.");
     images_[architecture] = (*newest)->id;
     found(Finding::Level::kOk, "image", fmt::format("{}, {}", (*newest)->name, (*newest)->id));
@@ -354,7 +354,7 @@ class Examination {
     trials.push_back({"vpc", "ec2", "CreateVpc", {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}}});
     const std::map<std::string, std::set<std::string>> desired = desired_types();
     for (const auto& [type, roles] : desired) {
-      const std::string image = images_[node::architecture_of_type(type)];
+      const std::string image = images_[architecture_of_type(type)];
       if (image.empty() || rejected_types_.contains(type)) continue;
       Json launch = {{"DryRun", true}, {"MinCount", 1}, {"MaxCount", 1}, {"InstanceType", type}, {"ImageId", image}};
       trials.push_back({roles.begin()->c_str(), "ec2", "RunInstances", std::move(launch)});
@@ -596,7 +596,7 @@ class Examination {
   std::set<std::string> rejected_types_;  // already reported as impossible to launch
   std::vector<std::string> zones_;
   std::optional<std::map<std::string, std::set<std::string>>> offered_;  // the zones of each instance type
-  std::map<node::Architecture, std::string> images_;
+  std::map<Architecture, std::string> images_;
   std::vector<Finding> findings_;
 };
 

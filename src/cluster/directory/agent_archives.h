@@ -5,26 +5,26 @@
 #include <map>
 #include <string>
 
-#include "node/runtime/architecture.h"
+#include "base/architecture.h"
 
 namespace terrace::cluster {
 
-inline constexpr std::array kArchitectures = {node::Architecture::kAmd64, node::Architecture::kArm64};
+inline constexpr std::array kArchitectures = {Architecture::kAmd64, Architecture::kArm64};
 
 // The paths of the archives that an installation has.
-using AgentArchives = std::map<node::Architecture, std::string>;
+using AgentArchives = std::map<Architecture, std::string>;
 
-inline std::string agent_file_name(node::Architecture architecture) {
-  return architecture == node::Architecture::kArm64 ? "terraced-arm64.tar.gz" : "terraced.tar.gz";
+inline std::string agent_file_name(Architecture architecture) {
+  return architecture == Architecture::kArm64 ? "terraced-arm64.tar.gz" : "terraced.tar.gz";
 }
 
 // Returns the archive's path in a cluster directory.
-inline std::string agent_path(node::Architecture architecture) {
+inline std::string agent_path(Architecture architecture) {
   return "nodes/" + agent_file_name(architecture);
 }
 
 inline bool is_agent_path(const std::string& path) {
-  return path == agent_path(node::Architecture::kAmd64) || path == agent_path(node::Architecture::kArm64);
+  return path == agent_path(Architecture::kAmd64) || path == agent_path(Architecture::kArm64);
 }
 
 }  // namespace terrace::cluster

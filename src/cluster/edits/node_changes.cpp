@@ -147,10 +147,10 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
          "To replace them after the apply:\n" + commands;
 }
 
-std::set<std::string> nodes_running(const std::vector<node::Machine>& machines, const std::string& configuration) {
+std::set<std::string> nodes_running(const std::vector<Machine>& machines, const std::string& configuration) {
   const std::string version = node::node_configuration_version(configuration);
   std::set<std::string> instances;
-  for (const node::Machine& machine : machines) {
+  for (const Machine& machine : machines) {
     if (machine.condition.runs_configuration(version)) instances.insert(machine.id);
   }
   return instances;

@@ -10,10 +10,7 @@
 
 #include "cluster/groups.h"
 #include "plan/plan.h"
-
-namespace terrace::node {
-struct Machine;
-}  // namespace terrace::node
+#include "records/machines.h"
 
 namespace terrace::cluster {
 
@@ -49,7 +46,7 @@ std::string terminated_nodes_text(const std::set<std::string>& removed, const st
 std::vector<std::string> roles_to_roll(const std::vector<NodeChange>& changes, const std::vector<Group>& groups);
 
 // Returns the instances that report this configuration as applied and in effect. They need no roll to get it.
-std::set<std::string> nodes_running(const std::vector<node::Machine>& machines, const std::string& configuration);
+std::set<std::string> nodes_running(const std::vector<Machine>& machines, const std::string& configuration);
 
 // Describes the changes and the affected nodes. Returns an empty string if no running node is affected. `rolls` means
 // that the nodes are replaced after the apply.

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "cluster/cluster.h"
 #include "cluster/health/health_facts.h"
 
 namespace terrace::cluster {
@@ -15,7 +16,6 @@ struct EtcdData {
 };
 
 // `facts` has etcd's group and the reports. A node is not empty if anything that could name it is unreadable.
-Task<Result<EtcdData, aws::ApiError>> read_etcd_data(aws::Backend& backend, std::string bucket,
-                                                     const HealthFacts& facts);
+Result<EtcdData> read_etcd_data(const Cluster& cluster, const HealthFacts& facts);
 
 }  // namespace terrace::cluster

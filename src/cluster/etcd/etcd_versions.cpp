@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "aws/objects.h"
 #include "base/json_fields.h"
 #include "cluster/directory/platform_record.h"
 #include "node/boot/ignition.h"
@@ -39,11 +38,11 @@ EtcdVersion platform_etcd_version() {
 }
 
 std::string etcd_image_in(const std::string& configuration) {
-  const Result<node::NodeConfiguration, std::string> parsed = node::parse_ignition(configuration);
+  const Result<node::NodeConfiguration> parsed = node::parse_ignition(configuration);
   if (!parsed) return {};
   const auto file = std::ranges::find(parsed->files, node::kEtcdEnvironment, &node::ConfiguredFile::path);
   if (file == parsed->files.end()) return {};
-  const Result<std::string, std::string> text = node::data_of(file->source);
+  const Result<std::string> text = node::data_of(file->source);
   return text ? node::image_in_environment(*text) : std::string();
 }
 
@@ -63,9 +62,9 @@ std::optional<std::string> image_with_version(const std::string& image, const Et
   return std::string(image).replace(image.find(old->text(), image.rfind(':')), old->text().size(), version.text());
 }
 
-std::vector<EtcdVersion> running_versions(const node::ClusterReport& report) {
+std::vector<EtcdVersion> running_versions(const ClusterReport& report) {
   std::vector<EtcdVersion> versions;
-  for (const node::MemberReport& each : report.members) {
+  for (const MemberReport& each : report.members) {
     if (const auto version = node::parse_etcd_version(each.status.version)) versions.push_back(*version);
   }
   std::ranges::sort(versions);
@@ -108,19 +107,16 @@ Diagnostics check_upgrade(const std::vector<EtcdVersion>& running, const EtcdVer
   return diagnostics;
 }
 
-Task<Result<StoredEtcdVersion, aws::ApiError>> read_etcd_version(aws::Backend& backend, std::string bucket) {
-  const std::vector<std::string> keys = {kEtcdConfiguration, node::kStatusObject, node::kUpgradeRequestObject};
-  std::vector<std::string> texts;
-  for (const std::string& key : keys) {
-    Result<std::optional<aws::StoredObject>, aws::ApiError> object = co_await aws::read_object(backend, bucket, key);
-    if (!object) co_return Failure<aws::ApiError>{object.error()};
-    texts.push_back(object->has_value() ? std::move((*object)->body) : std::string());
-  }
-  StoredEtcdVersion stored;
-  stored.image = etcd_image_in(texts[0]);
-  if (const auto report = node::parse_cluster_report(texts[1])) stored.running = running_versions(*report);
-  stored.upgrade = node::parse_upgrade_request(texts[2]);
-  co_return stored;
+Task<Result<StoredEtcdVersion>> read_etcd_version(DurableStore& bucket) {
+  const Result<std::optional<StoredObject>> configuration = co_await bucket.get(kEtcdConfiguration, kNoLimit);
+  if (!configuration.ok()) co_return Failure{configuration.error()};
+  const Result<Stored<ClusterReport>> report = co_await kEtcdReport.read(bucket, IfDamaged::kNoValue);
+  if (!report.ok()) co_return Failure{report.error()};
+  const Result<Stored<UpgradeRequest>> upgrade = co_await kUpgradeRequest.read(bucket);
+  if (!upgrade.ok()) co_return Failure{upgrade.error()};
+  co_return StoredEtcdVersion{etcd_image_in(configuration->value_or(StoredObject()).body),
+                              running_versions(report->value.value_or(ClusterReport())),
+                              upgrade->value.value_or(UpgradeRequest())};
 }
 
 Diagnostics check_image_edit(const StoredEtcdVersion& stored, const std::string& image) {

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "aws/provider/backend.h"
+#include "cluster/cluster.h"
 #include "diag/diagnostic.h"
-#include "node/etcd/cluster_report.h"
 #include "node/etcd/versions.h"
+#include "records/etcd.h"
 
 namespace terrace::cluster {
 
@@ -29,7 +29,7 @@ bool changes_minor_version(const std::string& image, const std::string& other_im
 std::optional<std::string> image_with_version(const std::string& image, const node::EtcdVersion& version);
 
 // Returns the versions of the members that answered, lowest first.
-std::vector<node::EtcdVersion> running_versions(const node::ClusterReport& report);
+std::vector<node::EtcdVersion> running_versions(const ClusterReport& report);
 
 // Returns the version that an upgrade without -to goes to. `running` is not empty.
 node::EtcdVersion default_upgrade_target(const std::vector<node::EtcdVersion>& running,
@@ -39,13 +39,14 @@ node::EtcdVersion default_upgrade_target(const std::vector<node::EtcdVersion>& r
 Diagnostics check_upgrade(const std::vector<node::EtcdVersion>& running, const node::EtcdVersion& target,
                           const node::EtcdVersion& of_platform);
 
-// What the cloudinit bucket says about etcd's version. Missing objects leave their members empty.
+// What the cloudinit bucket says about etcd's version. Missing objects leave their members empty. So does a
+// damaged report, without which the checks are only stricter.
 struct StoredEtcdVersion {
   std::string image;                       // of the configuration
   std::vector<node::EtcdVersion> running;  // by the last report, whatever its age
-  node::UpgradeRequest upgrade;
+  UpgradeRequest upgrade;
 };
-Task<Result<StoredEtcdVersion, aws::ApiError>> read_etcd_version(aws::Backend& backend, std::string bucket);
+Task<Result<StoredEtcdVersion>> read_etcd_version(DurableStore& bucket);
 
 // Returns an error unless an ordinary apply may put `image` into the configuration.
 Diagnostics check_image_edit(const StoredEtcdVersion& stored, const std::string& image);

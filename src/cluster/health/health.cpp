@@ -31,11 +31,11 @@ constexpr int64_t kClockLimit_s = 2 * 60;
 class Observed {
  public:
   explicit Observed(const HealthFacts& facts) : facts_(facts) {
-    for (const node::Machine& machine : facts.machines) machines_[machine.id] = &machine;
+    for (const Machine& machine : facts.machines) machines_[machine.id] = &machine;
     if (facts.swarm) swarm_problems_.insert(facts.swarm->problems.begin(), facts.swarm->problems.end());
   }
 
-  const node::Machine* machine(const std::string& id) const {
+  const Machine* machine(const std::string& id) const {
     const auto found = machines_.find(id);
     return found == machines_.end() ? nullptr : found->second;
   }
@@ -48,7 +48,7 @@ class Observed {
     int64_t behind_s = 0;
     if (const Group* etcd = facts_.group("etcd")) {
       for (const Node& node : etcd->nodes) {
-        if (const node::Machine* each = machine(node.id)) behind_s = std::max(behind_s, -each->clock_ahead_s);
+        if (const Machine* each = machine(node.id)) behind_s = std::max(behind_s, -each->clock_ahead_s);
       }
     }
     return std::min(whole_seconds(*written) + behind_s, stored_s);
@@ -64,15 +64,14 @@ class Observed {
   }
 
   bool is_down_in_swarm(const std::string& id) const {
-    return swarm_problems_.contains(node::node_down_text(id, false)) ||
-           swarm_problems_.contains(node::node_down_text(id, true));
+    return swarm_problems_.contains(node_down_text(id, false)) || swarm_problems_.contains(node_down_text(id, true));
   }
 
   NodeStage stage(const Node& node) const {
     if (node.lifecycle.starts_with("Pending") || node.state == "pending") return NodeStage::kLaunching;
     if (node.lifecycle.starts_with("Terminat")) return NodeStage::kTerminating;
     if (!node.in_service() || (!node.state.empty() && node.state != "running")) return NodeStage::kFailed;
-    const node::Machine* registered = machine(node.id);
+    const Machine* registered = machine(node.id);
     if (registered == nullptr) return NodeStage::kUnregistered;
     if (node.role == "etcd" && !is_healthy_voter(node.id)) return NodeStage::kJoiningEtcd;
     const auto containers = registered->metadata.find("containers");
@@ -82,7 +81,7 @@ class Observed {
 
  private:
   const HealthFacts& facts_;
-  std::map<std::string_view, const node::Machine*> machines_;
+  std::map<std::string_view, const Machine*> machines_;
   std::set<std::string_view> swarm_problems_;
 };
 
@@ -132,7 +131,9 @@ class Judge {
         {Part::kConditions, {HealthArea::kEtcdUpkeep, "The problem reports of the etcd nodes"}},
         {Part::kRepairs, {HealthArea::kUpkeep, "The auto-repair record"}},
         {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}},
-        {Part::kHttps, {HealthArea::kApplications, "The targets of the load balancer"}}};
+        {Part::kHttps, {HealthArea::kApplications, "The targets of the load balancer"}},
+        {Part::kCertificates, {HealthArea::kUpkeep, "The stored certificates"}},
+        {Part::kRecords, {HealthArea::kUpkeep, "An object in the bucket"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,
          each.is_denied ? "terrace doctor" : "terrace status"});
@@ -152,7 +153,7 @@ class Judge {
       const NodeStage stage = observed_.stage(node);
       if (stage != NodeStage::kFailed) running_.push_back(node.id);
     }
-    if (facts_.marker && facts_.marker->kind == node::Marker::Kind::kRestore) {
+    if (facts_.marker && facts_.marker->kind == Marker::Kind::kRestore) {
       add_outage("etcd_restoring", "etcd is being restored",
                  fmt::format("The nodes have not finished the restore of {}.", facts_.marker->snapshot));
     } else if (!facts_.etcd) {
@@ -196,11 +197,11 @@ class Judge {
         fmt::format("Its newest node started {}. etcd forms when all of its nodes have booted.", ago(launched_s)));
   }
 
-  bool judge_members(const node::ClusterReport& report) {
+  bool judge_members(const ClusterReport& report) {
     int64_t voters = 0, healthy = 0, existing = 0;
     std::vector<std::string> unhealthy;
-    for (const node::MemberReport& each : report.members) {
-      const node::Member& member = each.member;
+    for (const MemberReport& each : report.members) {
+      const Member& member = each.member;
       const bool serves = member.healthy && !member.learner && is_running(member.name);
       if (!serves) unhealthy.push_back(member.name.empty() ? member.address : member.name);
       if (member.learner) continue;
@@ -283,7 +284,7 @@ class Judge {
         is_down ? "Docker was in the swarm, and has stopped responding." : "Docker has not joined the swarm yet.");
     std::vector<std::string> restarted, skewed;
     for (const Node& node : group.nodes) {
-      const node::Machine* machine = observed_.machine(node.id);
+      const Machine* machine = observed_.machine(node.id);
       if (machine != nullptr && machine->restarted) restarted.push_back(node.id);
       if (machine != nullptr && std::abs(machine->clock_ahead_s) >= kClockLimit_s) skewed.push_back(node.id);
     }
@@ -363,7 +364,7 @@ class Judge {
     const int64_t reported_s = observed_.swarm_reported_s();
     if (facts_.swarm && observed_.is_recent(reported_s)) return judge_applications(*facts_.swarm);
     const bool nodes_run_containers = std::any_of(running_.begin(), running_.end(), [&](const std::string& id) {
-      const node::Machine* machine = observed_.machine(id);
+      const Machine* machine = observed_.machine(id);
       return machine == nullptr || machine->metadata.contains("containers");
     });
     if (!nodes_run_containers)
@@ -377,9 +378,9 @@ class Judge {
          console_command(running_[0]), running_});
   }
 
-  void judge_applications(const node::AppsReport& report) {
+  void judge_applications(const AppsReport& report) {
     for (Problem& each : application_problems(facts_, report)) add(std::move(each));
-    const auto running = std::ranges::count_if(report.applications, [](const node::AppReport& app) {
+    const auto running = std::ranges::count_if(report.applications, [](const AppReport& app) {
       return app.running() >= app.desired() && app.state != "failed" && app.state != "removing";
     });
     const int64_t all = std::ssize(report.applications);

@@ -20,13 +20,13 @@ constexpr int64_t kLongestPublicGap_s = 45;
 
 class AppJudge {
  public:
-  AppJudge(const node::AppReport& app, int64_t now_s, std::vector<Problem>& problems)
+  AppJudge(const AppReport& app, int64_t now_s, std::vector<Problem>& problems)
       : app_(app), now_s_(now_s), problems_(problems) {}
 
   void run() {
     judge_state();
     judge_schedules();
-    for (const node::ServiceView& service : app_.services) judge_service(service);
+    for (const ServiceView& service : app_.services) judge_service(service);
     for (const std::string& key : app_.rejected_secrets)
       add(Level::kNotice, "app_secret_rejected", "runs with an earlier value of the secret " + key,
           "A deploy with the latest value failed. Set the secret again.");
@@ -41,15 +41,15 @@ class AppJudge {
 
   std::string cause_or(const char* otherwise) const {
     std::string cause = app_.why;
-    for (const node::ServiceView& each : app_.services) {
+    for (const ServiceView& each : app_.services) {
       if (cause.empty() && !each.why.empty()) cause = each.name + ": " + each.why;
     }
     return cause.empty() ? otherwise : cause;
   }
 
   // Returns a public service that has no task, or null.
-  const node::ServiceView* unserved() const {
-    const auto found = std::ranges::find_if(app_.services, [](const node::ServiceView& each) {
+  const ServiceView* unserved() const {
+    const auto found = std::ranges::find_if(app_.services, [](const ServiceView& each) {
       return !each.hosts.empty() && each.desired > 0 && each.running == 0;
     });
     return found == app_.services.end() ? nullptr : &*found;
@@ -81,26 +81,26 @@ class AppJudge {
   }
 
   void judge_schedules() {
-    std::map<std::string, node::Run> last;  // by service
-    for (const node::Run& run : app_.runs.value_or(std::vector<node::Run>())) {
-      if (run.kind == node::RunKind::kSchedule && !run.is_active() && run.state != node::RunState::kSkipped)
+    std::map<std::string, Run> last;  // by service
+    for (const Run& run : app_.runs.value_or(std::vector<Run>())) {
+      if (run.kind == RunKind::kSchedule && !run.is_active() && run.state != RunState::kSkipped)
         last[run.service] = run;
     }
-    for (const node::ServiceView& each : app_.services) {
+    for (const ServiceView& each : app_.services) {
       const auto run = last.find(each.name);
-      if (each.schedule.empty() || run == last.end() || run->second.state == node::RunState::kSucceeded) continue;
+      if (each.schedule.empty() || run == last.end() || run->second.state == RunState::kSucceeded) continue;
       problems_.push_back({Level::kWarning, HealthArea::kApplications, "app_run_failed",
                            fmt::format("The last scheduled run of {} in {} failed", each.name, app_.name),
                            run->second.why + ".", fmt::format("terrace apps logs {} {}", app_.name, run->second.id)});
     }
   }
 
-  void judge_service(const node::ServiceView& service) {
+  void judge_service(const ServiceView& service) {
     static const std::map<std::string, const char*> kPredicates = {
-        {node::warning_code::kCrashLoop, "keeps crashing"},
-        {node::warning_code::kIsolated, "has tasks on an isolated node"},
-        {node::warning_code::kNoServers, "is not reached by all proxies"},
-        {node::warning_code::kOneNode, "depends on one node"}};
+        {warning_code::kCrashLoop, "keeps crashing"},
+        {warning_code::kIsolated, "has tasks on an isolated node"},
+        {warning_code::kNoServers, "is not reached by all proxies"},
+        {warning_code::kOneNode, "depends on one node"}};
     for (const auto& [code, cause] : service.warnings) {
       const auto known = kPredicates.find(code);
       add(Level::kWarning, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
@@ -114,7 +114,7 @@ class AppJudge {
           service.name + " has 0 replicas, so its requests get 503.");
   }
 
-  const node::AppReport& app_;
+  const AppReport& app_;
   int64_t now_s_;
   std::vector<Problem>& problems_;
 };
@@ -140,16 +140,15 @@ void add_swarm_messages(Level level, const char* code, const char* summary, std:
 
 }  // namespace
 
-std::vector<Problem> application_problems(const HealthFacts& facts, const node::AppsReport& report) {
+std::vector<Problem> application_problems(const HealthFacts& facts, const AppsReport& report) {
   std::vector<Problem> problems;
   std::set<std::string> judged;  // of the report's sentences
-  for (const node::AppReport& app : report.applications) {
+  for (const AppReport& app : report.applications) {
     AppJudge(app, facts.now_s, problems).run();
-    for (const node::ServiceView& service : app.services) judged.insert(service.volume_loss);
+    for (const ServiceView& service : app.services) judged.insert(service.volume_loss);
   }
   for (const Group& group : facts.groups) {
-    for (const Node& node : group.nodes)
-      judged.insert({node::node_down_text(node.id, false), node::node_down_text(node.id, true)});
+    for (const Node& node : group.nodes) judged.insert({node_down_text(node.id, false), node_down_text(node.id, true)});
   }
   std::vector<std::string> news, failures;
   for (const std::string& sentence : report.problems) {

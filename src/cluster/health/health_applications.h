@@ -7,6 +7,6 @@
 
 namespace terrace::cluster {
 
-std::vector<Problem> application_problems(const HealthFacts& facts, const node::AppsReport& report);
+std::vector<Problem> application_problems(const HealthFacts& facts, const AppsReport& report);
 
 }  // namespace terrace::cluster

@@ -5,12 +5,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "aws/objects.h"
 #include "aws/provider/advice.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/etcd/documents.h"
+#include "cluster/cluster.h"
+#include "cluster/health/record_checks.h"
 #include "node/etcd/snapshots.h"
 
 namespace terrace::cluster {
@@ -26,7 +26,7 @@ int64_t aws_time_s(aws::Backend& backend) {
 class FactReader {
  public:
   FactReader(aws::Backend& backend, std::string cluster, std::string bucket)
-      : backend_(backend), cluster_(std::move(cluster)), bucket_(std::move(bucket)) {}
+      : backend_(backend), cluster_(std::move(cluster)), bucket_(backend.client(), std::move(bucket), advised) {}
 
   HealthFacts facts;
 
@@ -43,32 +43,36 @@ class FactReader {
   }
 
   Task<void> read_reports() {
-    std::optional<aws::StoredObject> object = co_await read(Part::kEtcd, node::kStatusObject);
-    facts.etcd = parsed(Part::kEtcd, object, node::parse_cluster_report);
-    facts.etcd_stored_s = stored_s(object);
-    // A damaged cluster record is ignored, because the members rewrite it.
-    if (facts.has(Part::kEtcd)) object = co_await read(Part::kEtcd, node::kMarkerKey);
-    if (Result<node::Marker, std::string> marker = node::parse_marker(object ? object->body : ""))
-      facts.marker = std::move(*marker);
-    object = co_await read(Part::kMachines, node::kMachinesObject);
-    facts.machines = parsed(Part::kMachines, object, node::parse_machines).value_or(std::vector<node::Machine>());
-    if (object) facts.machines_stored_s = stored_s(object);
+    const Stored<ClusterReport> etcd = co_await read(Part::kEtcd, kEtcdReport);
+    facts.etcd = etcd.value;
+    facts.etcd_stored_s = stored_s(etcd.object);
+    if (facts.has(Part::kEtcd)) {
+      // The report tells more than a damaged marker. check_records() names it.
+      const Stored<Marker> marker = co_await read(Part::kEtcd, kMarker, IfDamaged::kNoValue);
+      facts.marker = marker.value;
+    }
+    const Stored<Machines> machines = co_await read(Part::kMachines, kMachines);
+    facts.machines = machines.value.value_or(Machines());
+    if (machines.value) facts.machines_stored_s = stored_s(machines.object);
     if (!facts.wants_containers) co_return;
-    object = co_await read(Part::kSwarm, node::kAppsStatus);
-    facts.swarm = parsed(Part::kSwarm, object, node::parse_apps_report);
-    facts.swarm_stored_s = stored_s(object);
+    const Stored<AppsReport> swarm = co_await read(Part::kSwarm, kAppsReport);
+    facts.swarm = swarm.value;
+    facts.swarm_stored_s = stored_s(swarm.object);
   }
 
   Task<void> read_conditions() {
-    Result<std::map<std::string, node::NodeCondition>, aws::ApiError> conditions =
-        co_await read_member_conditions(backend_, bucket_);
+    Result<std::map<std::string, NodeCondition>> conditions = co_await read_member_conditions(bucket_);
     if (succeeded(Part::kConditions, conditions)) facts.member_conditions = std::move(*conditions);
   }
 
   Task<void> read_repairs() {
-    const std::optional<aws::StoredObject> object = co_await read(Part::kRepairs, node::kRepairsObject);
-    facts.repairs = parsed(Part::kRepairs, object, node::parse_repair_record);
-    if (!object && facts.has(Part::kRepairs)) facts.repairs.emplace();
+    const Stored<RepairRecord> repairs = co_await read(Part::kRepairs, kRepairs);
+    if (facts.has(Part::kRepairs)) facts.repairs = repairs.value.value_or(RepairRecord());
+  }
+
+  Task<void> check_records() {
+    const std::vector<Error> errors = co_await unusable_records(backend_.loop(), bucket_, facts);
+    for (const Error& error : errors) add_unreadable(Part::kRecords, error);
   }
 
   Task<void> read_images() {
@@ -97,8 +101,7 @@ class FactReader {
   }
 
   Task<void> read_snapshots() {
-    std::string prefix = node::kSnapshotPrefix;
-    Result<std::vector<std::string>, aws::ApiError> keys = co_await aws::list_objects(backend_, bucket_, prefix);
+    Result<std::vector<std::string>> keys = co_await bucket_.list_keys(node::kSnapshotPrefix);
     if (succeeded(Part::kSnapshots, keys)) facts.snapshots = std::move(*keys);
   }
 
@@ -122,37 +125,37 @@ class FactReader {
     return false;
   }
 
-  Task<std::optional<aws::StoredObject>> read(Part part, const char* name) {
-    std::string key = name;
-    Result<std::optional<aws::StoredObject>, aws::ApiError> object = co_await aws::read_object(backend_, bucket_, key);
-    if (!succeeded(part, object)) co_return std::nullopt;
-    co_return std::move(*object);
+  void add_unreadable(Part part, const Error& error) {
+    facts.unreadable.push_back({part, action_failed("", error).detail, error.code == Error::kDenied});
+  }
+
+  // A cluster whose bucket does not exist has no reports.
+  template <typename T>
+  bool succeeded(Part part, const Result<T>& result) {
+    if (!result.ok() && result.error().code != Error::kNotFound) add_unreadable(part, result.error());
+    return result.ok();
   }
 
   template <typename T>
-  std::optional<T> parsed(Part part, const std::optional<aws::StoredObject>& object,
-                          Result<T, std::string> (*parse)(const std::string&)) {
-    if (!object) return std::nullopt;
-    Result<T, std::string> document = parse(object->body);
-    if (document) return std::move(*document);
-    facts.unreadable.push_back({part, "The object in the bucket is damaged: " + document.error() + "."});
-    return std::nullopt;
+  Task<Stored<T>> read(Part part, const Record<T>& record, IfDamaged if_damaged = IfDamaged::kFail) {
+    Result<Stored<T>> stored = co_await record.read(bucket_, if_damaged);
+    co_return succeeded(part, stored) ? std::move(*stored) : Stored<T>();
   }
 
-  static int64_t stored_s(const std::optional<aws::StoredObject>& object) {
-    return whole_seconds(aws::parse_timestamp(object ? object->modified : "").value_or(Duration{0}));
+  static int64_t stored_s(const StoredObject& object) {
+    return whole_seconds(aws::parse_timestamp(object.modified).value_or(Duration{0}));
   }
 
   aws::Backend& backend_;
   std::string cluster_;
-  std::string bucket_;
+  BucketStore bucket_;
 };
 
 }  // namespace
 
-bool is_recent_report(const std::string& time, aws::Backend& backend) {
+bool is_recent_report(const std::string& time, Duration now) {
   const std::optional<Duration> written = aws::parse_timestamp(time);
-  return written && aws_time_s(backend) - whole_seconds(*written) <= kReportTimeout_s;
+  return written && whole_seconds(now) - whole_seconds(*written) <= kReportTimeout_s;
 }
 
 bool HealthFacts::has(Unreadable::Part part) const {
@@ -164,18 +167,16 @@ const Group* HealthFacts::group(std::string_view role) const {
   return found == groups.end() ? nullptr : &*found;
 }
 
-Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
-                                                                                               std::string bucket) {
-  const std::string prefix = node::kMemberProblemsPrefix;
-  const Result<std::vector<std::string>, aws::ApiError> keys = co_await aws::list_objects(backend, bucket, prefix);
-  if (!keys) co_return Failure<aws::ApiError>{keys.error()};
-  std::map<std::string, node::NodeCondition> conditions;
+Task<Result<std::map<std::string, NodeCondition>>> read_member_conditions(DurableStore& bucket) {
+  const Result<std::vector<std::string>> keys = co_await bucket.list_keys(kMemberProblems.prefix());
+  if (!keys.ok()) co_return Failure{keys.error()};
+  std::map<std::string, NodeCondition> conditions;
   for (const std::string& key : *keys) {
-    const std::string instance = key.substr(prefix.size(), key.rfind('.') - prefix.size());
-    const Result<std::optional<aws::StoredObject>, aws::ApiError> object =
-        co_await aws::read_object(backend, bucket, key);
-    if (!object) co_return Failure<aws::ApiError>{object.error()};
-    if (object->has_value()) conditions[instance] = node::read_condition(checked_json((*object)->body));
+    const std::optional<std::vector<std::string>> instance = kMemberProblems.names_in(key);
+    if (!instance) continue;
+    const Result<Stored<NodeCondition>> stored = co_await kMemberProblems.of(instance->front()).read(bucket);
+    if (!stored.ok()) co_return Failure{stored.error()};
+    if (stored->value) conditions[instance->front()] = *stored->value;
   }
   co_return conditions;
 }
@@ -209,6 +210,7 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
   // Read the reports last, so that slow requests do not make them look old.
   co_await reader.read_reports();
   reader.facts.now_s = aws_time_s(backend);
+  if (depth == HealthDepth::kAll && !reader.facts.groups.empty()) co_await reader.check_records();
   co_return std::move(reader.facts);
 }
 

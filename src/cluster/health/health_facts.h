@@ -16,19 +16,17 @@
 #include "cluster/images.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/values.h"
-#include "node/apps/state/report.h"
-#include "node/etcd/cluster_report.h"
-#include "node/etcd/membership.h"
-#include "node/repair/repair_record.h"
-#include "node/swarm/machines.h"
+#include "records/catalog.h"
+#include "records/etcd.h"
+#include "records/repairs.h"
 
 namespace terrace::cluster {
 
 // Leaders report within seconds of a change, and at least every 75 seconds. With this timeout a monitor learns of a
 // missing report within two minutes.
 inline constexpr int64_t kReportTimeout_s = 100;
-// Returns whether a report with this RFC 3339 time is within the timeout, by AWS's clock.
-bool is_recent_report(const std::string& time, aws::Backend& backend);
+// Returns whether a report with this RFC 3339 time is within the timeout. `now` is by AWS's clock.
+bool is_recent_report(const std::string& time, Duration now);
 
 // The first three areas decide whether the cluster has formed.
 enum class HealthArea : uint8_t { kEtcd, kNodes, kSwarm, kEtcdUpkeep, kApplications, kUpkeep };
@@ -47,7 +45,9 @@ struct Unreadable {
     kConditions,
     kRepairs,
     kAlarms,
-    kHttps
+    kHttps,
+    kCertificates,
+    kRecords  // those of the bucket that no other part has
   };
   Part part = Part::kGroups;
   std::string why;
@@ -73,14 +73,14 @@ struct HealthFacts {
   std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
   std::map<std::string, Image> images;                             // those that are still published, by ID
 
-  std::optional<node::Marker> marker;
-  std::optional<node::ClusterReport> etcd;
+  std::optional<Marker> marker;
+  std::optional<ClusterReport> etcd;
   int64_t etcd_stored_s = 0;  // when S3 stored the report
-  std::vector<node::Machine> machines;
-  std::optional<int64_t> machines_stored_s;                      // nullopt without a registry
-  std::map<std::string, node::NodeCondition> member_conditions;  // from the bucket, by instance
-  std::optional<node::RepairRecord> repairs;                     // nullopt unless it was read
-  std::vector<std::string> snapshots;                            // keys in the bucket
+  std::vector<Machine> machines;
+  std::optional<int64_t> machines_stored_s;                // nullopt without a registry
+  std::map<std::string, NodeCondition> member_conditions;  // from the bucket, by instance
+  std::optional<RepairRecord> repairs;                     // nullopt unless it was read
+  std::vector<std::string> snapshots;                      // keys in the bucket
   bool is_ca_published = false;
 
   std::vector<std::string> alarm_emails;  // empty unless the recipients were asked for
@@ -90,7 +90,7 @@ struct HealthFacts {
   HttpsTargets https_targets;
 
   bool wants_containers = false;
-  std::optional<node::AppsReport> swarm;
+  std::optional<AppsReport> swarm;
   int64_t swarm_stored_s = 0;
 
   // These come from the cluster directory. read_health_facts() leaves them empty.
@@ -122,8 +122,7 @@ enum class HealthDepth : uint8_t {
 };
 
 // Returns the problems that etcd's nodes have stored in the bucket, by instance. Some of these may no longer exist.
-Task<Result<std::map<std::string, node::NodeCondition>, aws::ApiError>> read_member_conditions(aws::Backend& backend,
-                                                                                               std::string bucket);
+Task<Result<std::map<std::string, NodeCondition>>> read_member_conditions(DurableStore& bucket);
 
 // Reads only the reports of etcd, the registry and the swarm. With `groups`, they give the stages of its nodes.
 Task<HealthFacts> read_node_reports(aws::Backend& backend, const Values& values, std::string bucket,

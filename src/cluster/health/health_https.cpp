@@ -11,7 +11,7 @@ namespace terrace::cluster {
 
 namespace {
 
-void judge_targets(const std::map<std::string, TargetHealth>& targets, const std::vector<node::Machine>& machines,
+void judge_targets(const std::map<std::string, TargetHealth>& targets, const std::vector<Machine>& machines,
                    std::vector<Problem>& problems) {
   std::vector<std::string> unhealthy;
   bool has_healthy = false;
@@ -29,7 +29,7 @@ void judge_targets(const std::map<std::string, TargetHealth>& targets, const std
                   "A worker's proxy starts within two minutes after the stack https is applied or the worker boots.",
                   "terrace nodes worker",
                   unhealthy};
-  if (!unhealthy.empty() && std::ranges::count(machines, unhealthy[0], &node::Machine::id) == 0) {
+  if (!unhealthy.empty() && std::ranges::count(machines, unhealthy[0], &Machine::id) == 0) {
     problem.cause = fmt::format("{}: {}. The node is not registered, so it is down or still booting.", unhealthy[0],
                                 targets.at(unhealthy[0]).why);
     problem.command = "terrace nodes -console " + unhealthy[0];
@@ -40,8 +40,8 @@ void judge_targets(const std::map<std::string, TargetHealth>& targets, const std
   problems.push_back(std::move(problem));
 }
 
-void judge_hosts(const node::AppsReport& report, std::vector<Problem>& problems) {
-  for (const node::AppReport& app : report.applications) {
+void judge_hosts(const AppsReport& report, std::vector<Problem>& problems) {
+  for (const AppReport& app : report.applications) {
     std::vector<std::string> outside;
     for (const std::string& host : app.hosts()) {
       if (!node::is_in_certificate(host, report.domain.value_or(""))) outside.push_back(host);

@@ -14,8 +14,7 @@ namespace terrace::cluster {
 namespace {
 
 using Level = Problem::Level;
-using node::RepairHold;
-using ReplacementState = node::NodeReplacement::State;
+using ReplacementState = NodeReplacement::State;
 
 constexpr size_t kNodesNamed = 5;
 constexpr int64_t kReplacementShown_s = int64_t{24} * 3600;
@@ -33,9 +32,9 @@ struct ConditionText {
 constexpr const char* kDiskFilling = "disk_filling";
 constexpr int64_t kDiskAlarmPercent = 85;  // as in the stack alarms
 
-std::vector<node::NodeProblem> reported_problems(const node::NodeCondition& condition) {
-  std::vector<node::NodeProblem> problems = condition.problems;
-  if (condition.disk_percent > kDiskAlarmPercent && !condition.has(node::problem_code::kDiskFull))
+std::vector<NodeProblem> reported_problems(const NodeCondition& condition) {
+  std::vector<NodeProblem> problems = condition.problems;
+  if (condition.disk_percent > kDiskAlarmPercent && !condition.has(problem_code::kDiskFull))
     problems.push_back(
         {kDiskFilling, fmt::format("Over {}% of the disk's space or inodes are used", kDiskAlarmPercent)});
   return problems;
@@ -43,29 +42,29 @@ std::vector<node::NodeProblem> reported_problems(const node::NodeCondition& cond
 
 // The last entry is for the codes of later agents.
 constexpr ConditionText kConditionTexts[] = {
-    {node::problem_code::kDiskMissing, "node_disk_missing", Level::kWarning, "lacks a disk", "lack a disk",
+    {problem_code::kDiskMissing, "node_disk_missing", Level::kWarning, "lacks a disk", "lack a disk",
      "terrace ssh {} lsblk"},
-    {node::problem_code::kDiskUnusable, "node_disk_unusable", Level::kWarning, "cannot use a disk", "cannot use a disk",
+    {problem_code::kDiskUnusable, "node_disk_unusable", Level::kWarning, "cannot use a disk", "cannot use a disk",
      "terrace ssh {} lsblk -f"},
-    {node::problem_code::kDiskFull, "node_disk_full", Level::kWarning, "has a full disk", "have a full disk",
+    {problem_code::kDiskFull, "node_disk_full", Level::kWarning, "has a full disk", "have a full disk",
      "terrace ssh {} df -h"},
     {kDiskFilling, "node_disk_filling", Level::kNotice, "has a disk that is filling up",
      "have a disk that is filling up", "terrace ssh {} df -h"},
-    {node::problem_code::kCertificateDue, "node_certificate_due", Level::kWarning, "cannot renew its certificate",
+    {problem_code::kCertificateDue, "node_certificate_due", Level::kWarning, "cannot renew its certificate",
      "cannot renew their certificates", "terrace ssh {} journalctl -u terraced"},
-    {node::problem_code::kEtcdImage, "node_etcd_image", Level::kWarning, "cannot use etcd's image",
-     "cannot use etcd's image", "terrace ssh {} journalctl -u terrace-etcd-image"},
-    {node::problem_code::kEtcdStart, "node_etcd_start", Level::kWarning, "cannot start etcd", "cannot start etcd",
+    {problem_code::kEtcdImage, "node_etcd_image", Level::kWarning, "cannot use etcd's image", "cannot use etcd's image",
+     "terrace ssh {} journalctl -u terrace-etcd-image"},
+    {problem_code::kEtcdStart, "node_etcd_start", Level::kWarning, "cannot start etcd", "cannot start etcd",
      "terrace ssh {} journalctl -u terrace-etcd"},
-    {node::problem_code::kDockerStart, "node_docker_start", Level::kWarning, "cannot start Docker",
-     "cannot start Docker", "terrace ssh {} journalctl -u docker"},
-    {node::problem_code::kConfiguration, "node_configuration", Level::kWarning, "cannot apply its configuration",
+    {problem_code::kDockerStart, "node_docker_start", Level::kWarning, "cannot start Docker", "cannot start Docker",
+     "terrace ssh {} journalctl -u docker"},
+    {problem_code::kConfiguration, "node_configuration", Level::kWarning, "cannot apply its configuration",
      "cannot apply their configuration", "terrace ssh {} journalctl -u terraced"},
-    {node::problem_code::kRoles, "node_roles", Level::kWarning, "does not give its tasks their AWS roles",
+    {problem_code::kRoles, "node_roles", Level::kWarning, "does not give its tasks their AWS roles",
      "do not give their tasks their AWS roles", "terrace up applications"},
-    {node::problem_code::kProxy, "node_proxy", Level::kWarning, "has a problem with its proxy",
+    {problem_code::kProxy, "node_proxy", Level::kWarning, "has a problem with its proxy",
      "have a problem with their proxies", "terrace ssh {} journalctl -u terraced"},
-    {node::problem_code::kRebootPending, "node_reboot_pending", Level::kNotice, "has changes that wait for a reboot",
+    {problem_code::kRebootPending, "node_reboot_pending", Level::kNotice, "has changes that wait for a reboot",
      "have changes that wait for a reboot", "terrace ssh {} sudo touch /run/reboot-required"},
     {"", "node_problem", Level::kWarning, "reports a problem", "report a problem",
      "terrace ssh {} /opt/terrace/terraced status"},
@@ -161,21 +160,21 @@ HoldText hold_text(RepairHold hold) {
 }
 
 std::string leader_of(const HealthFacts& facts) {
-  for (const node::MemberReport& each : facts.etcd->members) {
+  for (const MemberReport& each : facts.etcd->members) {
     if (each.member.id == facts.etcd->leader) return each.member.name;
   }
   return {};
 }
 
 void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
-  const node::RepairRecord& record = *facts.repairs;
+  const RepairRecord& record = *facts.repairs;
   // The findings of an earlier leader are out of date.
   std::map<std::string_view, RepairHold> holds;
   if (record.leader == leader_of(facts)) {
-    for (const node::FailedNode& each : record.failed) holds[each.instance] = each.hold;
+    for (const FailedNode& each : record.failed) holds[each.instance] = each.hold;
   }
   std::set<std::string_view> replaced;
-  for (const node::NodeReplacement& each : record.replacements) replaced.insert(each.instance);
+  for (const NodeReplacement& each : record.replacements) replaced.insert(each.instance);
   const std::map<std::string, NodeStage> stages = node_stages(facts);
   const int64_t boot_timeout_s = whole_seconds(node::RepairPolicy().boot_timeout);
   for (const Group& group : facts.groups) {
@@ -212,12 +211,12 @@ void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
 }
 
 void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) {
-  std::vector<const node::NodeReplacement*> recent;
-  const auto cause = [&](const node::NodeReplacement& each) {
+  std::vector<const NodeReplacement*> recent;
+  const auto cause = [&](const NodeReplacement& each) {
     return fmt::format("{} was marked unhealthy {} ago. {}", each.instance, age_text(each.time_s, facts.now_s),
                        with_period(each.reason));
   };
-  for (const node::NodeReplacement& each : facts.repairs->replacements) {
+  for (const NodeReplacement& each : facts.repairs->replacements) {
     if (each.state == ReplacementState::kPending) {
       problems.push_back({Level::kNotice, HealthArea::kUpkeep, "node_replacing",
                           fmt::format("The {} node {} is being replaced", each.role, each.instance), cause(each),
@@ -239,13 +238,13 @@ void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) 
                   fmt::format("Auto-repair replaced {} in the last day", count_text(std::ssize(recent), "node")),
                   cause(*recent.back()),
                   "terrace autorepair status"};
-  for (const node::NodeReplacement* each : recent) problem.nodes.push_back(each->instance);
+  for (const NodeReplacement* each : recent) problem.nodes.push_back(each->instance);
   problems.push_back(std::move(problem));
 }
 
 void add_pauses(const HealthFacts& facts, std::vector<Problem>& problems) {
-  const std::map<std::string, node::RepairPause>& pauses = facts.repairs->pauses;
-  const bool is_for_all = pauses.contains(node::kAllNodes);
+  const std::map<std::string, RepairPause>& pauses = facts.repairs->pauses;
+  const bool is_for_all = pauses.contains(kAllNodes);
   std::vector<std::string> ids;
   for (const Group& group : facts.groups) {
     for (const Node& node : group.nodes) {
@@ -253,7 +252,7 @@ void add_pauses(const HealthFacts& facts, std::vector<Problem>& problems) {
     }
   }
   if (!is_for_all && ids.empty()) return;
-  const node::RepairPause& pause = pauses.at(is_for_all ? node::kAllNodes : ids[0]);
+  const RepairPause& pause = pauses.at(is_for_all ? kAllNodes : ids[0]);
   problems.push_back({Level::kNotice, HealthArea::kUpkeep, "autorepair_paused",
                       "Auto-repair is paused for " + (is_for_all ? "all nodes" : some_of(ids)),
                       fmt::format("{} paused it {} ago{}.", pause.who, age_text(pause.time_s, facts.now_s),
@@ -276,8 +275,8 @@ std::string some_of(const std::vector<std::string>& names) {
 }
 
 std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_works) {
-  std::map<std::string_view, const node::NodeCondition*> conditions;
-  for (const node::Machine& machine : facts.machines) {
+  std::map<std::string_view, const NodeCondition*> conditions;
+  for (const Machine& machine : facts.machines) {
     if (etcd_works) conditions[machine.id] = &machine.condition;
   }
   for (const auto& [id, condition] : facts.member_conditions) conditions[id] = &condition;
@@ -289,7 +288,7 @@ std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_work
     for (const Node& node : group.nodes) {
       const auto condition = conditions.find(node.id);
       if (condition == conditions.end() || stages.at(node.id) == NodeStage::kTerminating) continue;
-      for (const node::NodeProblem& each : reported_problems(*condition->second)) {
+      for (const NodeProblem& each : reported_problems(*condition->second)) {
         const ConditionText* text =
             std::find_if(std::begin(kConditionTexts), std::end(kConditionTexts) - 1,
                          [&](const ConditionText& known) { return each.code == known.reported; });

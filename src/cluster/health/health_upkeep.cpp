@@ -106,11 +106,12 @@ void judge_unchecked_stacks(const HealthFacts& facts, std::vector<Problem>& prob
     }
     if (names.empty()) continue;
     if (condition == Condition::kNoState) {
-      problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "state_missing",
-                          "This directory has no state of " + joined(names),
-                          "The cluster's nodes are running. If another operator has the state files, get them from "
-                          "that operator. Otherwise import the objects.",
-                          "terrace import all"});
+      problems.push_back(
+          {Problem::Level::kWarning, HealthArea::kUpkeep, "state_missing",
+           "This directory has no state of " + joined(names),
+           "The cluster's nodes, or earlier versions of the state, show that objects were created. Get the "
+           "state from another operator, or restore its last version. Otherwise import the objects.",
+           "terrace import all"});
       continue;
     }
     const bool is_one = names.size() == 1;

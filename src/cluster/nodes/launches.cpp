@@ -8,7 +8,6 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/repair/repair_record.h"
 
 namespace terrace::cluster {
 
@@ -18,18 +17,6 @@ using Json = nlohmann::json;
 
 std::string configuration_key(const std::string& role) {
   return role + "/ignition.json";
-}
-
-Json size_json(const GroupSize& size) {
-  return Json{{"desired", size.desired}, {"max", size.max}};
-}
-
-std::optional<GroupSize> size_of(const Json& record, const char* member) {
-  const auto found = record.find(member);
-  if (found == record.end() || !found->is_object()) return std::nullopt;
-  const Json desired = found->value("desired", Json()), max = found->value("max", Json());
-  if (!desired.is_number_integer() || !max.is_number_integer()) return std::nullopt;
-  return GroupSize{desired.get<int64_t>(), max.get<int64_t>()};
 }
 
 // Returns the keys of the objects in `bucket` that a node configuration refers to.
@@ -47,40 +34,10 @@ std::vector<std::string> fetched_keys(const std::string& configuration, const st
 
 }  // namespace
 
-std::string to_text(const RollRecord& record) {
-  Json text = Json::object();
-  if (record.before)
-    text["before"] = {{"template", record.before->template_version}, {"configuration", record.before->configuration}};
-  if (record.before && record.before->architecture != node::Architecture::kAmd64)
-    text["before"]["architecture"] = node::to_string(record.before->architecture);
-  if (record.usual) text["usual"] = size_json(*record.usual);
-  if (record.grown) text["grown"] = size_json(*record.grown);
-  return json_text(text);
-}
-
-RollRecord parse_roll_record(const std::string& text) {
-  RollRecord record;
-  const Json read = checked_json(text);
-  if (!read.is_object()) return record;
-  const auto before = read.find("before");
-  if (before != read.end() && before->is_object())
-    record.before =
-        Launch{text_at(*before, "template"), text_at(*before, "configuration"),
-               node::parse_architecture(text_at(*before, "architecture")).value_or(node::Architecture::kAmd64)};
-  record.usual = size_of(read, "usual");
-  record.grown = size_of(read, "grown");
-  return record;
-}
-
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations) {
   const auto had = std::find_if(configurations.begin(), configurations.end(),
                                 [&](const Configuration& each) { return each.changed_s <= node.launched_s; });
   return {node.template_version, had == configurations.end() ? std::string() : had->version_id, node.architecture()};
-}
-
-std::string roll_record_key(const std::string& role) {
-  // etcd/roll.json is the notice for auto-repair.
-  return role + (role == "etcd" ? "/roll-record.json" : "/roll.json");
 }
 
 Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws::Backend& backend, std::string bucket,
@@ -167,17 +124,6 @@ Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string grou
       co_await backend.client().call("autoscaling", "UpdateAutoScalingGroup", std::move(params));
   if (!done) co_return Failure<aws::ApiError>{done.error()};
   co_return Status<aws::ApiError>{};
-}
-
-Task<Status<aws::ApiError>> announce_roll(aws::Backend& backend, std::string bucket) {
-  const Duration until = backend.loop().clock().wall() + backend.client().clock_offset() + 2 * kRollNoticeInterval;
-  std::string key = node::kRollNoticeObject;
-  std::string text = node::roll_notice(whole_seconds(until));
-  nlohmann::json more = nlohmann::json::object();
-  const Result<std::optional<std::string>, aws::ApiError> written =
-      co_await aws::write_object(backend, std::move(bucket), std::move(key), std::move(text), std::move(more));
-  if (!written) co_return Failure<aws::ApiError>{written.error()};
-  co_return Status<aws::ApiError>();
 }
 
 }  // namespace terrace::cluster

@@ -9,6 +9,7 @@
 
 #include "aws/provider/backend.h"
 #include "cluster/groups.h"
+#include "records/rolls.h"
 
 namespace terrace::cluster {
 
@@ -18,36 +19,8 @@ struct Configuration {
   int64_t changed_s = 0;  // since 1970
 };
 
-struct Launch {
-  std::string template_version;
-  std::string configuration;  // the S3 version ID; empty if unknown
-  node::Architecture architecture = node::Architecture::kAmd64;
-  bool operator==(const Launch&) const = default;
-};
-
-struct GroupSize {
-  int64_t desired = 0;
-  int64_t max = 0;
-  bool operator==(const GroupSize&) const = default;
-};
-
-// The record that a roll stores in the bucket, for resuming it and for `roll -back`.
-struct RollRecord {
-  std::optional<Launch> before;    // the launch settings before the last roll
-  std::optional<GroupSize> usual;  // the group's size before a surge
-  std::optional<GroupSize> grown;  // the group's size during the surge
-  bool operator==(const RollRecord&) const = default;
-};
-
-std::string to_text(const RollRecord& record);
-// Returns an empty record if the text is invalid.
-RollRecord parse_roll_record(const std::string& text);
-
 // Returns the launch settings of a node. `configurations` is sorted newest first.
 Launch launch_of(const Node& node, const std::vector<Configuration>& configurations);
-
-// Returns the S3 key of a role's record.
-std::string roll_record_key(const std::string& role);
 
 // Returns the versions of a role's configuration, newest first.
 Task<Result<std::vector<Configuration>, aws::ApiError>> read_configurations(aws::Backend& backend, std::string bucket,
@@ -62,9 +35,5 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
                                                            std::string version_id);
 
 Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size);
-
-// Keeps auto-repair from replacing nodes for twice this interval. A roll repeats it while it runs.
-inline constexpr Duration kRollNoticeInterval = std::chrono::minutes(5);
-Task<Status<aws::ApiError>> announce_roll(aws::Backend& backend, std::string bucket);
 
 }  // namespace terrace::cluster

@@ -1,218 +1,422 @@
 #include "cluster/nodes/roll.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include "aws/provider/advice.h"
+#include "base/age.h"
+#include "cluster/nodes/node_volumes.h"
+#include "cluster/nodes/roll_observer.h"
+#include "cluster/nodes_lock.h"
+#include "cluster/wait.h"
 
 namespace terrace::cluster {
 
 namespace {
 
-bool contains(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
+constexpr Duration kMaxRollPollInterval = std::chrono::seconds(10);
+constexpr Duration kProgressTimeout = std::chrono::minutes(30);
+constexpr Duration kFirstNodeTimeout = std::chrono::minutes(10);   // until the first new node is ready
+constexpr Duration kRollNoticeInterval = std::chrono::minutes(5);  // each notice holds auto-repair for twice as long
+
+std::string timeout_text(Duration duration) {
+  const int64_t seconds = whole_seconds(duration);
+  return seconds < 120 ? count_text(seconds, "second") : count_text(seconds / 60, "minute");
 }
 
-bool is_outdated(const RollView& view, const Node& node) {
-  const bool of_another_template =
-      !node.template_version.empty() && node.template_version != view.group.template_version;
-  const bool of_another_configuration =
-      node.launched_s != 0 && node.launched_s < view.config_changed_s && !view.configured.contains(node.id);
-  return of_another_template || of_another_configuration || contains(view.to_go, node.id);
-}
-
-bool is_going(const RollView& view, const Node& node) {
-  return contains(view.asked, node.id) || node.lifecycle.starts_with("Terminat");
-}
-
-bool has_stage(const RollView& view, const Node& node, NodeStage stage) {
-  const auto found = view.stages.find(node.id);
-  return (found == view.stages.end() ? NodeStage::kUnreported : found->second) == stage;
-}
-
-bool is_ready(const RollView& view, const Node& node) {
-  if (!node.in_service() || contains(view.asked, node.id)) return false;
-  if (view.routed && !contains(*view.routed, node.id)) return false;
-  return !view.expects_reports || has_stage(view, node, NodeStage::kReady);
-}
-
-bool is_voter(const RollView& view, const Node& node) {
-  return node.in_service() && !is_going(view, node) && contains(*view.voters, node.id);
-}
-
-// Auto Scaling may reject the termination of a node that is launching or in standby.
-bool can_terminate(const Node& node) {
-  return node.lifecycle == "InService";
-}
-
-template <typename Predicate>
-int64_t count_nodes(const RollView& view, Predicate predicate) {
-  return std::ranges::count_if(view.group.nodes, predicate);
-}
-
-int64_t count_ready(const RollView& view) {
-  return count_nodes(view, [&](const Node& node) { return is_ready(view, node); });
-}
-
-// Returns whether a new node is missing, or is not ready yet.
-bool awaits_new_node(const RollView& view) {
-  return !new_nodes(view, false).empty() ||
-         count_nodes(view, [&](const Node& node) { return !is_going(view, node); }) < view.group.desired;
-}
-
-int64_t usual_size(const RollView& view) {
-  return view.size.value_or(view.group.desired);
-}
-
-// As many as go, and no more, are there beyond the size.
-int64_t capacity_for(const RollView& view, std::size_t outdated) {
-  return usual_size(view) + std::min(surge_of(view), static_cast<int64_t>(outdated));
-}
-
-RollStep wait_because(std::string why) {
-  return {RollStep::Kind::kWait, {}, std::move(why)};
-}
-
-RollStep wait_for_nodes(const RollView& view) {
-  const std::string count = fmt::format("{} of {} nodes are ready", count_ready(view), view.group.desired);
-  return wait_because(view.unknown.empty() ? count : count + ": " + view.unknown);
-}
-
-RollStep resize_to(int64_t desired) {
-  return {RollStep::Kind::kResize, {}, {}, desired};
-}
-
-RollStep replace_some(const RollView& view, std::vector<std::string> instances, std::size_t outdated) {
-  const int64_t desired = std::min(view.group.desired, capacity_for(view, outdated - instances.size()));
-  return {RollStep::Kind::kReplace, std::move(instances), {}, desired};
-}
-
-// Returns what remains to be done after the last termination, or an empty string.
-std::string unsettled(const RollView& view) {
-  const auto stays = [&](const std::string& id) {
-    return count_nodes(view, [&](const Node& node) { return node.id == id && !is_going(view, node); }) > 0;
-  };
-  // Until a node is drained, no task is missing.
-  for (const std::string& id : view.with_tasks) {
-    const auto goes = [&](const Node& node) { return node.id == id && is_going(view, node); };
-    if (contains(view.asked, id) || count_nodes(view, goes) > 0) return id + " still runs tasks";
+class Roll {
+ public:
+  Roll(const Cluster& cluster, Reporter& reporter, RollEffects& effects, const RollOptions& options)
+      : cluster_(cluster),
+        reporter_(reporter),
+        effects_(effects),
+        options_(options),
+        role_(options.role),
+        lock_(cluster, reporter, role_) {
+    // -max-unavailable alone turns the surge off.
+    view_.max_surge = options.max_surge.value_or(options.max_unavailable ? 0 : 1);
+    view_.max_unavailable = options.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
   }
-  if (!view.short_of_tasks.empty())
-    return fmt::format("tasks of {} have not started again", fmt::join(view.short_of_tasks, ", "));
-  // A member whose instance is gone counts for the quorum until it is removed: with one more gone it may be lost.
-  for (const std::string& member : view.members) {
-    if (!stays(member)) return "etcd still lists " + member + " as a member, although that instance was terminated";
+
+  Status<> run() {
+    if (options_.dry_run) return roll();
+    TRY(lock_.lock_directory(options_.folder));
+    TRY(lock_.acquire());
+    Status<> done = roll();
+    lock_.release();
+    return done;
   }
-  return {};
-}
 
-RollStep next_member_step(const RollView& view, const std::vector<Node>& outdated) {
-  const Node& next = outdated.front();
-  if (awaits_new_node(view) || !can_terminate(next)) return wait_for_nodes(view);
-  if (!is_voter(view, next))
-    return keeps_quorum_without(view, {next.id}) ? replace_some(view, {next.id}, outdated.size())
-                                                 : wait_for_nodes(view);
-  const int64_t voters = count_nodes(view, [&](const Node& node) { return is_voter(view, node); });
-  if (voters < view.group.desired || voters < std::ssize(view.members)) return wait_for_nodes(view);
-  const int64_t capacity = capacity_for(view, outdated.size());
-  return view.group.desired < capacity ? resize_to(capacity) : replace_some(view, {next.id}, outdated.size());
-}
+ private:
+  using Kind = RollStep::Kind;
 
-RollStep next_worker_step(const RollView& view, const std::vector<Node>& outdated) {
-  // A node that is down needs no successor first. Only one goes at a time, in case new nodes fail, too.
-  const bool may_drop_one = is_down(view, outdated.front()) && !awaits_new_node(view);
-  const int64_t capacity = capacity_for(view, outdated.size());
-  if (!may_drop_one && view.group.desired < capacity) return resize_to(capacity);
-  const int64_t least = usual_size(view) - view.max_unavailable;
-  int64_t spare_ready = count_ready(view) - least;
-  // An old node that is not ready may still run tasks, so it does not go before its turn either.
-  int64_t spare = std::ssize(new_nodes(view, true)) + std::ranges::count_if(outdated, can_terminate) - least;
-  if (may_drop_one) spare = std::max<int64_t>(spare, 1);
-  std::vector<std::string> instances;
-  std::string busy;
-  for (const Node& node : outdated) {
-    const bool ready = is_ready(view, node);
-    if (std::ssize(instances) >= spare || (ready && spare_ready <= 0)) break;
-    if (!can_terminate(node) || (!ready && has_stage(view, node, NodeStage::kUnreported))) continue;
-    if (view.with_runs.contains(node.id)) {
-      busy = node.id + " runs " + view.with_runs.at(node.id);
-      continue;
+  Status<> roll() {
+    TRY(refresh());
+    TRY(read_record());
+    // Select nodes by ID, not by launch time: clocks differ, and a node may have launched in this second.
+    for (const Node& node : view_.group.nodes) {
+      if (options_.all || options_.back) view_.to_go.push_back(node.id);
     }
-    instances.push_back(node.id);
-    if (ready) --spare_ready;
+    if (options_.back) TRY(check_way_back());
+    const std::vector<Node> outdated = outdated_nodes(view_);
+    const RollStep step = next_roll_step(view_);
+    if (step.kind == Kind::kRefuse) return refusal(step);
+    TRY(effects_.check_architecture(view_.group));
+    NodeVolumes volumes;
+    if (role_ != "etcd") volumes = TRY(effects_.volumes_on(outdated));
+    report_plan(outdated, volumes);
+    if (options_.dry_run) return {};
+    if (outdated.empty() && step.kind == Kind::kDone) return finish();
+    if (!outdated.empty()) TRY(get_approval(outdated.size(), volumes));
+    // The question may have been open for long.
+    TRY(reporter_.check_interrupt());
+    TRY(lock_.renew());
+    if (!options_.approved) TRY(refresh());
+    TRY(options_.back ? restore_launch(*record_.before) : record_old_launch(outdated));
+    return replace_nodes();
   }
-  if (view.prepared && std::ranges::any_of(instances, [&](const auto& id) { return contains(view.with_tasks, id); })) {
-    for (const std::string& id : new_nodes(view, true)) {
-      if (!view.prepared->contains(id)) return wait_because("a global service has not started on " + id);
+
+  Status<> refresh() {
+    RollFacts facts = TRY(effects_.observe());
+    if (facts.group.name.empty())
+      return fail_with(Error::kNotFound, "There is no node group " + role_,
+                       "To list all nodes, run \"terrace nodes\".");
+    observer_.update(view_, facts);
+    configurations_ = std::move(facts.configurations);
+    return {};
+  }
+
+  Record<RollRecord> stored_record() const { return role_ == "etcd" ? kEtcdRoll : kRoleRoll.of(role_); }
+
+  // Also determines the group's size after the roll. An interrupted roll may have left it larger than that.
+  Status<> read_record() {
+    Stored<RollRecord> stored = TRY(unless_no_bucket(cluster_.read(stored_record())));
+    // Earlier releases have etcd's record where the notice is now.
+    if (!stored.value && role_ == "etcd") stored = TRY(unless_no_bucket(cluster_.read(kRoleRoll.of(role_))));
+    record_ = stored.value.value_or(RollRecord());
+    const Group& group = view_.group;
+    const bool is_grown = record_.usual && record_.grown && group.max == record_.grown->max &&
+                          group.desired >= record_.usual->desired && group.desired <= record_.grown->desired;
+    if (!is_grown) record_.usual = record_.grown = std::nullopt;
+    view_.size = is_grown ? record_.usual->desired : group.desired;
+    return {};
+  }
+
+  Status<> save_record() {
+    TRY(cluster_.update(stored_record(), [&](RollRecord& stored) { stored = record_; }));
+    return {};
+  }
+
+  // Returns the launch settings of the group's next node.
+  Launch next_launch() const {
+    return {view_.group.template_version, configurations_.empty() ? std::string() : configurations_[0].version_id,
+            view_.group.architecture()};
+  }
+
+  // The bucket has only the agent of the group's present architecture.
+  bool can_restore(const Launch& launch) const { return launch.architecture == view_.group.architecture(); }
+
+  Status<> check_way_back() const {
+    if (!record_.before || *record_.before == next_launch())
+      return fail_with(Error::kRefused, "There is nothing to roll back to",
+                       fmt::format("The last roll of {} replaced no nodes, or was already rolled back. To choose an "
+                                   "image, set os_version or image_id in cluster.tfvars.",
+                                   role_));
+    if (can_restore(*record_.before)) return {};
+    return fail_with(Error::kRefused, "Cannot roll back a change of CPU architecture",
+                     fmt::format("The previous nodes of {0} were {1}, and their agent is no longer in the bucket. Set "
+                                 "{0}_instance_type back in cluster.tfvars, and run \"terrace up -roll {0}\".",
+                                 role_, to_string(record_.before->architecture)));
+  }
+
+  Failure<Error> refusal(const RollStep& step) const {
+    return fail_with(Error::kRefused, "The nodes of " + role_ + " cannot be rolled", step.why + ".");
+  }
+
+  std::string why_outdated(const Node& node) const {
+    if (options_.back) return "-back";
+    if (node.template_version != view_.group.template_version)
+      return fmt::format("launch template {} -> {}", node.template_version, view_.group.template_version);
+    const bool is_older = node.launched_s < view_.config_changed_s && !view_.configured.contains(node.id);
+    return is_older ? "older configuration" : "-all";
+  }
+
+  void report_plan(const std::vector<Node>& outdated, const NodeVolumes& volumes) {
+    const Group& group = view_.group;
+    std::vector<std::string> ids;
+    std::vector<std::vector<std::string>> rows = {{"ID", "ADDRESS", "ZONE", "AGE", "WHY"}};
+    const int64_t now = whole_seconds(cluster_.loop.clock().wall());
+    for (const Node& node : outdated) {
+      ids.push_back(node.id);
+      rows.push_back({node.id, node.private_address, node.zone, age_text(node.launched_s, now), why_outdated(node)});
+    }
+    nlohmann::ordered_json event = {{"type", "plan"},
+                                    {"group", group.name},
+                                    {"nodes", group.nodes.size()},
+                                    {"desired", group.desired},
+                                    {"outdated", ids}};
+    if (!volumes.empty()) event["volumes"] = volumes;
+    if (outdated.empty())
+      return reporter_.event(event, options_.dry_run ? fmt::format("All nodes of {} are up to date.", group.name) : "");
+    reporter_.event(event, fmt::format("{} of {} nodes of {} {}:\n", outdated.size(), group.nodes.size(), group.name,
+                                       options_.back ? "will be rolled back" : "are out of date"));
+    reporter_.table(std::move(rows));
+    if (!volumes.empty())
+      reporter_.event(nullptr, "These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
+                                   volume_lines(volumes));
+  }
+
+  Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
+    const std::string& name = cluster_.values.name;
+    if (!volumes.empty() && options_.approved && !options_.allow_data_loss && cluster_.values.flag("protect_data"))
+      return fail_with(Error::kRefused, "This roll deletes data, which needs -allow-data-loss",
+                       fmt::format("{}\nThe cluster {} has protect_data = true. No node was replaced.\n\nBack the data "
+                                   "up, and run the command again with -allow-data-loss.",
+                                   volume_lines(volumes), name));
+    if (options_.approved) return {};
+    if (!volumes.empty())
+      return reporter_.confirm(
+          {"Roll", "Do you really want to replace these nodes, and delete their volumes?", "", name});
+    if (options_.is_planned) return {};
+    const char* pace = "One at a time, each after the previous replacement is ready.";
+    if (surge_of(view_) > 0) pace = "A new node is started first. An old one is terminated when the new one is ready.";
+    if (!view_.without_data.empty()) pace = "Nodes without data are replaced at once, and the others one at a time.";
+    return reporter_.confirm(
+        {"Roll",
+         fmt::format("Do you want to replace {} of {} nodes of {}?", count, view_.group.nodes.size(), view_.group.name),
+         pace});
+  }
+
+  // Records the launch settings of the old nodes for a rollback. Must run before the first node is terminated.
+  Status<> record_old_launch(const std::vector<Node>& outdated) {
+    if (outdated.empty()) return {};
+    const Launch before = launch_of(outdated.back(), configurations_);
+    if (before == next_launch()) return {};
+    // A failed roll does not return by itself to settings with which no node worked.
+    if (can_restore(before) && !is_down(view_, outdated.back())) before_ = before;
+    if (record_.before == before) return {};
+    record_.before = before;
+    return save_record();
+  }
+
+  // Restores the earlier launch template, and the earlier configuration if it still exists.
+  Status<> restore_launch(const Launch& before) {
+    const Launch now = next_launch();
+    const std::string version = before.template_version;
+    if (version != now.template_version) TRY(effects_.use_template(view_.group, version));
+    std::string kept;
+    if (before.configuration != now.configuration) kept = TRY(effects_.use_configuration(before.configuration));
+    reporter_.event(
+        {{"type", "back"}, {"template", version}, {"configuration_kept", kept}},
+        fmt::format("rolling back to launch template {}{}", version,
+                    kept.empty() ? " and the previous configuration" : "; the configuration stays: " + kept));
+    record_.before.reset();
+    TRY(save_record());
+    return refresh();
+  }
+
+  // Restores the group's size if a roll has increased it.
+  Status<> restore_size() {
+    if (!record_.usual) return {};
+    if (view_.group.max != record_.usual->max || view_.group.desired != *view_.size)
+      TRY(effects_.resize(view_.group, {*view_.size, record_.usual->max}));
+    record_.usual = record_.grown = std::nullopt;
+    return save_record();
+  }
+
+  // Records an increase before making it, so that the next roll knows the original size after an interruption.
+  Status<> grow_or_shrink(int64_t desired) {
+    const Group& group = view_.group;
+    const int64_t more = desired - group.desired;
+    if (more < 0) return effects_.resize(group, {desired, group.max});
+    if (!record_.usual) record_.usual = GroupSize{*view_.size, group.max};
+    record_.grown = GroupSize{desired, std::max(group.max, desired)};
+    TRY(save_record());
+    TRY(effects_.resize(group, *record_.grown));
+    reporter_.event({{"type", "add"}, {"nodes", more}}, "starting " + count_text(more, "new node"));
+    return {};
+  }
+
+  Status<> terminate(const std::string& id, bool is_extra) {
+    TRY(effects_.terminate(id, is_extra));
+    view_.asked.push_back(id);
+    if (is_extra) --view_.group.desired;
+    return {};
+  }
+
+  Status<> replace(const RollStep& step) {
+    for (const std::string& id : step.instances) {
+      TRY(terminate(id, view_.group.desired > step.desired));
+      ++replaced_;
+      reporter_.event({{"type", "replace"}, {"instance", id}}, "replacing " + id);
+    }
+    return {};
+  }
+
+  Status<> hold_auto_repair() {
+    if (announced_ && cluster_.now() - *announced_ < kRollNoticeInterval) return {};
+    announced_ = cluster_.now();
+    const RollNotice notice{whole_seconds(cluster_.aws_time() + 2 * kRollNoticeInterval)};
+    return in_step("Pausing auto-repair for the roll", cluster_.loop.run(kRollNotice.write(*cluster_.bucket, notice)));
+  }
+
+  Status<> replace_nodes() {
+    while (true) {
+      const Status<> waited = wait_until(cluster_.loop, reporter_, wait_, [this] { return take_step(); });
+      if (waited.ok()) return finish();
+      if (waited.error().code != Error::kTimeout) return waited;
+      TRY(roll_back_after_timeout());
     }
   }
-  if (!instances.empty()) return replace_some(view, std::move(instances), outdated.size());
-  if (!busy.empty()) return {RollStep::Kind::kWait, {}, busy, 0, true};
-  return wait_for_nodes(view);
-}
 
-RollStep refuse(std::string why) {
-  return {RollStep::Kind::kRefuse, {}, std::move(why)};
-}
+  Result<Poll> take_step() {
+    if (std::exchange(has_stepped_, true)) TRY(refresh());
+    const RollStep step = next_roll_step(view_);
+    TRY(lock_.renew());
+    if (step.kind == Kind::kDone) return Poll::kDone;
+    if (step.kind == Kind::kRefuse) return refusal(step);
+    TRY(hold_auto_repair());
+    if (step.kind != Kind::kWait) {
+      TRY(reporter_.check_interrupt());
+      TRY(step.kind == Kind::kResize ? grow_or_shrink(step.desired) : replace(step));
+      reason_.clear();
+      return Poll::kProgress;
+    }
+    const bool is_new = std::exchange(reason_, step.why) != step.why;
+    if (is_new) reporter_.event({{"type", "wait"}, {"why", reason_}}, "  waiting: " + reason_);
+    report_failed_launches();
+    wait_.timeout = options_.timeout.value_or(new_nodes(view_, true).empty() ? kFirstNodeTimeout : kProgressTimeout);
+    if (step.awaits_run) wait_.timeout = Duration::max();  // the run has a timeout of its own
+    return is_new ? Poll::kProgress : Poll::kWaiting;
+  }
+
+  // Reports each new reason why the group cannot launch the nodes that it lacks.
+  void report_failed_launches() {
+    launch_failure_.clear();
+    const auto stays = [](const Node& node) { return !node.lifecycle.starts_with("Terminat"); };
+    if (std::ranges::count_if(view_.group.nodes, stays) >= view_.group.desired) return;
+    for (const ScalingActivity& each : effects_.failed_launches(view_.group)) {
+      if (launch_failure_.empty()) launch_failure_ = each.message;
+      if (reported_failures_.insert(each.message).second)
+        reporter_.event({{"type", "launch_failed"}, {"reason", each.message}}, "  a launch failed: " + each.message);
+    }
+  }
+
+  // Fails unless the roll continues as a rollback.
+  Status<> roll_back_after_timeout() {
+    const std::vector<std::string> waiting = new_nodes(view_, false);
+    if (waiting.empty() && !launch_failure_.empty()) return fail_to_launch();
+    const bool none_works = !waiting.empty() && new_nodes(view_, true).empty();
+    if (!none_works || !failed_.empty() || (!before_ && !record_.grown) || !may_discard(waiting))
+      return fail_to_start();
+    reporter_.event(
+        {{"type", "failed"}, {"instances", waiting}},
+        fmt::format("{} did not become ready within {}", fmt::join(waiting, ", "), timeout_text(wait_.timeout)));
+    if (before_) TRY(restore_launch(*before_));
+    view_.to_go.clear();
+    failed_ = waiting;
+    for (const std::string& id : waiting) TRY(terminate(id, view_.group.desired > *view_.size));
+    return {};
+  }
+
+  // Returns whether these new nodes are known to have failed, and to have no data that the cluster needs.
+  bool may_discard(const std::vector<std::string>& ids) {
+    if (!view_.unknown.empty() || !keeps_quorum_without(view_, ids)) return false;
+    if (view_.voters) return true;
+    std::vector<Node> nodes = view_.group.nodes;
+    std::erase_if(nodes, [&](const Node& node) { return std::ranges::count(ids, node.id) == 0; });
+    const auto is_unreported = [&](const Node& node) { return view_.stages.at(node.id) == NodeStage::kUnreported; };
+    if (std::ranges::any_of(nodes, is_unreported)) return false;
+    const Result<NodeVolumes> volumes = effects_.volumes_on(nodes);
+    if (!volumes.ok()) reporter_.warn(volumes.error().message, volumes.error().detail);
+    return volumes.ok() && volumes->empty();
+  }
+
+  Failure<Error> fail_to_start() const {
+    const bool can_go_back = record_.before && can_restore(*record_.before);
+    return fail_with(
+        Error::kTimeout, "The nodes did not become ready",
+        fmt::format("{}, and nothing has changed for {}. No more nodes are replaced. Check them with \"terrace nodes "
+                    "{}\", and run the same command again when they are ready.{}",
+                    reason_, timeout_text(wait_.timeout), role_,
+                    can_go_back ? fmt::format(" To restore the previous image and configuration, run \"terrace roll "
+                                              "-back {}\".",
+                                              role_)
+                                : ""));
+  }
+
+  // Fails because no new node was launched. Restores the size of a grown group, which terminates no node.
+  Status<> fail_to_launch() {
+    const bool was_grown = record_.usual && std::ssize(view_.group.nodes) <= *view_.size;
+    if (was_grown) TRY(restore_size());
+    const std::string advice = aws::launch_advice(launch_failure_);
+    std::string next = "The group keeps trying. Run the same command again when it has its nodes.";
+    if (was_grown && view_.voters) {
+      next =
+          "The group has its usual size again. The only member needs a second node to copy its data to. Run the same "
+          "command again when the account has room for one.";
+    } else if (was_grown) {
+      next = fmt::format(
+          "The group has its usual size again. If the account has no room for an extra node, terminate each old node "
+          "first: terrace roll -max-surge=0 {}{}",
+          options_.all ? "-all " : "", role_);
+    }
+    return fail_with(
+        Error::kTimeout,
+        fmt::format("{} could not launch a new node within {}", view_.group.name, timeout_text(wait_.timeout)),
+        fmt::format("{}\n\n{}{}", launch_failure_, advice.empty() ? "" : advice + "\n\n", next));
+  }
+
+  Status<> finish() {
+    TRY(restore_size());
+    if (!failed_.empty())
+      return fail_with(
+          Error::kOther, "The first new node did not become ready",
+          fmt::format(
+              "{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
+              before_ ? fmt::format(" The image and configuration for new nodes were rolled back. The files still have "
+                                    "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
+                                    role_)
+                      : ""));
+    nlohmann::ordered_json event = {{"type", "done"}, {"replaced", replaced_}};
+    std::string text = replaced_ == 0
+                           ? fmt::format("All nodes of {} are up to date", view_.group.name)
+                           : fmt::format("Done: {} of {} replaced", count_text(replaced_, "node"), view_.group.name);
+    if (view_.expects_reports) {
+      text += replaced_ == 0 ? " and ready." : ", all are ready.";
+    } else {
+      event["verified"] = false;
+      text += ". Their health is unknown: no node has reported, and the instances of an emulator usually don't boot.";
+    }
+    reporter_.event(event, text);
+    return {};
+  }
+
+  const Cluster& cluster_;
+  Reporter& reporter_;
+  RollEffects& effects_;
+  const RollOptions& options_;
+  std::string role_;
+  NodesLock lock_;
+  RollObserver observer_;
+  RollView view_;
+  std::vector<Configuration> configurations_;
+  RollRecord record_;
+  std::optional<Launch> before_;  // of the old nodes, if it differs from the new
+  WaitOptions wait_{.max_interval = kMaxRollPollInterval};
+  bool has_stepped_ = false;
+  std::string reason_;  // of the present wait
+  int64_t replaced_ = 0;
+  std::optional<Duration> announced_;  // when auto-repair was last told of this roll
+  std::string launch_failure_;         // the newest, while the group lacks nodes
+  std::set<std::string> reported_failures_;
+  std::vector<std::string> failed_;  // the new nodes that caused a rollback
+};
 
 }  // namespace
 
-bool is_down(const RollView& view, const Node& node) {
-  if (view.voters) return !is_voter(view, node);
-  if (!can_terminate(node) || contains(view.with_tasks, node.id) || view.with_runs.contains(node.id)) return false;
-  return has_stage(view, node, NodeStage::kFailed) ||
-         (view.expects_reports && has_stage(view, node, NodeStage::kUnregistered));
-}
-
-int64_t surge_of(const RollView& view) {
-  if (!view.voters) return view.max_surge;
-  return usual_size(view) < 3 ? 1 : 0;
-}
-
-bool keeps_quorum_without(const RollView& view, const std::vector<std::string>& instances) {
-  if (!view.voters) return true;
-  const auto remains = [&](const Node& node) { return is_voter(view, node) && !contains(instances, node.id); };
-  return count_nodes(view, remains) > std::ssize(view.members) / 2;
-}
-
-std::vector<Node> outdated_nodes(const RollView& view) {
-  std::vector<Node> found;
-  for (const Node& node : view.group.nodes) {
-    if (!is_going(view, node) && is_outdated(view, node)) found.push_back(node);
-  }
-  std::ranges::stable_sort(found, {},
-                           [&](const Node& node) { return std::pair(!is_down(view, node), is_ready(view, node)); });
-  return found;
-}
-
-std::vector<std::string> new_nodes(const RollView& view, bool ready) {
-  std::vector<std::string> found;
-  for (const Node& node : view.group.nodes) {
-    if (!is_going(view, node) && !is_outdated(view, node) && is_ready(view, node) == ready) found.push_back(node.id);
-  }
-  return found;
-}
-
-RollStep next_roll_step(const RollView& view) {
-  const Group& group = view.group;
-  for (const char* process : {"Launch", "Terminate"}) {
-    if (contains(group.suspended, process))
-      return refuse(
-          fmt::format("the process {} of the group {} is suspended, so nodes would not be replaced. Resume it (aws "
-                      "autoscaling resume-processes), then roll",
-                      process, group.name));
-  }
-  const std::vector<Node> outdated = outdated_nodes(view);
-  // Nodes without data go together: etcd forms only when the whole group has booted.
-  std::vector<std::string> empty;
-  for (const Node& node : outdated) {
-    if (view.without_data.contains(node.id) && can_terminate(node)) empty.push_back(node.id);
-  }
-  if (!empty.empty()) return replace_some(view, std::move(empty), outdated.size());
-  if (!view.unknown.empty() && !group.nodes.empty()) return wait_for_nodes(view);
-  if (std::string why = unsettled(view); !why.empty()) return wait_because(std::move(why));
-  if (!outdated.empty()) return view.voters ? next_member_step(view, outdated) : next_worker_step(view, outdated);
-  if (count_ready(view) < group.desired) return wait_for_nodes(view);
-  return group.desired > usual_size(view) ? resize_to(usual_size(view)) : RollStep();
+Status<> roll(const Cluster& cluster, Reporter& reporter, RollEffects& effects, const RollOptions& options) {
+  return Roll(cluster, reporter, effects, options).run();
 }
 
 }  // namespace terrace::cluster

@@ -168,6 +168,35 @@ Task<Result<std::optional<StoredCertificates>, aws::ApiError>> read_stored_certi
   co_return stored;
 }
 
+Task<Result<bool, aws::ApiError>> has_stored_version(aws::Backend& backend, std::string bucket,
+                                                     StoredCertificates stored) {
+  auto listing = aws::list_objects(backend, std::move(bucket), version_key(stored.digests));
+  const auto keys = co_await listing;
+  if (!keys) co_return Failure<aws::ApiError>{keys.error()};
+  co_return !keys->empty();
+}
+
+Error lost_version(const std::string& bucket, const StoredCertificates& stored) {
+  return {Error::kDamaged, "The stored keys of the certificates are gone",
+          fmt::format("s3://{}/{} has been deleted, so no other operator can fetch them. On a machine that has all of "
+                      "certs/, run \"terrace up s3\".",
+                      bucket, version_key(stored.digests))};
+}
+
+bool is_version(const CertificateFiles& files, const StoredCertificates& stored) {
+  return digests_of(files) == stored.digests;
+}
+
+Task<Status<aws::ApiError>> store_version(aws::Backend& backend, std::string bucket, CertificateFiles files) {
+  nlohmann::json version;
+  for (const auto& [name, text] : files) version[name] = base64_encode(text);
+  auto writing =
+      aws::write_secret_object(backend, bucket, version_key(digests_of(files)), json_text(version), "application/json");
+  const auto written = co_await writing;
+  if (!written) co_return Failure<aws::ApiError>{written.error()};
+  co_return Status<aws::ApiError>();
+}
+
 Task<Result<CertificateFiles, aws::ApiError>> download_certificates(aws::Backend& backend, std::string bucket,
                                                                     StoredCertificates stored) {
   const std::string key = version_key(stored.digests);
@@ -193,11 +222,7 @@ Task<Result<bool, aws::ApiError>> store_certificates(aws::Backend& backend, std:
     condition["IfMatch"] = before->etag;
   }
   const CertificateFiles digests = digests_of(files);
-  nlohmann::json version;
-  for (const auto& [name, text] : files) version[name] = base64_encode(text);
-  auto writing_version =
-      aws::write_secret_object(backend, bucket, version_key(digests), json_text(version), "application/json");
-  const auto version_written = co_await writing_version;
+  const Status<aws::ApiError> version_written = co_await store_version(backend, bucket, files);
   if (!version_written) co_return Failure<aws::ApiError>{version_written.error()};
 
   nlohmann::json index;

@@ -54,6 +54,16 @@ Status<FileError> write_certificate_base(FileSystem& files, const CertificateFil
 
 Task<Result<std::optional<StoredCertificates>, aws::ApiError>> read_stored_certificates(aws::Backend& backend,
                                                                                         std::string bucket);
+// Returns whether the bucket has the version that the index names. Unlike a download, this needs no access to KMS.
+Task<Result<bool, aws::ApiError>> has_stored_version(aws::Backend& backend, std::string bucket,
+                                                     StoredCertificates stored);
+// Returns the error for one that it lacks.
+Error lost_version(const std::string& bucket, const StoredCertificates& stored);
+// Returns whether `files` are all files of that version.
+bool is_version(const CertificateFiles& files, const StoredCertificates& stored);
+// Writes a version without changing the index.
+Task<Status<aws::ApiError>> store_version(aws::Backend& backend, std::string bucket, CertificateFiles files);
+
 // Returns all files of that version, with the keys.
 Task<Result<CertificateFiles, aws::ApiError>> download_certificates(aws::Backend& backend, std::string bucket,
                                                                     StoredCertificates stored);

@@ -9,7 +9,6 @@
 namespace terrace::node {
 
 // Writes the key unless it has this value. nullopt deletes it. A value that another node has forged is overwritten.
-Task<Status<std::string>> announce(EtcdClient& etcd, std::string endpoint, std::string key,
-                                   std::optional<std::string> value);
+Task<Status<>> announce(EtcdClient& etcd, std::string endpoint, std::string key, std::optional<std::string> value);
 
 }  // namespace terrace::node

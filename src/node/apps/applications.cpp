@@ -42,13 +42,21 @@ Applications::Applications(const Parts& parts)
       logs_(parts.loop, parts.store, parts.docker, observed_, parts.log),
       warnings_(parts.log) {}
 
-Task<bool> Applications::run_stage(const char* subject, Task<Status<std::string>> stage) {
-  const Status<std::string> done = co_await catch_exceptions(std::move(stage));
+Task<bool> Applications::run_stage(const char* subject, Task<Status<>> stage) {
+  const Status<> done = co_await catch_exceptions(std::move(stage));
   warnings_.check(subject, done);
   co_return done.ok();
 }
 
+Task<bool> Applications::run_reading_stage(const char* subject, Task<Status<>> stage) {
+  const Status<> done = co_await catch_exceptions(std::move(stage));
+  warnings_.check(subject, done);
+  if (!done.ok() && needs_operator(done.error())) unreadable_[subject] = done.error();
+  co_return done.ok();
+}
+
 Task<void> Applications::reconcile(bool became_leader) {
+  unreadable_.clear();
   if (became_leader) {
     stacks_.reset();
     desired_.reset();
@@ -59,7 +67,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     databases_.reset();
     publisher_.reset();
   }
-  const Result<bool, std::string> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
+  const Result<bool> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
     runs_.expect_requests();
@@ -71,20 +79,29 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (has_repository_ && stacks_.is_current())
     co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.
-  co_await run_stage("reading the runs", runs_.load());
+  co_await run_reading_stage("reading the runs", runs_.load());
   co_await run_stage("reading the workers' reports", observed_.read_reports(etcd_, endpoint_));
   // What Docker says during a step is outdated when that step has ended.
   const bool was_busy = deployer_.is_busy();
   const bool were_databases_busy = databases_.is_busy();
-  const bool is_observed = co_await run_stage("checking the services", observed_.refresh());
-  if (!is_observed) co_return;
+  const char* checking = "checking the services";
+  has_records_ = co_await run_reading_stage(checking, observed_.refresh());
+  if (!has_records_ && !unreadable_.contains(checking)) co_return;
   if (stacks_.is_current()) co_await run_stage("announcing the routes", announce_routes());
-  if (stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
+  if (has_records_ && stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
   rebalancer_.observe();
   routes_.observe();
   co_await run_stage("checking Docker's gossip", gossip_.observe());
-  co_await run_stage("recording the volumes", volumes_.observe());
-  if (!desired_.is_loaded() || !volumes_.is_loaded()) co_return;
+  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe());
+  if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
+    co_await change_applications(was_busy);
+  } else if (unreadable_.empty() && !(desired_.error() && needs_operator(*desired_.error()))) {
+    co_return;  // the next pass may know everything
+  }
+  co_await run_stage("publishing the applications' state", publish());
+}
+
+Task<void> Applications::change_applications(bool was_busy) {
   if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
   if (!was_busy && stacks_.is_current()) co_await run_stage("the applications", deployer_.reconcile(runs));
@@ -98,12 +115,13 @@ Task<void> Applications::reconcile(bool became_leader) {
                        repair_stalled_updates(docker_, observed_.docker(), clock_.wall(), log_));
   }
   co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
-  co_await run_stage("publishing the applications' state", publish());
 }
 
-Task<Status<std::string>> Applications::announce_routes() {
+Task<Status<>> Applications::announce_routes() {
   std::optional<std::string> routes;
-  if (!stacks_.settings().domain.empty()) routes = routes_text(routes_of(observed_.docker().services));
+  // Public services show that HTTPS was on. If its settings are deleted, their requests go on.
+  const auto all = routes_of(observed_.docker().services);
+  if (!stacks_.settings().domain.empty() || !all.empty()) routes = routes_text(all);
   return announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
 }
 
@@ -120,9 +138,25 @@ void Applications::reconcile_databases(bool was_deploying) {
   });
 }
 
-Task<Status<std::string>> Applications::publish() {
+Task<Status<>> Applications::publish() {
   AppsReport current = report();
   co_return co_await publisher_.publish(std::move(current));
+}
+
+void Applications::add_unreadable(AppsReport& report) const {
+  std::vector<Error> errors;
+  for (const std::optional<Error>& each : {stacks_.error(), desired_.error()}) {
+    if (each && needs_operator(*each)) errors.push_back(*each);
+  }
+  for (const auto& [stage, error] : unreadable_) errors.push_back(error);
+  for (const Error& error : errors) report.problems.push_back("Deploys wait, because " + sentences_of(error));
+  const bool is_blocked = !has_records_ || !desired_.is_loaded() || !volumes_.is_loaded() || !stacks_.is_current();
+  if (is_blocked && !errors.empty()) report.blocked = report.problems.back();
+  // A reader then assumes that each volume may be on any node.
+  if (!volumes_.is_loaded()) report.volumes.reset();
+  if (observed_.has_records_in_bucket() && !observed_.records().empty()) report.objects.insert(kAppRecords.key);
+  if (volumes_.has_stored_ledger() && !volumes_.ledger().empty()) report.objects.insert(kVolumeLedger.key);
+  if (runs_.has_stored_book()) report.objects.insert(kRunBook.key);
 }
 
 AppsReport Applications::report() const {
@@ -133,7 +167,8 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().domain;
-  if (!stacks_.error().empty()) report.problems.push_back("Deploys wait, because " + stacks_.error() + ".");
+  add_unreadable(report);
+  if (has_records_ && stacks_.was_read()) deployer_.add_to(report);
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
   for (std::string& problem : databases_.problems()) report.problems.push_back(std::move(problem));

@@ -55,9 +55,13 @@ class Applications {
 
  private:
   // Runs one stage of a pass, and logs its error. Returns whether it succeeded.
-  Task<bool> run_stage(const char* subject, Task<Status<std::string>> stage);
-  Task<Status<std::string>> publish();
-  Task<Status<std::string>> announce_routes();
+  Task<bool> run_stage(const char* subject, Task<Status<>> stage);
+  // The same for a stage that reads a record. An error that needs an operator goes into the report.
+  Task<bool> run_reading_stage(const char* subject, Task<Status<>> stage);
+  Task<void> change_applications(bool was_busy);
+  void add_unreadable(AppsReport& report) const;
+  Task<Status<>> publish();
+  Task<Status<>> announce_routes();
   void reconcile_databases(bool was_deploying);
 
   const Clock& clock_;
@@ -83,6 +87,8 @@ class Applications {
   StatusPublisher publisher_;
   LogResponder logs_;
   WarnOnce warnings_;
+  std::map<std::string, Error> unreadable_;  // by stage, in this pass
+  bool has_records_ = false;                 // this pass has read them
 };
 
 }  // namespace terrace::node

@@ -5,6 +5,7 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "node/runtime/background_task.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -56,34 +57,33 @@ Task<void> LogResponder::run() {
 }
 
 Task<void> LogResponder::respond_to_all() {
-  const std::string prefix = kLogRequests;
-  const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
+  const std::string prefix = kLogRequest.prefix();
+  const Result<std::vector<std::string>> keys = co_await store_.list_keys(prefix);
   warnings_.check("requests for logs", keys);
   if (!keys.ok()) co_return;
   for (const std::string& key : *keys) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-    if (!object.ok() || !*object) continue;
-    const Result<LogRequest, std::string> request = parse_log_request((*object)->body);
+    const std::optional<std::vector<std::string>> id = kLogRequest.names_in(key);
+    if (!id) continue;
+    const Result<Stored<LogRequest>> request = co_await kLogRequest.of(id->front()).read(store_);
+    if (request.ok() ? !request->value : request.error().code != Error::kDamaged) continue;
     LogResponse response;
     if (request.ok()) {
-      LogRequest parsed = *request;
-      response = co_await logs_of(std::move(parsed));
+      response = co_await logs_of(*request->value);
     } else {
-      response.error = request.error();
+      response.error = request.error().message;
     }
-    const std::string response_key = kLogResponses + key.substr(prefix.size());
-    const std::string text = to_text(response);
-    const Status<std::string> put = co_await store_.put(response_key, text);
+    const auto answer = kLogResponse.of(id->front());
+    const Status<> put = co_await answer.write(store_, std::move(response));
     warnings_.check("answering a request for logs", put);
     if (!put.ok()) continue;
-    responses_[response_key] = loop_.clock().monotonic();
-    const Status<std::string> erased = co_await store_.erase(key);
+    responses_[answer.key] = loop_.clock().monotonic();
+    const Status<> erased = co_await store_.erase(key);
     warnings_.check("requests for logs", erased);
   }
   const std::map<std::string, Duration> responses = responses_;
   for (const auto& [key, time] : responses) {
     if (loop_.clock().monotonic() - time < kResponseLifetime) continue;
-    const Status<std::string> erased = co_await store_.erase(key);
+    const Status<> erased = co_await store_.erase(key);
     if (erased.ok()) responses_.erase(key);
   }
 }

@@ -7,7 +7,7 @@
 #include "base/loop.h"
 #include "node/apps/logs.h"
 #include "node/apps/state/observed_state.h"
-#include "node/runtime/bucket_store.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 

@@ -4,14 +4,11 @@
 #include <map>
 
 #include "base/encoding.h"
-#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::node {
 
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr size_t kMaxLogBytes = 1U << 20U;
 constexpr size_t kFrameHead = 8;  // stream, three zeros, length (Docker's API, "Attach to a container")
@@ -56,40 +53,6 @@ LogLine line_of(std::string_view text, const std::string& service, const std::ma
 }
 
 }  // namespace
-
-std::string to_text(const LogRequest& request) {
-  Json document{{"app", request.app}, {"service", request.service}, {"tail", request.tail}, {"since", request.since}};
-  if (!request.task.empty()) document["task"] = request.task;
-  return json_text(document);
-}
-
-Result<LogRequest, std::string> parse_log_request(const std::string& text) {
-  try {
-    const Json document = need_object(text);
-    return LogRequest{need_text(document, "app"), text_at(document, "service"), number_at(document, "tail"),
-                      text_at(document, "since"), text_at(document, "task")};
-  } catch (const std::exception& error) {
-    return Failure{std::string("the request for logs can't be read: ") + error.what()};
-  }
-}
-
-std::string to_text(const LogResponse& response) {
-  Json lines = Json::array();
-  for (const LogLine& each : response.lines) lines.push_back(Json::array({each.time, each.task, each.text}));
-  return json_text(Json{{"lines", std::move(lines)}, {"error", response.error}});
-}
-
-Result<LogResponse, std::string> parse_log_response(const std::string& text) {
-  try {
-    const Json document = need_object(text);
-    LogResponse response;
-    for (const Json& each : document.at("lines")) response.lines.push_back({each.at(0), each.at(1), each.at(2)});
-    response.error = text_at(document, "error");
-    return response;
-  } catch (const std::exception& error) {
-    return Failure{std::string("the logs can't be read: ") + error.what()};
-  }
-}
 
 LogResponse log_lines(const std::string& bytes, const std::string& service,
                       const std::map<std::string, std::string>& tasks) {

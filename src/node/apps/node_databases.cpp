@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
+#include "aws/to_error.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/apps/documents.h"
 #include "node/apps/state/parameters.h"
 #include "node/apps/versions/stack_settings.h"
-#include "node/database/database_documents.h"
+#include "node/database/database_url.h"
 #include "node/database/login_sql.h"
-#include "node/runtime/api_error.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 
@@ -39,37 +39,37 @@ std::string NodeDatabases::new_password() {
   return hex_encode(random_bytes(kPasswordBytes));
 }
 
-Task<Result<std::map<std::string, RotationRequest>, std::string>> NodeDatabases::read_requests(
-    std::set<std::string> apps) {
-  const std::string prefix = kRotationRequests;
-  const Result<std::vector<ListedObject>, std::string> listed = co_await parts_.store.list(prefix);
+Task<Result<std::map<std::string, RotationRequest>>> NodeDatabases::read_requests(std::set<std::string> apps) {
+  const std::string prefix = kRotationRequest.prefix();
+  const Result<std::vector<ListedObject>> listed = co_await parts_.store.list(prefix);
   if (!listed.ok()) co_return Failure{listed.error()};
   std::map<std::string, RotationRequest> requests;
   for (const std::string& app : apps) {
-    const auto entry = std::ranges::find(*listed, rotation_request_key(app), &ListedObject::key);
+    const auto record = kRotationRequest.of(app);
+    const auto entry = std::ranges::find(*listed, record.key, &ListedObject::key);
     if (entry == listed->end()) continue;
-    if (requests_[app].etag != entry->etag) {
-      const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(entry->key);
-      if (!object.ok()) co_return Failure{object.error()};
-      requests_[app] = object->value_or(StoredObject());
+    if (requests_[app].object.etag != entry->etag) {
+      // A damaged request asks for nothing, and must not keep the other applications waiting.
+      Result<Stored<RotationRequest>> stored = co_await record.read(parts_.store, IfDamaged::kNoValue);
+      if (!stored.ok()) co_return Failure{stored.error()};
+      requests_[app] = std::move(*stored);
     }
-    requests[app] = parse_rotation_request(requests_[app].body);
+    if (requests_[app].value) requests[app] = *requests_[app].value;
   }
   co_return requests;
 }
 
-Task<Result<std::map<std::string, StoredUrl>, std::string>> NodeDatabases::read_urls(std::set<std::string> apps) {
+Task<Result<std::map<std::string, StoredUrl>>> NodeDatabases::read_urls(std::set<std::string> apps) {
   std::set<std::string> names;
   for (const std::string& app : apps) names.insert(parameter_of(app));
-  const Result<SecretVersions, std::string> versions =
-      co_await read_parameter_versions(parts_.client, std::move(names));
+  const Result<SecretVersions> versions = co_await read_parameter_versions(parts_.client, std::move(names));
   if (!versions.ok()) co_return Failure{versions.error()};
   std::map<std::string, StoredUrl> urls;
   for (const std::string& app : apps) {
     const std::string parameter = parameter_of(app);
     if (!versions->contains(parameter)) continue;
     if (urls_[app].version != versions->at(parameter)) {
-      const Result<std::optional<SecretValue>, std::string> secret = co_await read_secret(parts_.client, parameter);
+      const Result<std::optional<SecretValue>> secret = co_await read_secret(parts_.client, parameter);
       if (!secret.ok()) co_return Failure{secret.error()};
       if (!*secret) continue;
       urls_[app] = describe_url(app, (*secret)->version, (*secret)->value);
@@ -92,20 +92,19 @@ Task<Status<UrlWriteError>> NodeDatabases::write_url(std::string app, std::strin
   const std::string service = "ssm";
   const std::string operation = "PutParameter";
   const aws::ApiResult put = co_await parts_.client.call(service, operation, std::move(params), std::move(once));
-  if (!put.ok() && !put.error().maybe_done) co_return Failure{UrlWriteError{error_message(put.error()), false}};
+  if (!put.ok() && !put.error().maybe_done) co_return Failure{UrlWriteError{aws::to_error(put.error()).message, false}};
   parts_.activity.note();
-  const std::string key = kAppsNotification;
-  const std::string text = json_text({{"id", parts_.random.uuid()}});
-  (void)co_await parts_.store.put(key, text);  // without it, DesiredState finds the secret within minutes
-  if (!put.ok()) co_return Failure{UrlWriteError{error_message(put.error())}};
+  const Notification notification{parts_.random.uuid()};  // without it, DesiredState finds the secret within minutes
+  (void)co_await kAppsNotification.write(parts_.store, notification);
+  if (!put.ok()) co_return Failure{UrlWriteError{aws::to_error(put.error()).message}};
   co_return Status<UrlWriteError>();
 }
 
-Task<Result<DatabaseServer, std::string>> NodeDatabases::find_server() {
+Task<Result<DatabaseServer>> NodeDatabases::find_server() {
   return find_postgres(parts_.client, parts_.settings.cluster);
 }
 
-Task<Status<std::string>> NodeDatabases::change_login(DatabaseServer server, LoginChange change) {
+Task<Status<>> NodeDatabases::change_login(DatabaseServer server, LoginChange change) {
   return psql_.run(std::move(server), login_script(change, random_bytes(kSaltBytes)));
 }
 

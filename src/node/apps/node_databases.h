@@ -6,8 +6,9 @@
 
 #include "node/database/postgres.h"
 #include "node/runtime/activity.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/settings.h"
+#include "records/bucket_store.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -24,12 +25,12 @@ class NodeDatabases final : public DatabaseEffects {
   };
   explicit NodeDatabases(Parts parts);
 
-  Task<Result<std::map<std::string, RotationRequest>, std::string>> read_requests(std::set<std::string> apps) override;
-  Task<Result<std::map<std::string, StoredUrl>, std::string>> read_urls(std::set<std::string> apps) override;
+  Task<Result<std::map<std::string, RotationRequest>>> read_requests(std::set<std::string> apps) override;
+  Task<Result<std::map<std::string, StoredUrl>>> read_urls(std::set<std::string> apps) override;
   // Also notifies the leader, so that it deploys the new secret at once.
   Task<Status<UrlWriteError>> write_url(std::string app, std::string url, bool overwrite) override;
-  Task<Result<DatabaseServer, std::string>> find_server() override;
-  Task<Status<std::string>> change_login(DatabaseServer server, LoginChange change) override;
+  Task<Result<DatabaseServer>> find_server() override;
+  Task<Status<>> change_login(DatabaseServer server, LoginChange change) override;
   std::string new_password() override;
 
  private:
@@ -39,7 +40,7 @@ class NodeDatabases final : public DatabaseEffects {
   Parts parts_;
   Psql psql_;
   // As last read, by application.
-  std::map<std::string, StoredObject> requests_;
+  std::map<std::string, Stored<RotationRequest>> requests_;
   std::map<std::string, StoredUrl> urls_;
 };
 

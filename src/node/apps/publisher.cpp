@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/volume_lock.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -43,6 +44,18 @@ void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<
   }
 }
 
+std::string left_alone(const std::string& app, const Error& error) {
+  return fmt::format("{} is left as it is, because {}", app, sentences_of(error));
+}
+
+// Stands in for a record that is missing or can't be read. `services` is not empty.
+AppRecord record_from(const std::vector<ServiceView>& services) {
+  AppRecord record;
+  record.phase = AppPhase::kRunning;
+  record.target.version = services.front().version;
+  return record;
+}
+
 }  // namespace
 
 AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger) {
@@ -55,10 +68,19 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
   for (const nlohmann::json& node : observed.docker().nodes) {
     if (is_schedulable(node)) schedulable.insert(instance_of_node(node));
   }
-  for (const auto& [name, app] : desired.apps()) {
+  std::set<std::string> names;
+  for (const auto& [name, record] : observed.records()) names.insert(name);
+  for (const auto& [name, services] : observed.services_by_app()) names.insert(name);
+  for (const auto& [name, error] : desired.unreadable()) report.problems.push_back(left_alone(name, error));
+  for (const std::string& name : names) {
+    const bool has_request = desired.apps().contains(name);
+    if (!has_request && desired.is_loaded() && !desired.unreadable().contains(name))
+      report.problems.push_back(left_alone(name, kDesiredApp.of(name).lost()));
+    const std::vector<ServiceView> services = observed.services(name);
     const AppRecord* record = observed.record(name);
-    if (record == nullptr) continue;
-    AppReport& added = report.applications.emplace_back(report_of(name, app, *record, observed.services(name)));
+    AppReport& added =
+        report.applications.emplace_back(report_of(name, has_request ? desired.apps().at(name) : DesiredApp(),
+                                                   record ? *record : record_from(services), services));
     explain_volumes(added, ledger, schedulable);
     for (const ServiceView& service : added.services) {
       if (!service.volume_loss.empty()) report.problems.push_back(service.volume_loss);
@@ -74,15 +96,12 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
   return report;
 }
 
-Task<Status<std::string>> StatusPublisher::publish(AppsReport report) {
+Task<Status<>> StatusPublisher::publish(AppsReport report) {
   const std::string content = to_text(report);
   const Duration now = clock_.monotonic();
-  if (published_ && content == content_ && now - *published_ < activity_.report_interval())
-    co_return Status<std::string>();
+  if (published_ && content == content_ && now - *published_ < activity_.report_interval()) co_return Status<>();
   report.time = rfc3339(clock_.wall());
-  const std::string key = kAppsStatus;
-  const std::string text = to_text(report);
-  const Status<std::string> written = co_await store_.put(key, text);
+  const Status<> written = co_await kAppsReport.write(store_, std::move(report));
   if (!written.ok()) co_return written;
   published_ = now;
   content_ = content;

@@ -12,7 +12,8 @@
 
 namespace terrace::node {
 
-// Returns the status of every application that has a record, with unreachable nodes and lost data as problems.
+// Returns the status of every application that has a record or services. Its problems are unreachable nodes, lost data,
+// and requests that can't be read.
 AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger);
 
 class StatusPublisher {
@@ -21,7 +22,7 @@ class StatusPublisher {
       : store_(store), clock_(clock), activity_(activity) {}
 
   // Sets the report's time and writes it. An unchanged report is written as a heartbeat, at the activity's interval.
-  Task<Status<std::string>> publish(AppsReport report);
+  Task<Status<>> publish(AppsReport report);
   // Makes the next publish() write.
   void reset() { published_.reset(); }
 

@@ -18,17 +18,17 @@ constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restor
 
 Task<void> WorkerReporter::run() {
   while (true) {
-    const Status<std::string> read = co_await catch_exceptions(read_exits());
+    const Status<> read = co_await catch_exceptions(read_exits());
     warnings_.check("listing the exited tasks", read);
     report_.unserved = parts_.unserved();
-    const Status<std::string> written = co_await catch_exceptions(write());
+    const Status<> written = co_await catch_exceptions(write());
     warnings_.check("reporting to the swarm leader", written);
     Duration pause = kExitPollInterval;
     co_await parts_.loop.sleep(pause);
   }
 }
 
-Task<Status<std::string>> WorkerReporter::read_exits() {
+Task<Status<>> WorkerReporter::read_exits() {
   std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}, {"status", {"exited"}}});
   path += fmt::format("&limit={}", kMaxReportedExits);
   const DockerEngine::Response containers = co_await parts_.docker.get(path);
@@ -45,18 +45,17 @@ Task<Status<std::string>> WorkerReporter::read_exits() {
     if (inspected.ok()) exits[task] = exit_cause(*inspected);  // or else Docker has just removed it
   }
   report_.exits = std::move(exits);
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> WorkerReporter::write() {
+Task<Status<>> WorkerReporter::write() {
   const Duration now = parts_.loop.clock().monotonic();
   const std::vector<std::string> endpoints = parts_.endpoints();
-  if (endpoints.empty() || (written_ == report_ && now - written_at_ < kReportRepairInterval))
-    co_return Status<std::string>();
+  if (endpoints.empty() || (written_ == report_ && now - written_at_ < kReportRepairInterval)) co_return Status<>();
   const std::string& endpoint = endpoints[endpoint_ % endpoints.size()];
   const std::string key = kWorkerReports + parts_.instance;
   std::optional<std::string> text = to_text(report_);
-  const Status<std::string> written = co_await announce(parts_.etcd, endpoint, key, std::move(text));
+  const Status<> written = co_await announce(parts_.etcd, endpoint, key, std::move(text));
   if (!written.ok()) ++endpoint_;
   written_ = written.ok() ? std::optional(report_) : std::nullopt;
   written_at_ = now;

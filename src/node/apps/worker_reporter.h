@@ -32,8 +32,8 @@ class WorkerReporter {
   Task<void> run();
 
  private:
-  Task<Status<std::string>> read_exits();
-  Task<Status<std::string>> write();
+  Task<Status<>> read_exits();
+  Task<Status<>> write();
 
   Parts parts_;
   WorkerReport report_;

@@ -5,15 +5,15 @@
 
 #include <fmt/format.h>
 
+#include "aws/to_error.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/boot/hooks.h"
 #include "node/boot/ignition.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/supervisor.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -46,7 +46,7 @@ std::string relative(const std::string& key, const std::string& prefix) {
 
 }  // namespace
 
-Task<Status<std::string>> ApplicationSync::git(std::vector<std::string> arguments) {
+Task<Status<>> ApplicationSync::git(std::vector<std::string> arguments) {
   // Nothing asks. Where no file names the host's key, the one that it shows first is believed from then on.
   const bool is_known = parts_.files.exists(source_.known_hosts);
   const std::string ssh = fmt::format(
@@ -55,44 +55,44 @@ Task<Status<std::string>> ApplicationSync::git(std::vector<std::string> argument
       source_.state, is_known ? "yes" : "accept-new", is_known ? source_.known_hosts : source_.state + "/known-hosts");
   std::vector<std::string> words = {"env", "GIT_TERMINAL_PROMPT=0", ssh, "git", "-c", "safe.directory=*"};
   words.insert(words.end(), arguments.begin(), arguments.end());
-  const Result<int, std::string> code = co_await run_to_end(parts_.loop, std::move(words), kSyncLimit);
-  if (!code.ok()) co_return Failure{"git " + arguments.front() + ": " + code.error()};
+  const Result<int> code = co_await run_to_end(parts_.loop, std::move(words), kSyncLimit);
+  if (!code.ok()) co_return Failure{"git " + arguments.front() + ": " + code.error().message};
   if (*code != 0)
     co_return Failure{fmt::format("git {} failed with {}; see the lines above", arguments.front(), *code)};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> ApplicationSync::write_key() {
+Task<Status<>> ApplicationSync::write_key() {
   Json params{{"Name", source_.parameter}, {"WithDecryption", true}};
   const std::string service = "ssm";
   const std::string operation = "GetParameter";
   const aws::ApiResult found = co_await parts_.client.call(service, operation, std::move(params));
   if (!found.ok())
-    co_return Failure{"the deploy key, parameter " + source_.parameter + ": " + error_message(found.error())};
+    co_return Failure{"the deploy key, parameter " + source_.parameter + ": " + aws::to_error(found.error()).message};
   std::string key = text_at(object_at(*found, "Parameter"), "Value");
   if (!key.ends_with('\n')) key += '\n';
   const Status<FileError> written = parts_.files.write_atomic(source_.state + "/deploy-key", key, 0600);
   if (!written.ok()) co_return Failure{written.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::string, std::string>> ApplicationSync::newest_commit() {
+Task<Result<std::string>> ApplicationSync::newest_commit() {
   const Status<FileError> made = parts_.files.make_directories(source_.state, 0700);
   if (!made.ok()) co_return Failure{made.error().message};
   // Each read of the key is a billed decryption, so it is read again only after a failed fetch.
   if (by_ssh(source_.url) && !has_key_) {
-    const Status<std::string> key = co_await write_key();
+    const Status<> key = co_await write_key();
     if (!key.ok()) co_return Failure{key.error()};
   }
   if (!parts_.files.exists(repository() + "/HEAD")) {
     std::vector<std::string> begin = {"init", "--quiet", "--bare", repository()};
-    const Status<std::string> begun = co_await git(std::move(begin));
+    const Status<> begun = co_await git(std::move(begin));
     if (!begun.ok()) co_return Failure{begun.error()};
   }
   const std::string wanted = fmt::format("+refs/heads/{}:refs/heads/wanted", source_.branch);
   std::vector<std::string> fetch = {
       "--git-dir=" + repository(), "fetch", "--quiet", "--depth=1", "--no-tags", source_.url, wanted};
-  const Status<std::string> fetched = co_await git(std::move(fetch));
+  const Status<> fetched = co_await git(std::move(fetch));
   has_key_ = fetched.ok();
   if (!fetched.ok()) co_return Failure{fetched.error()};
   const Result<std::string, FileError> commit = parts_.files.read(repository() + "/refs/heads/wanted");
@@ -100,14 +100,14 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_commit() {
   co_return std::string(trim(*commit));
 }
 
-Task<Result<std::string, std::string>> ApplicationSync::newest_objects() {
+Task<Result<std::string>> ApplicationSync::newest_objects() {
   const std::optional<ObjectAddress> address = parse_s3_url(source_.url);
   if (!address) co_return Failure{source_.url + " is not of the form s3://BUCKET/PREFIX/"};
   Json params{{"Bucket", address->bucket}, {"Prefix", address->key}};
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult listed = co_await parts_.client.call_all(service, operation, std::move(params));
-  if (!listed.ok()) co_return Failure{error_message(listed.error())};
+  if (!listed.ok()) co_return Failure{aws::to_error(listed.error())};
   objects_.clear();
   std::string identity;
   for (const Json& object : list_at(*listed, "Contents")) {
@@ -120,12 +120,12 @@ Task<Result<std::string, std::string>> ApplicationSync::newest_objects() {
   co_return hex_encode(sha256(identity)).substr(0, 40);
 }
 
-Task<Result<std::string, std::string>> ApplicationSync::newest() {
+Task<Result<std::string>> ApplicationSync::newest() {
   if (source_.url.starts_with("s3://")) co_return co_await newest_objects();
   co_return co_await newest_commit();
 }
 
-Task<Status<std::string>> ApplicationSync::check_out(std::string version, std::string folder) {
+Task<Status<>> ApplicationSync::check_out(std::string version, std::string folder) {
   if (!source_.url.starts_with("s3://")) {
     const Status<FileError> made = parts_.files.make_directories(folder, 0755);
     if (!made.ok()) co_return Failure{made.error().message};
@@ -137,7 +137,7 @@ Task<Status<std::string>> ApplicationSync::check_out(std::string version, std::s
   BucketStore store(parts_.client, address.bucket);
   const std::vector<std::string> keys = objects_;
   for (const std::string& key : keys) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await store.get(key);
+    const Result<std::optional<StoredObject>> object = co_await store.get(key, kNoLimit);
     if (!object.ok()) co_return Failure{object.error()};
     if (!*object) co_return Failure{key + " was deleted while the prefix was read"};
     const std::string path = folder + "/" + relative(key, address.key);
@@ -145,11 +145,11 @@ Task<Status<std::string>> ApplicationSync::check_out(std::string version, std::s
     if (done.ok()) done = parts_.files.write_atomic(path, (*object)->body, 0644);
     if (!done.ok()) co_return Failure{done.error().message};
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // The link is replaced by a rename: whoever follows it finds one version or the other, whole.
-Status<std::string> ApplicationSync::switch_to(const std::string& version) {
+Status<> ApplicationSync::switch_to(const std::string& version) {
   std::error_code error;
   const fs::path link = source_.folder;
   const std::string next = source_.folder + ".next";
@@ -166,8 +166,8 @@ Status<std::string> ApplicationSync::switch_to(const std::string& version) {
   return {};
 }
 
-Task<Status<std::string>> ApplicationSync::run_hooks() {
-  if (!source_.with_hooks) co_return Status<std::string>();
+Task<Status<>> ApplicationSync::run_hooks() {
+  if (!source_.with_hooks) co_return Status<>();
   const Status<FileError> made = parts_.files.make_directories(source_.state, 0700);
   if (!made.ok()) co_return Failure{made.error().message};
   std::string folder = source_.folder + "/post_provision";
@@ -176,18 +176,18 @@ Task<Status<std::string>> ApplicationSync::run_hooks() {
   const std::string problems = co_await run_hooks_once(parts_.loop, parts_.files, parts_.log, std::move(folder),
                                                        std::move(version), std::move(record));
   if (!problems.empty()) co_return Failure{problems};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::string, std::string>> ApplicationSync::step() {
-  const Result<std::string, std::string> wanted = co_await newest();
+Task<Result<std::string>> ApplicationSync::step() {
+  const Result<std::string> wanted = co_await newest();
   listed_ = wanted.ok() ? *wanted : "";
   if (!wanted.ok()) co_return Failure{wanted.error()};
   std::error_code error;
   const fs::path current = fs::read_symlink(source_.folder, error);
   if (!error && current.filename() == *wanted) {
     version_ = *wanted;
-    const Status<std::string> ran = co_await run_hooks();
+    const Status<> ran = co_await run_hooks();
     if (!ran.ok()) co_return Failure{ran.error()};
     co_return version_;
   }
@@ -197,22 +197,22 @@ Task<Result<std::string, std::string>> ApplicationSync::step() {
   fs::remove_all(folder, error);
   std::string version = *wanted;
   std::string into = partial;
-  const Status<std::string> out = co_await check_out(std::move(version), std::move(into));
+  const Status<> out = co_await check_out(std::move(version), std::move(into));
   if (!out.ok()) co_return Failure{out.error()};
   fs::rename(partial, folder, error);
   if (error) co_return Failure{folder + ": " + error.message()};
-  const Status<std::string> switched = switch_to(*wanted);
+  const Status<> switched = switch_to(*wanted);
   if (!switched.ok()) co_return Failure{switched.error()};
   version_ = *wanted;
   parts_.log.write(LogLevel::kInfo, "the applications are now at version " + version_);
-  const Status<std::string> ran = co_await run_hooks();
+  const Status<> ran = co_await run_hooks();
   if (!ran.ok()) co_return Failure{ran.error()};
   co_return version_;
 }
 
 Task<void> ApplicationSync::sync() {
-  const Result<std::string, std::string> done = co_await catch_exceptions(step());
-  const std::string problem = done.ok() ? "" : done.error();
+  const Result<std::string> done = co_await catch_exceptions(step());
+  const std::string problem = done.ok() ? "" : done.error().message;
   if (!problem.empty() && problem != problem_)
     parts_.log.write(LogLevel::kWarn, problem + "; keeping the last good version");
   problem_ = problem;

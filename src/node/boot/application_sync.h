@@ -52,7 +52,7 @@ class ApplicationSync {
   void use(RepositoryFeed& feed) { feed_ = &feed; }
   // One look: fetches what is new, switches to it and runs its hooks. Gives the version that counts. On an error the
   // one before still does, unless it is of a hook.
-  Task<Result<std::string, std::string>> step();
+  Task<Result<std::string>> step();
 
   const std::string& version() const { return version_; }  // a commit, or the objects' own; empty before the first
   const std::string& problem() const { return problem_; }
@@ -61,14 +61,14 @@ class ApplicationSync {
   Task<void> sync();
   // Waits until the next sync is due.
   Task<void> rest();
-  Task<Result<std::string, std::string>> newest();
-  Task<Result<std::string, std::string>> newest_commit();
-  Task<Result<std::string, std::string>> newest_objects();
-  Task<Status<std::string>> check_out(std::string version, std::string folder);
-  Task<Status<std::string>> write_key();
-  Task<Status<std::string>> git(std::vector<std::string> arguments);
-  Status<std::string> switch_to(const std::string& version);
-  Task<Status<std::string>> run_hooks();
+  Task<Result<std::string>> newest();
+  Task<Result<std::string>> newest_commit();
+  Task<Result<std::string>> newest_objects();
+  Task<Status<>> check_out(std::string version, std::string folder);
+  Task<Status<>> write_key();
+  Task<Status<>> git(std::vector<std::string> arguments);
+  Status<> switch_to(const std::string& version);
+  Task<Status<>> run_hooks();
   std::string releases() const { return source_.folder + ".releases"; }
   std::string release(const std::string& version) const { return releases() + "/" + version; }
   std::string repository() const { return source_.state + "/repository.git"; }

@@ -13,8 +13,9 @@
 #include "node/boot/file_units.h"
 #include "node/boot/hooks.h"
 #include "node/runtime/background_task.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/supervisor.h"
+#include "records/bucket_store.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -63,14 +64,6 @@ std::string node_configuration_version(const std::string& text) {
   return sha256_of(text).substr(0, 32);
 }
 
-std::string apply_marker_key(const std::string& configuration_key) {
-  return configuration_key.substr(0, configuration_key.rfind('/') + 1) + "apply.json";
-}
-
-std::string apply_marker(const std::string& version) {
-  return json_text(Json{{"version", version}}) + "\n";
-}
-
 Bootstrap::Bootstrap(const BootstrapEffects& effects, std::string root, bool systemd)
     : effects_(effects),
       root_(root.ends_with('/') ? root.substr(0, root.size() - 1) : std::move(root)),
@@ -80,33 +73,33 @@ Bootstrap::Bootstrap(const BootstrapEffects& effects, std::string root, bool sys
   if (text.ok()) applied_ = parse_applied(*text);
 }
 
-Task<Result<std::string, std::string>> Bootstrap::fetch(ObjectAddress object) {
+Task<Result<std::string>> Bootstrap::fetch(ObjectAddress object) {
   BucketStore store(effects_.client, object.bucket);
-  const Result<std::optional<StoredObject>, std::string> found = co_await store.get(object.key);
+  const Result<std::optional<StoredObject>> found = co_await store.get(object.key, kNoLimit);
   if (!found.ok()) co_return Failure{found.error()};
   if (!*found) co_return Failure{fmt::format("s3://{}/{} does not exist", object.bucket, object.key)};
   co_return (*found)->body;
 }
 
-Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
+Task<Result<Bootstrap::Source>> Bootstrap::read_source() {
   const std::string path = "user-data";
-  const Result<std::optional<std::string>, std::string> user_data = co_await effects_.metadata.get(path);
+  const Result<std::optional<std::string>> user_data = co_await effects_.metadata.get(path);
   if (!user_data.ok()) co_return Failure{user_data.error()};
-  if (!*user_data) co_return Failure{std::string("this instance has no user-data")};
-  const Result<std::string, std::string> where = replacement_of(**user_data);
-  if (!where.ok()) co_return Failure{"user-data: " + where.error()};
+  if (!*user_data) co_return Failure{"this instance has no user-data"};
+  const Result<std::string> where = replacement_of(**user_data);
+  if (!where.ok()) co_return Failure{"user-data: " + where.error().message};
   Source source;
   source.text = **user_data;
   if (!where->empty()) {
     source_ = parse_s3_url(*where);
     if (!source_) co_return Failure{"user-data: its configuration is not in S3: " + *where};
     ObjectAddress object = *source_;
-    Result<std::string, std::string> text = co_await fetch(std::move(object));
+    Result<std::string> text = co_await fetch(std::move(object));
     if (!text.ok()) co_return Failure{text.error()};
     source.text = std::move(*text);
   }
-  Result<NodeConfiguration, std::string> parsed = parse_ignition(source.text);
-  if (!parsed.ok()) co_return Failure{"the configuration cannot be used: " + parsed.error()};
+  Result<NodeConfiguration> parsed = parse_ignition(source.text);
+  if (!parsed.ok()) co_return Failure{"the configuration cannot be used: " + parsed.error().message};
   if (parsed->architecture != kOwnArchitecture)
     co_return Failure{fmt::format("the configuration is for {} nodes. Replace this node with \"terrace roll\"",
                                   to_string(parsed->architecture))};
@@ -114,15 +107,15 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::read_source() {
   co_return source;
 }
 
-Task<Result<Bootstrap::Source, std::string>> Bootstrap::newest() {
-  Result<Source, std::string> source = co_await read_source();
-  problem_ = source.ok() ? "" : source.error();
+Task<Result<Bootstrap::Source>> Bootstrap::newest() {
+  Result<Source> source = co_await read_source();
+  problem_ = source.ok() ? "" : source.error().message;
   refused_.clear();
   source_failed_ = source.ok() ? std::nullopt : std::optional(effects_.clock.monotonic());
   if (source.ok()) co_return source;
   const Result<std::string, FileError> kept = effects_.files.read(kept_path());
   if (!kept.ok()) co_return source;
-  Result<NodeConfiguration, std::string> parsed = parse_ignition(*kept);
+  Result<NodeConfiguration> parsed = parse_ignition(*kept);
   if (!parsed.ok()) co_return source;
   effects_.log.write(LogLevel::kWarn, problem_ + "; using the last good configuration");
   Source last;
@@ -131,20 +124,20 @@ Task<Result<Bootstrap::Source, std::string>> Bootstrap::newest() {
   co_return last;
 }
 
-Task<Result<std::string, std::string>> Bootstrap::content_of(ConfiguredFile file) {
+Task<Result<std::string>> Bootstrap::content_of(ConfiguredFile file) {
   // What was fetched once and is still whole is not fetched again.
   if (!file.sha512.empty()) {
     Result<std::string, FileError> here = effects_.files.read(root_ + file.path);
     if (here.ok() && hex_encode(sha512(*here)) == file.sha512) co_return std::move(*here);
   }
-  Result<std::string, std::string> content = std::string();
+  Result<std::string> content = std::string();
   if (const std::optional<ObjectAddress> object = parse_s3_url(file.source)) {
     ObjectAddress address = *object;
     content = co_await fetch(std::move(address));
   } else if (!file.source.empty()) {
     content = data_of(file.source);
   }
-  if (!content.ok()) co_return Failure{file.path + ": " + content.error()};
+  if (!content.ok()) co_return Failure{file.path + ": " + content.error().message};
   if (!file.sha512.empty() && hex_encode(sha512(*content)) != file.sha512)
     co_return Failure{fmt::format("{}: the SHA-512 of {} does not match the configuration", file.path,
                                   file.source.starts_with("data:") ? "the configuration" : file.source)};
@@ -152,24 +145,23 @@ Task<Result<std::string, std::string>> Bootstrap::content_of(ConfiguredFile file
 }
 
 // Docker would not start with settings that it rejects, and on a member neither would etcd.
-Task<Status<std::string>> Bootstrap::check_docker_settings(std::string content) {
+Task<Status<>> Bootstrap::check_docker_settings(std::string content) {
   const Result<std::string, FileError> current = effects_.files.read(root_ + kDockerSettings);
-  if (trim(content).empty() || (current.ok() && *current == content)) co_return Status<std::string>();
-  if (!checked_json(content).is_object()) co_return Failure{std::string("it is not a JSON object")};
-  if (!systemd_) co_return Status<std::string>();
+  if (trim(content).empty() || (current.ok() && *current == content)) co_return Status<>();
+  if (!checked_json(content).is_object()) co_return Failure{"it is not a JSON object"};
+  if (!systemd_) co_return Status<>();
   // Engines before version 23 cannot validate their settings.
   std::vector<std::string> ask = {"dockerd", "--help"};
-  const Result<std::string, std::string> help =
-      co_await output_of_program(effects_.loop, std::move(ask), kCommandLimit);
+  const Result<std::string> help = co_await output_of_program(effects_.loop, std::move(ask), kCommandLimit);
   const std::string copy = folder_ + "/daemon.json";
-  if (!help.ok() || help->find("--validate") == std::string::npos) co_return Status<std::string>();
+  if (!help.ok() || help->find("--validate") == std::string::npos) co_return Status<>();
   if (!effects_.files.make_directories(folder_, 0700).ok() || !effects_.files.write_atomic(copy, content, 0600).ok())
-    co_return Status<std::string>();
+    co_return Status<>();
   std::vector<std::string> validate = {"dockerd", "--validate", "--config-file=" + copy};
   const int code = co_await run_tool(std::move(validate), kCommandLimit);
   (void)effects_.files.remove(copy);
-  if (code == 1) co_return Failure{std::string("dockerd rejects it; see journalctl -t terraced")};
-  co_return Status<std::string>();
+  if (code == 1) co_return Failure{"dockerd rejects it; see journalctl -t terraced"};
+  co_return Status<>();
 }
 
 void Bootstrap::unsettle(const std::string& path) {
@@ -179,7 +171,7 @@ void Bootstrap::unsettle(const std::string& path) {
   save();
 }
 
-Result<bool, std::string> Bootstrap::write(const std::string& path, const std::string& content, uint32_t mode) {
+Result<bool> Bootstrap::write(const std::string& path, const std::string& content, uint32_t mode) {
   const std::string whole = root_ + path;
   const std::string hash = sha256_of(content);
   wanted_.insert(path);
@@ -202,12 +194,12 @@ Result<bool, std::string> Bootstrap::write(const std::string& path, const std::s
 
 // One that could not be run, or took too long, counts as failed.
 Task<int> Bootstrap::run_tool(std::vector<std::string> arguments, Duration limit) {
-  const Result<int, std::string> code = co_await run_to_end(effects_.loop, std::move(arguments), limit);
-  if (!code.ok()) effects_.log.write(LogLevel::kError, code.error());
+  const Result<int> code = co_await run_to_end(effects_.loop, std::move(arguments), limit);
+  if (!code.ok()) effects_.log.write(LogLevel::kError, code.error().message);
   co_return code.ok() ? *code : 127;
 }
 
-Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
+Task<Status<>> Bootstrap::keep_user(ConfiguredUser user) {
   const std::string home = user.name == "root" ? "/root" : "/home/" + user.name;
   if (systemd_) {
     std::vector<std::string> ask = {"id", user.name};
@@ -219,7 +211,7 @@ Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
   }
   // Flatcar puts authorized_keys together from this folder (update-ssh-keys).
   const std::string path = home + "/.ssh/authorized_keys.d/ignition";
-  const Result<bool, std::string> written = write(path, fmt::format("{}\n", fmt::join(user.ssh_keys, "\n")), 0600);
+  const Result<bool> written = write(path, fmt::format("{}\n", fmt::join(user.ssh_keys, "\n")), 0600);
   if (!written.ok()) co_return Failure{written.error()};
   if (systemd_ && *written) {
     std::vector<std::string> own = {"chown", "-R", user.name, home + "/.ssh"};
@@ -228,7 +220,7 @@ Task<Status<std::string>> Bootstrap::keep_user(ConfiguredUser user) {
     if (code == 0) code = co_await run_tool(std::move(update), kCommandLimit);
     if (code != 0) co_return Failure{"the keys of " + user.name + " could not be installed"};
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // Returns the units that are enabled.
@@ -309,9 +301,9 @@ std::string Bootstrap::write_all(const NodeConfiguration& configuration, const s
     if (missing.empty()) missing = why;
   };
   const auto put = [&](const std::string& path, const std::string& content, uint32_t mode) {
-    const Result<bool, std::string> written = write(path, content, mode);
+    const Result<bool> written = write(path, content, mode);
     if (!written.ok()) {
-      fail(written.error());
+      fail(written.error().message);
     } else if (*written) {
       changed.push_back(path);
     }
@@ -350,8 +342,8 @@ Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
   }
 }
 
-Task<Status<std::string>> Bootstrap::apply() {
-  Result<Source, std::string> source = co_await newest();
+Task<Status<>> Bootstrap::apply() {
+  Result<Source> source = co_await newest();
   if (!source.ok()) co_return Failure{source.error()};
   const NodeConfiguration& configuration = source->configuration;
 
@@ -359,13 +351,13 @@ Task<Status<std::string>> Bootstrap::apply() {
   std::vector<std::string> contents;
   for (const ConfiguredFile& file : configuration.files) {
     ConfiguredFile copy = file;
-    Result<std::string, std::string> content = co_await content_of(std::move(copy));
+    Result<std::string> content = co_await content_of(std::move(copy));
     if (content.ok() && file.path == kDockerSettings) {
-      const Status<std::string> valid = co_await check_docker_settings(*content);
-      if (!valid.ok()) content = Failure{file.path + ": " + valid.error()};
+      const Status<> valid = co_await check_docker_settings(*content);
+      if (!valid.ok()) content = Failure{file.path + ": " + valid.error().message};
     }
     if (!content.ok()) {
-      problem_ = content.error();
+      problem_ = content.error().message;
       source_failed_ = effects_.clock.monotonic();
       refused_ = node_configuration_version(source->text);
       co_return Failure{content.error()};
@@ -379,8 +371,8 @@ Task<Status<std::string>> Bootstrap::apply() {
   const std::string missing = write_all(configuration, contents, changed);
   for (const ConfiguredUser& user : configuration.users) {
     ConfiguredUser copy = user;
-    const Status<std::string> kept = co_await keep_user(std::move(copy));
-    if (!kept.ok()) note(kept.error());
+    const Status<> kept = co_await keep_user(std::move(copy));
+    if (!kept.ok()) note(kept.error().message);
   }
   co_await remove_unwanted(changed);
   if (!missing.empty()) {
@@ -403,7 +395,7 @@ Task<Status<std::string>> Bootstrap::apply() {
     std::vector<std::string> reload = {"systemctl", "daemon-reload"};
     (void)co_await run_tool(std::move(reload), kCommandLimit);
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // Without its file systemd could not end it properly any more.
@@ -422,10 +414,10 @@ bool Bootstrap::is_current() const {
   return !applied_.version.empty() && applied_.unsettled.empty() && applied_.boot == boot_identity(effects_.files);
 }
 
-Task<Status<std::string>> Bootstrap::apply_early() {
+Task<Status<>> Bootstrap::apply_early() {
   // A running agent may restart the unit that runs this.
-  if (is_current()) co_return Status<std::string>();
-  const Status<std::string> done = co_await apply();
+  if (is_current()) co_return Status<>();
+  const Status<> done = co_await apply();
   // The agent applies it again, in case S3 did not respond, and so learns its problems.
   applied_.boot.clear();
   save();
@@ -437,7 +429,7 @@ Task<Status<std::string>> Bootstrap::apply_early() {
     if (name.empty() && is_agent_file(path)) name = kAgentUnit;
     if (!name.empty()) {
       SystemdUnit unit(effects_.loop, name);
-      const Result<UnitState, std::string> state = co_await unit.state();
+      const Result<UnitState> state = co_await unit.state();
       if (!state.ok() || state->active != "inactive") continue;
     }
     std::vector<std::string> start = {"systemctl", "start", "--no-block", name};
@@ -451,7 +443,7 @@ Task<Status<std::string>> Bootstrap::apply_early() {
 // Ends the problem once the bucket has another, readable configuration. That one still waits for a boot, or for -now.
 Task<void> Bootstrap::recheck_source(bool at_once) {
   if (!source_failed_ || (!at_once && effects_.clock.monotonic() - *source_failed_ < kSourceRecheck)) co_return;
-  const Result<Source, std::string> source = co_await read_source();
+  const Result<Source> source = co_await read_source();
   source_failed_ = effects_.clock.monotonic();
   if (!source.ok() || node_configuration_version(source->text) == refused_) co_return;
   problem_.clear();
@@ -460,8 +452,8 @@ Task<void> Bootstrap::recheck_source(bool at_once) {
 
 Task<void> Bootstrap::apply_after_boot() {
   if (is_current()) co_return;
-  const Status<std::string> done = co_await catch_exceptions(apply());
-  if (!done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + done.error());
+  const Status<> done = co_await catch_exceptions(apply());
+  if (!done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + done.error().message);
 }
 
 Task<void> Bootstrap::settle() {
@@ -484,42 +476,41 @@ Task<std::string> Bootstrap::asked_for() {
   if (!source_) (void)co_await read_source();  // learns where the configuration is
   if (!source_) co_return std::string();
   BucketStore store(effects_.client, source_->bucket);
-  std::string key = apply_marker_key(source_->key);
+  records::Record<ApplyRequest> record = kApplyRequest;
+  record.key = source_->key.substr(0, source_->key.rfind('/') + 1) + "apply.json";  // next to any configuration
   const bool is_watched = watch_ != nullptr && watch_->bucket() == source_->bucket;
-  Task<Result<std::optional<StoredObject>, std::string>> read = is_watched ? watch_->get_cached(key) : store.get(key);
-  const Result<std::optional<StoredObject>, std::string> marker = co_await read;
-  if (!marker.ok() || !*marker) co_return std::string();
-  const Json document = checked_json((*marker)->body);
-  co_return text_at(document, "version");
+  Task<Result<Stored<ApplyRequest>>> read = is_watched ? record.read_cached(*watch_) : record.read(store);
+  const Result<Stored<ApplyRequest>> request = co_await read;
+  co_return request.ok() && request->value ? request->value->version : "";
 }
 
 Task<void> Bootstrap::follow() {
-  const Status<std::string> settled = co_await catch_exceptions(settle());
-  if (!settled.ok()) note(settled.error());
+  const Status<> settled = co_await catch_exceptions(settle());
+  if (!settled.ok()) note(settled.error().message);
   std::string complaint;  // the last one
   while (true) {
     Duration pause = kMarkerPause + std::chrono::duration_cast<Duration>(kMarkerPause * effects_.random.uniform());
     co_await effects_.loop.sleep(pause);
-    const Status<std::string> done = co_await catch_exceptions(look());
-    const std::string say = done.ok() ? "" : done.error();
+    const Status<> done = co_await catch_exceptions(look());
+    const std::string say = done.ok() ? "" : done.error().message;
     if (say != complaint && !done.ok()) effects_.log.write(LogLevel::kWarn, "no configuration: " + say);
     complaint = say;
   }
 }
 
-Task<Status<std::string>> Bootstrap::look() {
+Task<Status<>> Bootstrap::look() {
   const std::string wanted = co_await asked_for();
   const bool is_new = std::exchange(last_wanted_, wanted) != wanted;
   co_await recheck_source(is_new);
   const bool half = applied_.version.empty();
-  if (!half && (wanted.empty() || wanted == applied_.version || wanted == gone_)) co_return Status<std::string>();
+  if (!half && (wanted.empty() || wanted == applied_.version || wanted == gone_)) co_return Status<>();
   if (!half) effects_.log.write(LogLevel::kInfo, "the operator requested configuration " + wanted);
-  const Status<std::string> done = co_await apply();
+  const Status<> done = co_await apply();
   if (!done.ok()) co_return done;
   co_await settle();
   // The bucket holds another version than the marker names: somebody pushed again, and will ask again.
   if (applied_.version != wanted) gone_ = wanted;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

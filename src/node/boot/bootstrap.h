@@ -41,10 +41,6 @@ struct Applied {
 
 // The version of a configuration: the first half of its SHA-256, in hex.
 std::string node_configuration_version(const std::string& text);
-// Beside ROLE/ignition.json: nodes take up the version that it names as soon as they see it.
-std::string apply_marker_key(const std::string& configuration_key);
-std::string apply_marker(const std::string& version);
-
 class Bootstrap {
  public:
   // With `systemd` units are enabled, and those that changed restarted; otherwise they are files.
@@ -53,12 +49,12 @@ class Bootstrap {
   // Reads the configuration and writes what it says. Where the store does not answer, or holds one that cannot be used,
   // the last good one counts. Only what differs is written, each file whole; a file of an earlier version that nobody
   // has changed since goes with it. The error says why it is not taken up, or not all of it.
-  Task<Status<std::string>> apply();
+  Task<Status<>> apply();
   // The same where this boot has not seen it yet, or the last time was interrupted.
   Task<void> apply_after_boot();
   // The same before Docker and the agent start. It waits for no unit to start, because units wait for it. The agent
   // later runs the hooks, and restarts the changed units that had already started.
-  Task<Status<std::string>> apply_early();
+  Task<Status<>> apply_early();
   // What follows from it: the hooks, /etc/terrace/hooks.d/*, once a version, in order, five minutes each; then units
   // that changed are restarted.
   Task<void> settle();
@@ -77,26 +73,26 @@ class Bootstrap {
     std::string text;
     NodeConfiguration configuration;
   };
-  Task<Result<Source, std::string>> newest();
-  Task<Result<Source, std::string>> read_source();
-  Task<Result<std::string, std::string>> content_of(ConfiguredFile file);
-  Task<Result<std::string, std::string>> fetch(ObjectAddress object);
+  Task<Result<Source>> newest();
+  Task<Result<Source>> read_source();
+  Task<Result<std::string>> content_of(ConfiguredFile file);
+  Task<Result<std::string>> fetch(ObjectAddress object);
   // False where there was nothing to write.
-  Result<bool, std::string> write(const std::string& path, const std::string& content, uint32_t mode);
+  Result<bool> write(const std::string& path, const std::string& content, uint32_t mode);
   std::string write_all(const NodeConfiguration& configuration, const std::vector<std::string>& contents,
                         std::vector<std::string>& changed);
   Task<void> remove_unwanted(std::vector<std::string>& changed);
-  Task<Status<std::string>> keep_user(ConfiguredUser user);
+  Task<Status<>> keep_user(ConfiguredUser user);
   Task<int> run_tool(std::vector<std::string> arguments, Duration limit);
   Task<std::set<std::string>> enable_units();
   Task<void> restart(std::vector<std::string> changed);
   Task<void> end_unit(std::string path);
-  Task<Status<std::string>> check_docker_settings(std::string content);
+  Task<Status<>> check_docker_settings(std::string content);
   bool is_current() const;
   Task<void> recheck_source(bool at_once);
   Task<std::string> asked_for();
   // One look for the marker, and what follows from it.
-  Task<Status<std::string>> look();
+  Task<Status<>> look();
   // What is about to change, before it does.
   void unsettle(const std::string& path);
   // A part that went wrong, where the rest goes on.

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "node/runtime/node_condition.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 

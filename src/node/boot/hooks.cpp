@@ -38,11 +38,11 @@ Task<std::string> run_hooks(Loop& loop, FileSystem& files, Log& log, std::string
     const Result<FileInfo, FileError> info = files.info(path);
     std::vector<std::string> arguments = {path};
     if (!info.ok() || (info->mode & kExecutable) == 0) arguments.insert(arguments.begin(), "/bin/sh");
-    const Result<int, std::string> code = co_await run_to_end(loop, std::move(arguments), kLimit);
+    const Result<int> code = co_await run_to_end(loop, std::move(arguments), kLimit);
     if (code.ok() && *code == 0) continue;
     if (!problems.empty()) problems += "; ";
     problems += code.ok() ? fmt::format("the hook {} failed with {}", hook.name, *code)
-                          : fmt::format("the hook {}: {}", hook.name, code.error());
+                          : fmt::format("the hook {}: {}", hook.name, code.error().message);
   }
   co_return problems;
 }

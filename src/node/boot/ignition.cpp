@@ -136,7 +136,7 @@ Json parse_document(const std::string& text) {
 
 }  // namespace
 
-Result<NodeConfiguration, std::string> parse_ignition(const std::string& text) {
+Result<NodeConfiguration> parse_ignition(const std::string& text) {
   NodeConfiguration configuration;
   try {
     const Json document = parse_document(text);
@@ -172,7 +172,7 @@ Result<NodeConfiguration, std::string> parse_ignition(const std::string& text) {
   return configuration;
 }
 
-Result<std::string, std::string> replacement_of(const std::string& user_data) {
+Result<std::string> replacement_of(const std::string& user_data) {
   try {
     const Json document = parse_document(user_data);
     const Json::json_pointer source("/ignition/config/replace/source");
@@ -184,15 +184,15 @@ Result<std::string, std::string> replacement_of(const std::string& user_data) {
   }
 }
 
-Result<std::string, std::string> data_of(const std::string& url) {
+Result<std::string> data_of(const std::string& url) {
   const std::string scheme = "data:";
   const size_t comma = url.find(',');
-  if (!url.starts_with(scheme) || comma == std::string::npos) return Failure{std::string("invalid data URL")};
+  if (!url.starts_with(scheme) || comma == std::string::npos) return Failure{"invalid data URL"};
   const std::string_view kind = std::string_view(url).substr(scheme.size(), comma - scheme.size());
   std::string bytes = percent_decode(std::string_view(url).substr(comma + 1));
   if (!kind.ends_with(";base64")) return bytes;
   std::optional<std::string> decoded = base64_decode(bytes);
-  if (!decoded) return Failure{std::string("invalid base64")};
+  if (!decoded) return Failure{"invalid base64"};
   return std::move(*decoded);
 }
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/architecture.h"
 #include "base/result.h"
-#include "node/runtime/architecture.h"
 
 namespace terrace::node {
 
@@ -46,14 +46,14 @@ struct NodeConfiguration {
 
 // Disks and file systems are Ignition's alone and are passed over: a change of theirs takes a new node. What else is
 // not understood is an error that names it, so that nothing is taken up by half.
-Result<NodeConfiguration, std::string> parse_ignition(const std::string& text);
+Result<NodeConfiguration> parse_ignition(const std::string& text);
 
 // Where a first stage, the user-data, sends for the configuration: its ignition.config.replace.source. Empty where it
 // is the configuration itself.
-Result<std::string, std::string> replacement_of(const std::string& user_data);
+Result<std::string> replacement_of(const std::string& user_data);
 
 // The bytes of a data URL (RFC 2397), plain or in base64.
-Result<std::string, std::string> data_of(const std::string& url);
+Result<std::string> data_of(const std::string& url);
 
 struct ObjectAddress {
   std::string bucket;

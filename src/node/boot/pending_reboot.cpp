@@ -11,7 +11,7 @@ Task<void> PendingReboot::refresh(WaitingFiles files) {
   for (const auto& [path, file] : files) {
     if (!states.contains(file.unit)) {
       SystemdUnit unit(loop_, file.unit);
-      const Result<UnitState, std::string> state = co_await unit.state();
+      const Result<UnitState> state = co_await unit.state();
       if (!state.ok()) co_return;  // the next refresh asks again
       states[file.unit] = *state;
     }

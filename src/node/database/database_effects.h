@@ -35,16 +35,15 @@ class DatabaseEffects {
   virtual ~DatabaseEffects() = default;
 
   // Both return what exists, by application.
-  virtual Task<Result<std::map<std::string, RotationRequest>, std::string>> read_requests(
-      std::set<std::string> apps) = 0;
-  virtual Task<Result<std::map<std::string, StoredUrl>, std::string>> read_urls(std::set<std::string> apps) = 0;
+  virtual Task<Result<std::map<std::string, RotationRequest>>> read_requests(std::set<std::string> apps) = 0;
+  virtual Task<Result<std::map<std::string, StoredUrl>>> read_urls(std::set<std::string> apps) = 0;
   // Sends one request, and never repeats it. Without `overwrite`, it fails if the secret exists.
   virtual Task<Status<UrlWriteError>> write_url(std::string app, std::string url, bool overwrite) = 0;
 
-  virtual Task<Result<DatabaseServer, std::string>> find_server() = 0;
+  virtual Task<Result<DatabaseServer>> find_server() = 0;
   // Creates what the application lacks on the server, and changes the password. Fails without a change if the server
   // has seen a higher serial.
-  virtual Task<Status<std::string>> change_login(DatabaseServer server, LoginChange change) = 0;
+  virtual Task<Status<>> change_login(DatabaseServer server, LoginChange change) = 0;
   virtual std::string new_password() = 0;
 };
 

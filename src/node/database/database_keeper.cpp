@@ -4,6 +4,7 @@
 
 #include "base/age.h"
 #include "base/encoding.h"
+#include "base/try.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -19,7 +20,7 @@ int64_t DatabaseKeeper::now() const {
 }
 
 DatabaseRecord DatabaseKeeper::record_of(const std::string& app) const {
-  return stored_.book.contains(app) ? stored_.book.at(app) : DatabaseRecord();
+  return book_.contains(app) ? book_.at(app) : DatabaseRecord();
 }
 
 DatabaseView DatabaseKeeper::view_of(const std::string& app, const IsUsed& is_used) const {
@@ -60,7 +61,7 @@ void DatabaseKeeper::reconcile(const std::set<std::string>& apps, const IsUsed& 
 
 std::vector<std::string> DatabaseKeeper::problems() const {
   std::vector<std::string> sentences;
-  if (!apps_.empty() && !error_.empty()) sentences.push_back("Failed to manage the databases: " + error_ + ".");
+  if (!apps_.empty() && !error_.empty()) sentences.push_back("Failed to manage the databases: " + error_);
   for (const auto& [app, problem] : problems_) {
     if (!problem.empty()) sentences.push_back(problem);
   }
@@ -73,10 +74,10 @@ void DatabaseKeeper::start(Outcome work) {
 }
 
 Task<void> DatabaseKeeper::run_in_background(Outcome work) {
-  Status<std::string> done = co_await catch_exceptions(std::move(work));
+  Status<> done = co_await catch_exceptions(std::move(work));
   if (done.ok() && must_read_) done = co_await catch_exceptions(read());
   warnings_.check("managing the databases", done);
-  error_ = done.ok() ? "" : done.error();
+  error_ = done.ok() ? "" : sentences_of(done.error());
   if (!done.ok()) {
     must_read_ = true;  // a request that fails may have taken effect
     retry_ = now() + back_off_seconds(++failures_);
@@ -88,34 +89,31 @@ Task<void> DatabaseKeeper::run_in_background(Outcome work) {
 DatabaseKeeper::Outcome DatabaseKeeper::read() {
   must_read_ = should_read_ = false;
   const int64_t began = now();
-  Result<StoredDatabaseBook, std::string> stored = co_await read_database_book(store_);
+  Result<Stored<DatabaseBook>> stored = co_await kDatabaseBook.read(store_);
   if (!stored.ok()) co_return Failure{stored.error()};
-  Result<std::map<std::string, StoredUrl>, std::string> urls = co_await effects_.read_urls(apps_);
+  Result<std::map<std::string, StoredUrl>> urls = co_await effects_.read_urls(apps_);
   if (!urls.ok()) co_return Failure{urls.error()};
-  Result<std::map<std::string, RotationRequest>, std::string> requests = co_await effects_.read_requests(apps_);
+  Result<std::map<std::string, RotationRequest>> requests = co_await effects_.read_requests(apps_);
   if (!requests.ok()) co_return Failure{requests.error()};
-  stored_ = std::move(*stored);
+  book_ = stored->value.value_or(DatabaseBook());
+  book_object_ = std::move(stored->object);
   urls_ = std::move(*urls);
   requests_ = std::move(*requests);
   read_ = began;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // Fails if another node has written since the book was read, which means that it has become the leader.
 DatabaseKeeper::Outcome DatabaseKeeper::write(std::string app, DatabaseRecord record) {
-  DatabaseBook book = stored_.book;
+  DatabaseBook book = book_;
   book[app] = std::move(record);
-  const std::string key = kDatabaseBookObject;
-  const std::string text = to_text(book);
-  Task<Result<bool, std::string>> request =
-      stored_.etag.empty() ? store_.put_if_absent(key, text) : store_.put_if_match(key, text, stored_.etag);
-  const Result<bool, std::string> written = co_await request;
-  if (!written.ok()) co_return Failure{written.error()};
-  Result<StoredDatabaseBook, std::string> stored = co_await read_database_book(store_);  // for the new ETag
+  CO_TRY(co_await kDatabaseBook.update(store_, book_object_, book));
+  Result<Stored<DatabaseBook>> stored = co_await kDatabaseBook.read(store_);  // for the new ETag
   if (!stored.ok()) co_return Failure{stored.error()};
-  if (!*written || stored->book != book) co_return Failure{"another node has changed " + key};
-  stored_ = std::move(*stored);
-  co_return Status<std::string>();
+  if (stored->value != book) co_return fail_with(Error::kConflict, "another process has changed " + kDatabaseBook.key);
+  book_ = std::move(book);
+  book_object_ = std::move(stored->object);
+  co_return Status<>();
 }
 
 DatabaseKeeper::Outcome DatabaseKeeper::perform(std::string app, DatabaseStep step) {
@@ -126,15 +124,15 @@ DatabaseKeeper::Outcome DatabaseKeeper::perform(std::string app, DatabaseStep st
 
 DatabaseKeeper::Outcome DatabaseKeeper::set_password(std::string app, DatabaseRecord record) {
   must_read_ = true;
-  const Result<DatabaseServer, std::string> server = co_await effects_.find_server();
-  if (!server.ok()) co_return co_await record_failure(app, record_of(app), server.error());
+  const Result<DatabaseServer> server = co_await effects_.find_server();
+  if (!server.ok()) co_return co_await record_failure(app, record_of(app), server.error().message);
   const LoginChange change{app, record.next->login, record.next->serial, effects_.new_password()};
   const std::string url = database_url(app, change.login, change.password, server->host + ":" + server->port);
   record.next->fingerprint = url_fingerprint(url);
-  const Status<std::string> written = co_await write(app, record);
+  const Status<> written = co_await write(app, record);
   if (!written.ok()) co_return written;
-  const Status<std::string> changed = co_await effects_.change_login(*server, change);
-  if (!changed.ok()) co_return co_await record_failure(app, record, changed.error());
+  const Status<> changed = co_await effects_.change_login(*server, change);
+  if (!changed.ok()) co_return co_await record_failure(app, record, changed.error().message);
   log_.write(LogLevel::kInfo, fmt::format("the database login {} has a new password", change.login));
   co_return co_await send_url(app, url);
 }
@@ -143,28 +141,28 @@ DatabaseKeeper::Outcome DatabaseKeeper::set_password(std::string app, DatabaseRe
 DatabaseKeeper::Outcome DatabaseKeeper::send_url(std::string app, std::string url) {
   // Somebody may have set the secret while psql ran.
   const std::set<std::string> apps = {app};
-  const Result<std::map<std::string, StoredUrl>, std::string> urls = co_await effects_.read_urls(apps);
+  const Result<std::map<std::string, StoredUrl>> urls = co_await effects_.read_urls(apps);
   if (!urls.ok()) co_return Failure{urls.error()};
   DatabaseRecord record = record_of(app);
   const bool exists = urls->contains(app);
-  if (policy_.keep_hand_set && exists && urls->at(app).is_set_by_hand(record)) co_return Status<std::string>();
+  if (policy_.keep_hand_set && exists && urls->at(app).is_set_by_hand(record)) co_return Status<>();
   record.sent = now();
-  const Status<std::string> written = co_await write(app, record);
+  const Status<> written = co_await write(app, record);
   if (!written.ok()) co_return written;
   Status<UrlWriteError> sent = Failure{UrlWriteError{"the node was paused for too long during the step", false}};
   if (now() - record.sent < kSendWithinSeconds) sent = co_await effects_.write_url(app, url, exists);
-  if (sent.ok()) co_return Status<std::string>();
+  if (sent.ok()) co_return Status<>();
   if (!sent.error().may_arrive) record.sent = 0;
   co_return co_await record_failure(app, record, sent.error().message);
 }
 
 DatabaseKeeper::Outcome DatabaseKeeper::remove_password(std::string app, DatabaseRecord after) {
   const DatabaseRecord record = record_of(app);
-  const Result<DatabaseServer, std::string> server = co_await effects_.find_server();
-  if (!server.ok()) co_return co_await record_failure(app, record, server.error());
+  const Result<DatabaseServer> server = co_await effects_.find_server();
+  if (!server.ok()) co_return co_await record_failure(app, record, server.error().message);
   const LoginChange change{app, record.old_login(), record.current.serial};
-  const Status<std::string> changed = co_await effects_.change_login(*server, change);
-  if (!changed.ok()) co_return co_await record_failure(app, record, changed.error());
+  const Status<> changed = co_await effects_.change_login(*server, change);
+  if (!changed.ok()) co_return co_await record_failure(app, record, changed.error().message);
   log_.write(LogLevel::kInfo, fmt::format("the database login {} has lost its password", change.login));
   co_return co_await write(app, after);
 }

@@ -9,9 +9,10 @@
 #include <vector>
 
 #include "base/loop.h"
-#include "node/database/database_documents.h"
 #include "node/database/database_effects.h"
+#include "node/database/database_url.h"
 #include "node/runtime/warn_once.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -35,7 +36,7 @@ class DatabaseKeeper {
   std::vector<std::string> problems() const;
 
  private:
-  using Outcome = Task<Status<std::string>>;
+  using Outcome = Task<Status<>>;
 
   int64_t now() const;
   DatabaseRecord record_of(const std::string& app) const;
@@ -58,7 +59,8 @@ class DatabaseKeeper {
   WarnOnce warnings_{log_};
 
   std::set<std::string> apps_;
-  StoredDatabaseBook stored_;
+  DatabaseBook book_;
+  StoredObject book_object_;
   std::map<std::string, StoredUrl> urls_;  // these three by application
   std::map<std::string, RotationRequest> requests_;
   std::map<std::string, std::string> problems_;

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -26,14 +26,14 @@ std::string psql_cause(const std::string& output, const std::string& ending) {
 
 }  // namespace
 
-Task<Result<DatabaseServer, std::string>> find_postgres(aws::Client& client, std::string cluster) {
+Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster) {
   const std::string name = cluster + "-postgres";
   std::string service = "rds";
   std::string operation = "DescribeDBInstances";
   nlohmann::json params{{"DBInstanceIdentifier", name}};
   const aws::ApiResult found = co_await client.call(service, operation, std::move(params));
   if (!found.ok() && !found.error().code.starts_with("DBInstanceNotFound"))
-    co_return Failure{error_message(found.error())};
+    co_return Failure{aws::to_error(found.error())};
   if (!found.ok() || list_at(*found, "DBInstances").empty())
     co_return Failure{fmt::format("RDS has no instance {}. Run \"terrace up rds\"", name)};
   const nlohmann::json& instance = list_at(*found, "DBInstances").front();
@@ -46,7 +46,7 @@ Task<Result<DatabaseServer, std::string>> find_postgres(aws::Client& client, std
   operation = "GetSecretValue";
   params = {{"SecretId", arn}};
   const aws::ApiResult secret = co_await client.call(service, operation, std::move(params));
-  if (!secret.ok()) co_return Failure{error_message(secret.error())};
+  if (!secret.ok()) co_return Failure{aws::to_error(secret.error())};
   co_return DatabaseServer{text_at(endpoint, "Address"), std::to_string(number_at(endpoint, "Port")),
                            text_at(instance, "MasterUsername"),
                            text_at(checked_json(text_at(*secret, "SecretString")), "password")};
@@ -86,14 +86,14 @@ Command Psql::psql_command(const DatabaseServer& server) const {
                          "--set=VERBOSITY=terse"});
 }
 
-Task<Status<std::string>> Psql::run(DatabaseServer server, std::string script) {
+Task<Status<>> Psql::run(DatabaseServer server, std::string script) {
   Command command = psql_command(server);
   command.input = server.password + "\n" + script;  // without a terminal, psql reads its password here
   std::string output;
   const std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
-  const Status<std::string> ran = co_await processes_.run(std::move(command), append);
+  const Status<> ran = co_await processes_.run(std::move(command), append);
   if (ran.ok()) co_return ran;
-  const std::string cause = psql_cause(output, ran.error());
+  const std::string cause = psql_cause(output, ran.error().message);
   // A container outlives a timeout, and an agent that was killed.
   command = docker_command({"rm", "--force", "--volumes", kPsqlContainer});
   (void)co_await processes_.run(std::move(command), append);

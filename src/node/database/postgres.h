@@ -12,7 +12,7 @@ namespace terrace::node {
 inline constexpr const char* kDefaultPsqlImage = "public.ecr.aws/docker/library/postgres:17-alpine";
 
 // RDS changes the administrator's password every seven days, so the result is good for one step.
-Task<Result<DatabaseServer, std::string>> find_postgres(aws::Client& client, std::string cluster);
+Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster);
 
 class Psql {
  public:
@@ -20,7 +20,7 @@ class Psql {
       : processes_(processes), docker_socket_(std::move(docker_socket)), image_(std::move(image)) {}
 
   // Runs a script as the administrator, up to its first error. One call at a time.
-  Task<Status<std::string>> run(DatabaseServer server, std::string script);
+  Task<Status<>> run(DatabaseServer server, std::string script);
 
  private:
   Command docker_command(std::vector<std::string> arguments) const;

@@ -60,13 +60,6 @@ std::vector<std::string> logins_of(const std::string& app) {
   return {app + "_a", app + "_b"};
 }
 
-std::string DatabaseRecord::old_login() const {
-  for (const auto& [version, login] : versions) {
-    if (login != current.login) return login;
-  }
-  return {};
-}
-
 bool StoredUrl::is_set_by_hand(const DatabaseRecord& record) const {
   return fingerprint != record.current.fingerprint && (!record.next || fingerprint != record.next->fingerprint);
 }

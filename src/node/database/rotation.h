@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "records/databases.h"
+
 namespace terrace::node {
 
 inline constexpr int64_t kPasswordLifetimeSeconds = int64_t{30} * 86400;
@@ -23,32 +25,6 @@ inline constexpr int64_t kSendWithinSeconds = 60;
 // Returns "shop_a" and "shop_b". No application has an underscore in its name.
 std::vector<std::string> logins_of(const std::string& app);
 
-struct DatabasePassword {
-  int64_t serial = 0;  // grows with each password
-  std::string login = {};
-  std::string fingerprint = {};  // of its URL
-  bool operator==(const DatabasePassword&) const = default;
-};
-
-// Everything about an application's database that outlives a leader. It has no secret. Times are seconds since 1970.
-struct DatabaseRecord {
-  DatabasePassword current;              // its serial is 0 until the first one is stored
-  int64_t stored = 0;                    // when `current` was found in SSM
-  std::optional<DatabasePassword> next;  // is being set
-  int64_t sent = 0;                      // when `next` was sent to SSM; 0 if it was not, or if SSM refused it
-  // The login of each version of the secret whose password may still work.
-  std::map<std::string, std::string> versions;
-  std::string request;   // id of the last one that was seen
-  int64_t failures = 0;  // in a row
-  int64_t failed = 0;
-  std::string error;
-  bool operator==(const DatabaseRecord&) const = default;
-
-  // Returns the other login if it still has a password, or an empty string.
-  std::string old_login() const;
-};
-using DatabaseBook = std::map<std::string, DatabaseRecord>;  // by application
-
 // The secret as SSM has it, without its password.
 struct StoredUrl {
   std::string version;
@@ -57,13 +33,6 @@ struct StoredUrl {
 
   // Returns whether somebody other than a keeper has written it.
   bool is_set_by_hand(const DatabaseRecord& record) const;
-};
-
-// Of `terrace apps secret rotate`.
-struct RotationRequest {
-  std::string id;
-  int64_t serial = 0;  // of the password to replace
-  bool operator==(const RotationRequest&) const = default;
 };
 
 struct DatabaseView {

@@ -6,6 +6,7 @@
 
 #include "node/etcd/documents.h"
 #include "node/runtime/background_task.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -30,8 +31,8 @@ EtcdAgent::EtcdAgent(const AgentEffects& effects, Policy policy, Identity me)
 
 Task<void> EtcdAgent::run() {
   while (!ended_) {
-    const Status<std::string> stepped = co_await catch_exceptions(round());
-    if (!stepped.ok()) failed(stepped.error());
+    const Status<> stepped = co_await catch_exceptions(round());
+    if (!stepped.ok()) failed(stepped.error().message);
     const Action action = action_;
     Duration pause = kAfterStep;
     if (action.kind == Action::Kind::kWait) {
@@ -55,8 +56,8 @@ void EtcdAgent::failed(const std::string& what) {
   effects_.log.write(LogLevel::kWarn, fmt::format("{}: {}", to_string(action_.kind), what));
 }
 
-void EtcdAgent::check(const Status<std::string>& status) {
-  if (!status.ok()) failed(status.error());
+void EtcdAgent::check(const Status<>& status) {
+  if (!status.ok()) failed(status.error().message);
 }
 
 Task<Action> EtcdAgent::step() {
@@ -85,16 +86,13 @@ Task<Action> EtcdAgent::step() {
 }
 
 Task<void> EtcdAgent::read_report(std::string key) {
-  const Result<std::optional<StoredObject>, std::string> object = co_await effects_.store.get(key);
-  if (!object.ok()) view_.unread_report = key;
-  if (!object.ok() || !*object) co_return;
-  const Result<Report, std::string> report = parse_report((*object)->body);
-  if (report.ok()) {
-    view_.reports.push_back(*report);
-  } else {
-    view_.unread_report = key;
-    effects_.log.write(LogLevel::kError, fmt::format("{}: {}", key, report.error()));
-  }
+  records::Record<Report> record = kMemberReport;
+  record.key = key;
+  const Result<Stored<Report>> report = co_await record.read(effects_.store);
+  if (report.ok() && report->value) view_.reports.push_back(*report->value);
+  if (report.ok()) co_return;
+  view_.unread_report = key;
+  if (report.error().code == Error::kDamaged) effects_.log.write(LogLevel::kError, report.error().message);
 }
 
 Task<void> EtcdAgent::observe_store() {
@@ -111,24 +109,15 @@ Task<void> EtcdAgent::observe_store() {
 }
 
 Task<void> EtcdAgent::read_marker() {
-  const std::string key = kMarkerKey;
-  Task<Result<std::optional<StoredObject>, std::string>> read =
-      is_idle_ ? effects_.cache.get_cached(key) : effects_.store.get(key);
-  const Result<std::optional<StoredObject>, std::string> object = co_await read;
-  if (object.ok()) {
-    view_.store_answers = true;
-    if (*object) {
-      Result<Marker, std::string> marker = parse_marker((*object)->body);
-      if (marker.ok()) {
-        marker->etag = (*object)->etag;
-        view_.marker = *marker;
-      } else {
-        // A marker that cannot be read is not one that is absent.
-        view_.store_answers = false;
-        effects_.log.write(LogLevel::kError, marker.error());
-      }
-    }
+  Task<Result<Stored<Marker>>> read = is_idle_ ? kMarker.read_cached(effects_.cache) : kMarker.read(effects_.store);
+  const Result<Stored<Marker>> marker = co_await read;
+  view_.store_answers = marker.ok();  // a marker that cannot be read is not one that is absent
+  if (marker.ok() && marker->value) {
+    view_.marker = marker->value;
+    view_.marker->etag = marker->object.etag;
   }
+  if (!marker.ok() && marker.error().code == Error::kDamaged)
+    effects_.log.write(LogLevel::kError, marker.error().message);
   if (view_.marker && view_.marker->kind == Marker::Kind::kRestore) {
     if (restore_ != view_.marker->restore) restore_since_ = view_.now;
     restore_ = view_.marker->restore;
@@ -137,13 +126,13 @@ Task<void> EtcdAgent::read_marker() {
 }
 
 Task<void> EtcdAgent::read_reports() {
-  const std::string prefix = kReportPrefix;
-  const Result<std::vector<std::string>, std::string> keys = co_await effects_.store.list_keys(prefix);
+  const std::string prefix = kMemberReport.prefix();
+  const Result<std::vector<std::string>> keys = co_await effects_.store.list_keys(prefix);
   if (!keys.ok()) {
     view_.store_answers = false;
     co_return;
   }
-  const std::string mine = report_key(me_.instance);
+  const std::string mine = kMemberReport.of(me_.instance).key;
   if (reported_ && std::find(keys->begin(), keys->end(), mine) == keys->end()) {
     reported_.reset();  // an operator removed it, to begin with nothing
     view_.reports.clear();
@@ -151,7 +140,7 @@ Task<void> EtcdAgent::read_reports() {
   // Where there is a snapshot to begin with, nobody but the group is asked: of old instances there may be hundreds.
   std::set<std::string> asked;
   if (view_.marker && view_.group)
-    for (const Instance& instance : view_.group->instances) asked.insert(report_key(instance.id));
+    for (const Instance& instance : view_.group->instances) asked.insert(kMemberReport.of(instance.id).key);
   TaskGroup group(effects_.loop);
   for (const std::string& each : *keys)
     if (each != mine && (!view_.marker || asked.contains(each)))
@@ -163,7 +152,7 @@ Task<void> EtcdAgent::ask_for_members(std::string endpoint) {
   const uint64_t marked = view_.marker && view_.marker->kind == Marker::Kind::kFormed ? view_.marker->cluster_id : 0;
   const bool is_member = view_.record && view_.record->phase == Phase::kMember;
   const uint64_t expected = is_member && (view_.has_data || marked == 0) ? view_.record->cluster_id : marked;
-  const Result<Cluster, std::string> cluster = co_await effects_.etcd.members(endpoint);
+  const Result<Cluster> cluster = co_await effects_.etcd.members(endpoint);
   if (!cluster.ok()) co_return;
   if (cluster->cluster_id == marked) view_.marked_cluster_answers = true;
   if (cluster->cluster_id != marked && cluster->cluster_id != expected) view_.other_cluster_answers = true;
@@ -175,14 +164,14 @@ Task<void> EtcdAgent::ask_for_members(std::string endpoint) {
 Task<void> EtcdAgent::ask_for_health(size_t member) {
   const uint64_t id = view_.cluster->members[member].id;
   const std::string endpoint = client_endpoint(view_.cluster->members[member].address);
-  const Result<EtcdStatus, std::string> status = co_await effects_.etcd.status(endpoint);
+  const Result<EtcdStatus> status = co_await effects_.etcd.status(endpoint);
   view_.cluster->members[member].healthy = status.ok() && status->member_id == id && status->leader != 0;
 }
 
 Task<void> EtcdAgent::observe_etcd() {
   const std::string own = view_.serves_privately ? kPrivateEndpoint : client_endpoint(me_.address);
   if (view_.running) {
-    const Result<EtcdStatus, std::string> status = co_await effects_.etcd.status(own);
+    const Result<EtcdStatus> status = co_await effects_.etcd.status(own);
     if (status.ok()) {
       status_ = *status;
       view_.answers = !view_.serves_privately || status->leader == status->member_id;
@@ -226,13 +215,13 @@ Task<void> EtcdAgent::observe_etcd() {
 }
 
 void EtcdAgent::observe_disk() {
-  const Result<bool, std::string> data = effects_.process.has_data();
-  const Result<std::optional<Record>, std::string> record = effects_.process.record();
+  const Result<bool> data = effects_.process.has_data();
+  const Result<std::optional<Record>> record = effects_.process.record();
   if (data.ok() && record.ok()) {
     view_.has_data = *data;
     view_.record = *record;
   } else {
-    view_.disk_fault = data.ok() ? record.error() : data.error();
+    view_.disk_fault = data.ok() ? record.error().message : data.error().message;
   }
 }
 
@@ -262,7 +251,7 @@ Task<void> EtcdAgent::observe() {
 }
 
 Task<void> EtcdAgent::observe_group() {
-  const Result<bool, std::string> announced = co_await effects_.termination.is_announced();
+  const Result<bool> announced = co_await effects_.termination.is_announced();
   view_.may_be_terminating = !announced.ok() || *announced;
   const Duration max_age = is_idle_ ? kIdleListingAge : Duration{0};
   const ClusterGroups::Listed listing = co_await effects_.groups.list(max_age);
@@ -320,10 +309,9 @@ Task<void> EtcdAgent::perform_under_lock(Action action) {
   const std::string name = kMembershipLock;
   const std::string endpoint = view_.cluster->endpoint;
   const Duration asked = effects_.clock.monotonic();
-  const Result<std::optional<uint64_t>, std::string> lease =
-      co_await effects_.etcd.lock(endpoint, name, me_.instance, kLockSeconds);
+  const Result<std::optional<uint64_t>> lease = co_await effects_.etcd.lock(endpoint, name, me_.instance, kLockSeconds);
   if (!lease.ok()) {
-    failed(lease.error());
+    failed(lease.error().message);
     co_return;
   }
   if (!*lease) {
@@ -339,7 +327,7 @@ Task<void> EtcdAgent::perform_under_lock(Action action) {
   } else if (again == action) {
     co_await perform(action);
   }
-  Status<std::string> unlocked = co_await effects_.etcd.unlock(endpoint, **lease);
+  Status<> unlocked = co_await effects_.etcd.unlock(endpoint, **lease);
   // A node that has removed itself is heard by the others alone; without them the lock would stand until its lease
   // ends.
   const std::map<std::string, std::string> others = known_;
@@ -356,11 +344,8 @@ Task<bool> EtcdAgent::peers_are_named() {
   for (const Member& each : members) {
     if (each.address == me_.address) continue;
     if (each.name.empty()) co_return false;
-    const std::string key = report_key(each.name);
-    const Result<std::optional<StoredObject>, std::string> object = co_await effects_.store.get(key);
-    if (!object.ok() || !*object) co_return false;
-    const Result<Report, std::string> report = parse_report((*object)->body);
-    if (!report.ok() || !report->named) co_return false;
+    const Result<Stored<Report>> report = co_await kMemberReport.of(each.name).read(effects_.store);
+    if (!report.ok() || !report->value || !report->value->named) co_return false;
   }
   co_return true;
 }
@@ -371,9 +356,7 @@ Task<void> EtcdAgent::start(EtcdStart how) {
 
 Task<void> EtcdAgent::report() {
   const Report mine = report_of(view_);
-  const std::string key = report_key(me_.instance);
-  const std::string text = to_text(mine);
-  const Status<std::string> status = co_await effects_.store.put(key, text);
+  const Status<> status = co_await kMemberReport.of(me_.instance).write(effects_.store, mine);
   check(status);
   if (status.ok()) reported_ = mine;
 }
@@ -383,8 +366,8 @@ Task<void> EtcdAgent::seed() {
   record.instance = me_.instance;
   record.token = new_token(effects_.random);
   record.phase = Phase::kSeeding;
-  if (const Status<std::string> status = effects_.process.write_record(record); !status.ok()) {
-    failed(status.error());
+  if (const Status<> status = effects_.process.write_record(record); !status.ok()) {
+    failed(status.error().message);
     co_return;
   }
   EtcdStart how;
@@ -411,8 +394,8 @@ Task<void> EtcdAgent::commit() {
   Record record = *view_.record;
   record.cluster_id = view_.own_cluster_id;
   record.member_id = view_.own_member_id;
-  if (const Status<std::string> status = effects_.process.write_record(record); !status.ok()) {
-    failed(status.error());
+  if (const Status<> status = effects_.process.write_record(record); !status.ok()) {
+    failed(status.error().message);
     co_return;
   }
   Marker marker;
@@ -420,19 +403,19 @@ Task<void> EtcdAgent::commit() {
   marker.generation = record.generation;
   marker.cluster_id = record.cluster_id;
   marker.seed = me_.instance;
-  const std::string key = kMarkerKey;
-  const std::string text = to_text(marker);
   if (!policy_.conditional_marker) {
-    check(co_await effects_.store.put(key, text));
+    check(co_await kMarker.write(effects_.store, marker));
     co_return;
   }
-  if (view_.marker) {
-    const Result<bool, std::string> done = co_await effects_.store.put_if_match(key, text, view_.marker->etag);
-    if (!done.ok()) failed(done.error());
-  } else {
-    const Result<bool, std::string> done = co_await effects_.store.put_if_absent(key, text);
-    if (!done.ok()) failed(done.error());
-  }
+  const std::string etag = view_.marker ? view_.marker->etag : "";
+  co_await write_marker(marker, etag);
+}
+
+// Another node may be first. The next look tells.
+Task<void> EtcdAgent::write_marker(Marker marker, std::string etag) {
+  const StoredObject before{"", std::move(etag)};
+  const Status<> written = co_await kMarker.update(effects_.store, before, std::move(marker));
+  if (!written.ok() && written.error().code != Error::kConflict) failed(written.error().message);
 }
 
 Task<void> EtcdAgent::confirm() {
@@ -450,10 +433,7 @@ Task<void> EtcdAgent::rewrite_marker() {
   marker.generation = view_.record->generation;
   marker.cluster_id = view_.record->cluster_id;
   marker.seed = me_.instance;
-  const std::string key = kMarkerKey;
-  const std::string text = to_text(marker);
-  const Result<bool, std::string> done = co_await effects_.store.put_if_absent(key, text);
-  if (!done.ok()) failed(done.error());
+  co_await write_marker(marker, std::string());
 }
 
 Task<void> EtcdAgent::add_me() {
@@ -464,13 +444,13 @@ Task<void> EtcdAgent::add_me() {
   record.generation = view_.marker->generation;
   record.cluster_id = view_.marker->cluster_id;
   // A disk that takes no record would have the member removed and added again and again.
-  if (const Status<std::string> status = effects_.process.write_record(record); !status.ok()) {
-    failed(status.error());
+  if (const Status<> status = effects_.process.write_record(record); !status.ok()) {
+    failed(status.error().message);
     co_return;
   }
-  const Result<uint64_t, std::string> id = co_await effects_.etcd.add(endpoint, me_.address, policy_.join_as_learner);
+  const Result<uint64_t> id = co_await effects_.etcd.add(endpoint, me_.address, policy_.join_as_learner);
   if (!id.ok()) {
-    failed(id.error());
+    failed(id.error().message);
     co_return;
   }
   ++changes_;
@@ -502,14 +482,14 @@ Task<void> EtcdAgent::join(uint64_t member) {
 
 Task<void> EtcdAgent::promote(uint64_t member) {
   const std::string endpoint = view_.cluster->endpoint;
-  const Status<std::string> status = co_await effects_.etcd.promote(endpoint, member);
+  const Status<> status = co_await effects_.etcd.promote(endpoint, member);
   check(status);
   if (status.ok()) ++changes_;
 }
 
 Task<void> EtcdAgent::remove(uint64_t member) {
   const std::string endpoint = view_.cluster->endpoint;
-  const Status<std::string> status = co_await effects_.etcd.remove(endpoint, member);
+  const Status<> status = co_await effects_.etcd.remove(endpoint, member);
   check(status);
   if (status.ok()) {
     ++changes_;
@@ -520,7 +500,7 @@ Task<void> EtcdAgent::remove(uint64_t member) {
 Task<void> EtcdAgent::save() {
   const std::string endpoint = view_.cluster->endpoint;
   const std::string why = "before the last member leaves";
-  const Status<std::string> status = co_await effects_.backups.take(endpoint, why);
+  const Status<> status = co_await effects_.backups.take(endpoint, why);
   check(status);
   saved_ = status.ok();
 }
@@ -528,13 +508,13 @@ Task<void> EtcdAgent::save() {
 // If this fails, the node still leaves within the hook's own timeout.
 Task<void> EtcdAgent::extend() {
   extend_tried_after_ = view_.terminating_for;
-  const Status<std::string> status = co_await effects_.termination.extend();
+  const Status<> status = co_await effects_.termination.extend();
   warnings_.check("the lifecycle hook cannot be extended", status);
   if (status.ok()) extended_after_ = extend_tried_after_;
 }
 
 Task<void> EtcdAgent::release() {
-  const Status<std::string> status = co_await effects_.termination.release();
+  const Status<> status = co_await effects_.termination.release();
   check(status);
   if (status.ok()) released_ = true;
 }
@@ -613,8 +593,7 @@ Task<void> EtcdAgent::publish() {
   std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) { return a.name < b.name; });
   const std::string text = initial_cluster(members) + "\n";
   if (published_ == text) co_return;
-  const std::string key = kInitialClusterKey;
-  const Status<std::string> status = co_await effects_.store.put(key, text);
+  const Status<> status = co_await kInitialCluster.write(effects_.store, text);
   if (status.ok()) published_ = text;
 }
 

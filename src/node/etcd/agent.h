@@ -78,6 +78,7 @@ class EtcdAgent {
   Task<void> seed();
   Task<void> restore_data();
   Task<void> commit();
+  Task<void> write_marker(Marker marker, std::string etag);
   Task<void> confirm();
   Task<void> rewrite_marker();
   Task<void> add_me();
@@ -92,7 +93,7 @@ class EtcdAgent {
   Task<void> back_up(Action action);
   Task<void> start(EtcdStart how);
   void failed(const std::string& what);
-  void check(const Status<std::string>& status);
+  void check(const Status<>& status);
 
   AgentEffects effects_;
   Policy policy_;

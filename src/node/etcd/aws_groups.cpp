@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -70,14 +70,14 @@ Task<ClusterGroups::Listed> AwsGroups::request_listing() {
   const std::string service = "autoscaling";
   const std::string operation = "DescribeAutoScalingGroups";
   const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   for (const nlohmann::json& group : list_at(*response, "AutoScalingGroups")) {
     const auto role = roles_.find(text_at(group, "AutoScalingGroupName"));
     if (role != roles_.end()) listing->groups[role->second] = parse_group_view(group);
   }
   std::map<std::string, std::string> addresses;
   for (auto& [role, group] : listing->groups) {
-    const Status<std::string> learned = co_await learn_addresses(group);
+    const Status<> learned = co_await learn_addresses(group);
     // etcd must be able to recover without the addresses of other nodes.
     if (!learned.ok() && role == "etcd") co_return Failure{learned.error()};
     for (Instance& instance : group.instances) {
@@ -91,20 +91,20 @@ Task<ClusterGroups::Listed> AwsGroups::request_listing() {
   co_return Listed(std::shared_ptr<const GroupListing>(std::move(listing)));
 }
 
-Task<Status<std::string>> AwsGroups::learn_addresses(const GroupView& group) {
+Task<Status<>> AwsGroups::learn_addresses(const GroupView& group) {
   std::vector<std::string> unknown;
   for (const Instance& instance : group.instances)
     if (!addresses_.contains(instance.id)) unknown.push_back(instance.id);
-  const Result<std::vector<nlohmann::json>, std::string> found = co_await describe(std::move(unknown));
+  const Result<std::vector<nlohmann::json>> found = co_await describe(std::move(unknown));
   if (!found.ok()) co_return Failure{found.error()};
   for (const nlohmann::json& instance : *found) {
     const std::string address = text_at(instance, "PrivateIpAddress");
     if (!address.empty()) addresses_[text_at(instance, "InstanceId")] = address;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::vector<nlohmann::json>, std::string>> AwsGroups::describe(std::vector<std::string> instances) {
+Task<Result<std::vector<nlohmann::json>>> AwsGroups::describe(std::vector<std::string> instances) {
   std::vector<nlohmann::json> found;
   if (instances.empty()) co_return found;
   // With a filter, an id that EC2 does not know is no error.
@@ -113,7 +113,7 @@ Task<Result<std::vector<nlohmann::json>, std::string>> AwsGroups::describe(std::
   const std::string service = "ec2";
   const std::string operation = "DescribeInstances";
   const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   for (const nlohmann::json& reservation : list_at(*response, "Reservations")) {
     for (const nlohmann::json& instance : list_at(reservation, "Instances")) found.push_back(instance);
   }
@@ -132,7 +132,7 @@ Task<std::set<std::string>> AwsGroups::terminated(std::set<std::string> instance
     lookup.last = now;
     due.push_back(id);
   }
-  const Result<std::vector<nlohmann::json>, std::string> found = co_await describe(std::move(due));
+  const Result<std::vector<nlohmann::json>> found = co_await describe(std::move(due));
   if (found.ok()) {
     for (const nlohmann::json& instance : *found) {
       if (text_at(object_at(instance, "State"), "Name") == "terminated")

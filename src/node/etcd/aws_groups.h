@@ -28,9 +28,9 @@ class AwsGroups final : public ClusterGroups {
   };
 
   Task<Listed> request_listing();
-  Task<Status<std::string>> learn_addresses(const GroupView& group);
+  Task<Status<>> learn_addresses(const GroupView& group);
   // Returns EC2's descriptions of those of `instances` that it knows.
-  Task<Result<std::vector<nlohmann::json>, std::string>> describe(std::vector<std::string> instances);
+  Task<Result<std::vector<nlohmann::json>>> describe(std::vector<std::string> instances);
 
   const Clock& clock_;
   aws::Client& client_;

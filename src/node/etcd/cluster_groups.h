@@ -29,7 +29,7 @@ struct GroupListing {
 
 class ClusterGroups {
  public:
-  using Listed = Result<std::shared_ptr<const GroupListing>, std::string>;
+  using Listed = Result<std::shared_ptr<const GroupListing>>;
   virtual ~ClusterGroups() = default;
   // Returns the last listing if it is younger than `max_age`, and else requests one. Never returns an older one.
   virtual Task<Listed> list(Duration max_age) = 0;

@@ -1,5 +1,4 @@
-// The agent's documents as JSON text: the marker and the reports in the store, the record beside etcd's data. The
-// agent, the process and the operator's commands include it.
+// The record beside etcd's data, and the list of members for etcd's command line.
 #pragma once
 
 #include <string>
@@ -9,19 +8,10 @@
 
 namespace terrace::node {
 
-inline constexpr const char* kMarkerKey = "etcd/cluster.json";
-inline constexpr const char* kInitialClusterKey = "etcd/initial-cluster";
-inline constexpr const char* kReportPrefix = "etcd/nodes/";
-std::string report_key(const std::string& instance);  // "etcd/nodes/i-1.json"
-
-std::string to_text(const Marker& marker);
-std::string to_text(const Record& record);
-std::string to_text(const Report& report);
-
-// Each error says what is wrong with the text.
-Result<Marker, std::string> parse_marker(const std::string& text);
-Result<Record, std::string> parse_record(const std::string& text);
-Result<Report, std::string> parse_report(const std::string& text);
+void describe(Fields& fields, Record& record);
+using records::to_text;
+// The error says what is wrong with the text.
+Result<Record> parse_record(const std::string& text);
 
 // The members as etcd's -initial-cluster takes them: "i-1=https://10.10.1.5:2380,i-2=...".
 std::string initial_cluster(const std::vector<Member>& members);

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "node/etcd/membership.h"
-#include "node/runtime/store.h"
+#include "records/store.h"
 
 namespace terrace::node {
 
@@ -20,33 +20,21 @@ inline std::string client_endpoint(const std::string& address) {
 // Where an etcd listens that is being seeded: only this node reaches it.
 inline constexpr const char* kPrivateEndpoint = "127.0.0.1:2377";
 
-struct EtcdStatus {
-  uint64_t cluster_id = 0;
-  uint64_t member_id = 0;
-  uint64_t leader = 0;  // 0: none known
-  uint64_t term = 0;
-  uint64_t index = 0;
-  uint64_t database_bytes = 0;
-  uint64_t database_bytes_in_use = 0;
-  bool learner = false;
-  std::string version;
-};
-
 // etcd's v3 API. Each call asks the one etcd at `endpoint`; errors are in etcd's words.
 class EtcdCluster {
  public:
   virtual ~EtcdCluster() = default;
   // The members, as that etcd knows them after a linearizable read: an answer proves a quorum. `healthy` is left false.
-  virtual Task<Result<Cluster, std::string>> members(std::string endpoint) = 0;
-  virtual Task<Result<EtcdStatus, std::string>> status(std::string endpoint) = 0;
+  virtual Task<Result<Cluster>> members(std::string endpoint) = 0;
+  virtual Task<Result<EtcdStatus>> status(std::string endpoint) = 0;
   // The new member's id.
-  virtual Task<Result<uint64_t, std::string>> add(std::string endpoint, std::string address, bool as_learner) = 0;
-  virtual Task<Status<std::string>> promote(std::string endpoint, uint64_t member) = 0;
-  virtual Task<Status<std::string>> remove(std::string endpoint, uint64_t member) = 0;
+  virtual Task<Result<uint64_t>> add(std::string endpoint, std::string address, bool as_learner) = 0;
+  virtual Task<Status<>> promote(std::string endpoint, uint64_t member) = 0;
+  virtual Task<Status<>> remove(std::string endpoint, uint64_t member) = 0;
   // Takes the lock `name` under a lease of `seconds`: the lease, or nothing where another holds it.
-  virtual Task<Result<std::optional<uint64_t>, std::string>> lock(std::string endpoint, std::string name,
-                                                                  std::string owner, int seconds) = 0;
-  virtual Task<Status<std::string>> unlock(std::string endpoint, uint64_t lease) = 0;
+  virtual Task<Result<std::optional<uint64_t>>> lock(std::string endpoint, std::string name, std::string owner,
+                                                     int seconds) = 0;
+  virtual Task<Status<>> unlock(std::string endpoint, uint64_t lease) = 0;
 };
 
 // How to start etcd. The first three are for a disk without data.
@@ -64,20 +52,20 @@ class EtcdProcess {
  public:
   virtual ~EtcdProcess() = default;
   // The error of these two says why the disk does not tell: what cannot be read is not lost.
-  virtual Result<bool, std::string> has_data() = 0;
-  virtual Result<std::optional<Record>, std::string> record() = 0;
-  virtual Status<std::string> write_record(const Record& record) = 0;  // synced when it returns
+  virtual Result<bool> has_data() = 0;
+  virtual Result<std::optional<Record>> record() = 0;
+  virtual Status<> write_record(const Record& record) = 0;  // synced when it returns
   // Starts etcd and returns when it has made its data directory or ended.
-  virtual Task<Status<std::string>> start(EtcdStart how) = 0;
+  virtual Task<Status<>> start(EtcdStart how) = 0;
   virtual Task<void> stop() = 0;  // it has ended when this returns, if need be by force
   virtual Task<bool> running() = 0;
   virtual bool serves_privately() = 0;
   // Whether this node's certificate names it as a member.
   virtual bool is_named() = 0;
   // Moves data and record away; one earlier set is kept.
-  virtual Task<Status<std::string>> put_aside() = 0;
+  virtual Task<Status<>> put_aside() = 0;
   // Makes data out of the snapshot `key` of the store for a cluster of this node alone, under `record`.
-  virtual Task<Status<std::string>> restore(Record record, std::string key) = 0;
+  virtual Task<Status<>> restore(Record record, std::string key) = 0;
 };
 
 // The termination of this instance by its group.
@@ -85,18 +73,18 @@ class Termination {
  public:
   virtual ~Termination() = default;
   // Returns whether instance metadata announces it. That costs no request to AWS.
-  virtual Task<Result<bool, std::string>> is_announced() = 0;
+  virtual Task<Result<bool>> is_announced() = 0;
   // Restarts the timeout of the lifecycle hook that delays it.
-  virtual Task<Status<std::string>> extend() = 0;
+  virtual Task<Status<>> extend() = 0;
   // Completes that hook.
-  virtual Task<Status<std::string>> release() = 0;
+  virtual Task<Status<>> release() = 0;
 };
 
 // Snapshots of the cluster in the durable store.
 class Backups {
  public:
   virtual ~Backups() = default;
-  virtual Task<Status<std::string>> take(std::string endpoint, std::string why) = 0;
+  virtual Task<Status<>> take(std::string endpoint, std::string why) = 0;
 };
 
 }  // namespace terrace::node

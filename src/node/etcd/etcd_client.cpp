@@ -104,8 +104,7 @@ HttpRequest EtcdClient::request(const std::string& endpoint, const std::string& 
   return request;
 }
 
-Task<Result<Json, std::string>> EtcdClient::call(std::string endpoint, std::string method, Json body,
-                                                 Duration timeout) {
+Task<Result<Json>> EtcdClient::call(std::string endpoint, std::string method, Json body, Duration timeout) {
   HttpRequest message = request(endpoint, method, body);
   message.timeout = timeout;
   message.max_body_bytes = kMaxEtcdResponseMib << 20U;
@@ -119,23 +118,22 @@ Task<Result<Json, std::string>> EtcdClient::call(std::string endpoint, std::stri
   co_return document;
 }
 
-Task<Status<std::string>> EtcdClient::change(std::string endpoint, std::string method, Json body) {
-  const Result<Json, std::string> answer =
-      co_await call(std::move(endpoint), std::move(method), std::move(body), kChangeTimeout);
+Task<Status<>> EtcdClient::change(std::string endpoint, std::string method, Json body) {
+  const Result<Json> answer = co_await call(std::move(endpoint), std::move(method), std::move(body), kChangeTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<Cluster, std::string>> EtcdClient::members(std::string endpoint) {
+Task<Result<Cluster>> EtcdClient::members(std::string endpoint) {
   // A member list is answered from what that etcd knows, quorum or not: the read before it proves the quorum, and that
   // this etcd has applied every change before it.
   Json read{{"key", base64_encode("terrace/")}, {"count_only", true}};
   const std::string range = "kv/range";
-  const Result<Json, std::string> proof = co_await call(endpoint, range, std::move(read), kReadTimeout);
+  const Result<Json> proof = co_await call(endpoint, range, std::move(read), kReadTimeout);
   if (!proof.ok()) co_return Failure{proof.error()};
   const std::string list_members = "cluster/member/list";
   Json nothing = Json::object();
-  const Result<Json, std::string> answer = co_await call(endpoint, list_members, std::move(nothing), kReadTimeout);
+  const Result<Json> answer = co_await call(endpoint, list_members, std::move(nothing), kReadTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   Cluster cluster;
   cluster.cluster_id = number_at(object_at(*answer, "header"), "cluster_id");
@@ -144,10 +142,10 @@ Task<Result<Cluster, std::string>> EtcdClient::members(std::string endpoint) {
   co_return cluster;
 }
 
-Task<Result<EtcdStatus, std::string>> EtcdClient::status(std::string endpoint) {
+Task<Result<EtcdStatus>> EtcdClient::status(std::string endpoint) {
   const std::string method = "maintenance/status";
   Json nothing = Json::object();
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(nothing), kReadTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(nothing), kReadTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   EtcdStatus status;
   status.cluster_id = number_at(object_at(*answer, "header"), "cluster_id");
@@ -162,80 +160,79 @@ Task<Result<EtcdStatus, std::string>> EtcdClient::status(std::string endpoint) {
   co_return status;
 }
 
-Task<Result<uint64_t, std::string>> EtcdClient::add(std::string endpoint, std::string address, bool as_learner) {
+Task<Result<uint64_t>> EtcdClient::add(std::string endpoint, std::string address, bool as_learner) {
   Json body{{"peerURLs", Json::array({"https://" + address + ":2380"})}, {"isLearner", as_learner}};
   const std::string method = "cluster/member/add";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   co_return number_at(object_at(*answer, "member"), "ID");
 }
 
-Task<Status<std::string>> EtcdClient::promote(std::string endpoint, uint64_t member) {
+Task<Status<>> EtcdClient::promote(std::string endpoint, uint64_t member) {
   return change(std::move(endpoint), "cluster/member/promote", Json{{"ID", std::to_string(member)}});
 }
 
-Task<Status<std::string>> EtcdClient::remove(std::string endpoint, uint64_t member) {
+Task<Status<>> EtcdClient::remove(std::string endpoint, uint64_t member) {
   return change(std::move(endpoint), "cluster/member/remove", Json{{"ID", std::to_string(member)}});
 }
 
 // Replaces a lock that no agent has taken: one without a lease, or with a long one. It would block the others for good.
-Task<Result<bool, std::string>> EtcdClient::take_foreign_lock(std::string endpoint, std::string name, std::string owner,
-                                                              uint64_t lease) {
-  const Result<std::optional<KeyValue>, std::string> held = co_await get(endpoint, name);
+Task<Result<bool>> EtcdClient::take_foreign_lock(std::string endpoint, std::string name, std::string owner,
+                                                 uint64_t lease) {
+  const Result<std::optional<KeyValue>> held = co_await get(endpoint, name);
   if (!held.ok() || !*held) co_return false;
   if ((*held)->lease != 0) {
     Json body{{"ID", std::to_string((*held)->lease)}};
     const std::string method = "lease/timetolive";
-    const Result<Json, std::string> answer = co_await call(endpoint, method, std::move(body), kReadTimeout);
+    const Result<Json> answer = co_await call(endpoint, method, std::move(body), kReadTimeout);
     if (!answer.ok() || number_at(*answer, "grantedTTL") <= kLongestLockSeconds) co_return false;
   }
   co_return co_await put_if(std::move(endpoint), std::move(name), std::move(owner), lease, (*held)->mod_revision);
 }
 
-Task<Result<std::optional<uint64_t>, std::string>> EtcdClient::lock(std::string endpoint, std::string name,
-                                                                    std::string owner, int seconds) {
-  using Answer = Result<std::optional<uint64_t>, std::string>;
-  const Result<uint64_t, std::string> lease = co_await grant(endpoint, seconds);
+Task<Result<std::optional<uint64_t>>> EtcdClient::lock(std::string endpoint, std::string name, std::string owner,
+                                                       int seconds) {
+  using Answer = Result<std::optional<uint64_t>>;
+  const Result<uint64_t> lease = co_await grant(endpoint, seconds);
   if (!lease.ok()) co_return Answer(Failure{lease.error()});
-  Result<bool, std::string> taken = co_await put_if(endpoint, name, owner, lease.value(), 0);
+  Result<bool> taken = co_await put_if(endpoint, name, owner, lease.value(), 0);
   if (taken.ok() && !*taken) taken = co_await take_foreign_lock(endpoint, name, owner, lease.value());
   if (taken.ok() && *taken) co_return Answer(std::optional<uint64_t>(*lease));
   // Where the answer was lost the lock may be ours: it goes with the lease.
-  const Status<std::string> revoked = co_await revoke(endpoint, lease.value());
+  const Status<> revoked = co_await revoke(endpoint, lease.value());
   if (!taken.ok()) co_return Answer(Failure{taken.error()});
   if (!revoked.ok()) co_return Answer(Failure{revoked.error()});
   co_return Answer(std::optional<uint64_t>());
 }
 
-Task<Status<std::string>> EtcdClient::unlock(std::string endpoint, uint64_t lease) {
+Task<Status<>> EtcdClient::unlock(std::string endpoint, uint64_t lease) {
   return revoke(std::move(endpoint), lease);
 }
 
-Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get_from_any(std::vector<std::string> endpoints,
-                                                                            std::string key) {
+Task<Result<std::optional<KeyValue>>> EtcdClient::get_from_any(std::vector<std::string> endpoints, std::string key) {
   std::string error = "no etcd endpoint is known yet";
   for (const std::string& endpoint : endpoints) {
-    Result<std::optional<KeyValue>, std::string> stored = co_await get(endpoint, key);
+    Result<std::optional<KeyValue>> stored = co_await get(endpoint, key);
     if (stored.ok()) co_return stored;
-    error = stored.error();
+    error = stored.error().message;
   }
   co_return Failure{error};
 }
 
-Task<Result<std::optional<KeyValue>, std::string>> EtcdClient::get(std::string endpoint, std::string key) {
+Task<Result<std::optional<KeyValue>>> EtcdClient::get(std::string endpoint, std::string key) {
   Json range{{"key", base64_encode(key)}};
-  Result<std::vector<KeyValue>, std::string> found = co_await read_range(std::move(endpoint), std::move(range));
+  Result<std::vector<KeyValue>> found = co_await read_range(std::move(endpoint), std::move(range));
   if (!found.ok()) co_return Failure{found.error()};
   co_return found->empty() ? std::optional<KeyValue>() : std::move(found->front());
 }
 
-Task<Result<std::vector<KeyValue>, std::string>> EtcdClient::list(std::string endpoint, std::string prefix) {
+Task<Result<std::vector<KeyValue>>> EtcdClient::list(std::string endpoint, std::string prefix) {
   return read_range(std::move(endpoint), key_range(prefix));
 }
 
-Task<Result<std::vector<KeyValue>, std::string>> EtcdClient::read_range(std::string endpoint, Json range) {
+Task<Result<std::vector<KeyValue>>> EtcdClient::read_range(std::string endpoint, Json range) {
   const std::string method = "kv/range";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(range), kReadTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(range), kReadTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   std::vector<KeyValue> found;
   for (const Json& each : list_at(*answer, "kvs")) {
@@ -245,12 +242,12 @@ Task<Result<std::vector<KeyValue>, std::string>> EtcdClient::read_range(std::str
   co_return found;
 }
 
-Task<Status<std::string>> EtcdClient::put(std::string endpoint, std::string key, std::string value, uint64_t lease) {
+Task<Status<>> EtcdClient::put(std::string endpoint, std::string key, std::string value, uint64_t lease) {
   return change(std::move(endpoint), "kv/put", put_of(key, value, lease));
 }
 
-Task<Result<bool, std::string>> EtcdClient::put_if(std::string endpoint, std::string key, std::string value,
-                                                   uint64_t lease, uint64_t mod_revision) {
+Task<Result<bool>> EtcdClient::put_if(std::string endpoint, std::string key, std::string value, uint64_t lease,
+                                      uint64_t mod_revision) {
   Json compare{{"key", base64_encode(key)},
                {"target", "MOD"},
                {"result", "EQUAL"},
@@ -258,61 +255,61 @@ Task<Result<bool, std::string>> EtcdClient::put_if(std::string endpoint, std::st
   Json body{{"compare", Json::array({std::move(compare)})},
             {"success", Json::array({Json{{"request_put", put_of(key, value, lease)}}})}};
   const std::string method = "kv/txn";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   co_return flag_at(*answer, "succeeded");
 }
 
-Task<Status<std::string>> EtcdClient::erase(std::string endpoint, std::string key) {
+Task<Status<>> EtcdClient::erase(std::string endpoint, std::string key) {
   return change(std::move(endpoint), "kv/deleterange", Json{{"key", base64_encode(key)}});
 }
 
-Task<Result<uint64_t, std::string>> EtcdClient::grant(std::string endpoint, int seconds) {
+Task<Result<uint64_t>> EtcdClient::grant(std::string endpoint, int seconds) {
   Json body{{"TTL", std::to_string(seconds)}};
   const std::string method = "lease/grant";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   co_return number_at(*answer, "ID");
 }
 
-Task<Result<bool, std::string>> EtcdClient::keep_alive(std::string endpoint, uint64_t lease) {
+Task<Result<bool>> EtcdClient::keep_alive(std::string endpoint, uint64_t lease) {
   Json body{{"ID", std::to_string(lease)}};
   const std::string method = "lease/keepalive";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kChangeTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   co_return number_at(object_at(*answer, "result"), "TTL") > 0;
 }
 
-Task<Status<std::string>> EtcdClient::revoke(std::string endpoint, uint64_t lease) {
+Task<Status<>> EtcdClient::revoke(std::string endpoint, uint64_t lease) {
   return change(std::move(endpoint), "lease/revoke", Json{{"ID", std::to_string(lease)}});
 }
 
-Task<Status<std::string>> EtcdClient::compact(std::string endpoint) {
+Task<Status<>> EtcdClient::compact(std::string endpoint) {
   Json read = key_range("terrace/");
   read["count_only"] = true;
   const std::string range = "kv/range";
-  const Result<Json, std::string> now = co_await call(endpoint, range, std::move(read), kReadTimeout);
+  const Result<Json> now = co_await call(endpoint, range, std::move(read), kReadTimeout);
   if (!now.ok()) co_return Failure{now.error()};
   Json body{{"revision", std::to_string(number_at(object_at(*now, "header"), "revision"))}, {"physical", true}};
   const std::string method = "kv/compaction";
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kLongTimeout);
-  const bool done = answer.ok() || answer.error().find("has been compacted") != std::string::npos;
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kLongTimeout);
+  const bool done = answer.ok() || answer.error().message.find("has been compacted") != std::string::npos;
   if (!done) co_return Failure{answer.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> EtcdClient::defragment(std::string endpoint) {
+Task<Status<>> EtcdClient::defragment(std::string endpoint) {
   const std::string method = "maintenance/defragment";
   Json nothing = Json::object();
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(nothing), kLongTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(nothing), kLongTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::vector<Alarm>, std::string>> EtcdClient::alarms(std::string endpoint) {
+Task<Result<std::vector<Alarm>>> EtcdClient::alarms(std::string endpoint) {
   const std::string method = "maintenance/alarm";
   Json body{{"action", "GET"}};
-  const Result<Json, std::string> answer = co_await call(std::move(endpoint), method, std::move(body), kReadTimeout);
+  const Result<Json> answer = co_await call(std::move(endpoint), method, std::move(body), kReadTimeout);
   if (!answer.ok()) co_return Failure{answer.error()};
   std::vector<Alarm> alarms;
   for (const Json& each : list_at(*answer, "alarms"))
@@ -320,13 +317,13 @@ Task<Result<std::vector<Alarm>, std::string>> EtcdClient::alarms(std::string end
   co_return alarms;
 }
 
-Task<Status<std::string>> EtcdClient::disarm(std::string endpoint, Alarm alarm) {
+Task<Status<>> EtcdClient::disarm(std::string endpoint, Alarm alarm) {
   return change(
       std::move(endpoint), "maintenance/alarm",
       Json{{"action", "DEACTIVATE"}, {"alarm", std::move(alarm.name)}, {"memberID", std::to_string(alarm.member)}});
 }
 
-Task<Status<std::string>> EtcdClient::snapshot(std::string endpoint, std::function<void(std::string_view)> sink) {
+Task<Status<>> EtcdClient::snapshot(std::string endpoint, std::function<void(std::string_view)> sink) {
   std::string fault;
   bool begun = false;
   uint64_t left = 0;
@@ -348,7 +345,7 @@ Task<Status<std::string>> EtcdClient::snapshot(std::string endpoint, std::functi
   }
   if (!fault.empty()) co_return Failure{endpoint + ": " + fault};
   if (!begun || left != 0) co_return Failure{endpoint + ": the snapshot ended too early"};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

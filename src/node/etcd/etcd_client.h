@@ -30,50 +30,49 @@ class EtcdClient final : public EtcdCluster {
   // With `tls.ca` empty it speaks plain HTTP, as the endpoint on a node's loopback does.
   EtcdClient(Network& network, TlsFiles tls) : network_(network), tls_(std::move(tls)) {}
 
-  Task<Result<Cluster, std::string>> members(std::string endpoint) override;
-  Task<Result<EtcdStatus, std::string>> status(std::string endpoint) override;
-  Task<Result<uint64_t, std::string>> add(std::string endpoint, std::string address, bool as_learner) override;
-  Task<Status<std::string>> promote(std::string endpoint, uint64_t member) override;
-  Task<Status<std::string>> remove(std::string endpoint, uint64_t member) override;
-  Task<Result<std::optional<uint64_t>, std::string>> lock(std::string endpoint, std::string name, std::string owner,
-                                                          int seconds) override;
-  Task<Status<std::string>> unlock(std::string endpoint, uint64_t lease) override;
+  Task<Result<Cluster>> members(std::string endpoint) override;
+  Task<Result<EtcdStatus>> status(std::string endpoint) override;
+  Task<Result<uint64_t>> add(std::string endpoint, std::string address, bool as_learner) override;
+  Task<Status<>> promote(std::string endpoint, uint64_t member) override;
+  Task<Status<>> remove(std::string endpoint, uint64_t member) override;
+  Task<Result<std::optional<uint64_t>>> lock(std::string endpoint, std::string name, std::string owner,
+                                             int seconds) override;
+  Task<Status<>> unlock(std::string endpoint, uint64_t lease) override;
 
   // Returns one key, or nullopt if it is missing.
-  Task<Result<std::optional<KeyValue>, std::string>> get(std::string endpoint, std::string key);
+  Task<Result<std::optional<KeyValue>>> get(std::string endpoint, std::string key);
   // Asks the endpoints in turn, until one responds.
-  Task<Result<std::optional<KeyValue>, std::string>> get_from_any(std::vector<std::string> endpoints, std::string key);
+  Task<Result<std::optional<KeyValue>>> get_from_any(std::vector<std::string> endpoints, std::string key);
   // The keys that begin with `prefix`, after a linearizable read. Fails if the response exceeds 16 MiB.
-  Task<Result<std::vector<KeyValue>, std::string>> list(std::string endpoint, std::string prefix);
+  Task<Result<std::vector<KeyValue>>> list(std::string endpoint, std::string prefix);
   // `lease` 0 for none.
-  Task<Status<std::string>> put(std::string endpoint, std::string key, std::string value, uint64_t lease);
+  Task<Status<>> put(std::string endpoint, std::string key, std::string value, uint64_t lease);
   // Writes only where the key was last changed at `mod_revision` (0: is not there). False where it was not.
-  Task<Result<bool, std::string>> put_if(std::string endpoint, std::string key, std::string value, uint64_t lease,
-                                         uint64_t mod_revision);
-  Task<Status<std::string>> erase(std::string endpoint, std::string key);
+  Task<Result<bool>> put_if(std::string endpoint, std::string key, std::string value, uint64_t lease,
+                            uint64_t mod_revision);
+  Task<Status<>> erase(std::string endpoint, std::string key);
   // A new lease of `seconds`.
-  Task<Result<uint64_t, std::string>> grant(std::string endpoint, int seconds);
+  Task<Result<uint64_t>> grant(std::string endpoint, int seconds);
   // False where the lease has ended.
-  Task<Result<bool, std::string>> keep_alive(std::string endpoint, uint64_t lease);
-  Task<Status<std::string>> revoke(std::string endpoint, uint64_t lease);
+  Task<Result<bool>> keep_alive(std::string endpoint, uint64_t lease);
+  Task<Status<>> revoke(std::string endpoint, uint64_t lease);
 
   // Drops the values of the past, of every key.
-  Task<Status<std::string>> compact(std::string endpoint);
-  Task<Status<std::string>> defragment(std::string endpoint);
+  Task<Status<>> compact(std::string endpoint);
+  Task<Status<>> defragment(std::string endpoint);
   // What alarms stand, and clearing one.
-  Task<Result<std::vector<Alarm>, std::string>> alarms(std::string endpoint);
-  Task<Status<std::string>> disarm(std::string endpoint, Alarm alarm);
+  Task<Result<std::vector<Alarm>>> alarms(std::string endpoint);
+  Task<Status<>> disarm(std::string endpoint, Alarm alarm);
   // Hands the bytes of a snapshot to `sink` as they arrive. etcd ends them with their SHA-256.
-  Task<Status<std::string>> snapshot(std::string endpoint, std::function<void(std::string_view)> sink);
+  Task<Status<>> snapshot(std::string endpoint, std::function<void(std::string_view)> sink);
 
  private:
   using Json = nlohmann::json;
   HttpRequest request(const std::string& endpoint, const std::string& method, const Json& body) const;
-  Task<Result<Json, std::string>> call(std::string endpoint, std::string method, Json body, Duration timeout);
-  Task<Result<std::vector<KeyValue>, std::string>> read_range(std::string endpoint, Json range);
-  Task<Result<bool, std::string>> take_foreign_lock(std::string endpoint, std::string name, std::string owner,
-                                                    uint64_t lease);
-  Task<Status<std::string>> change(std::string endpoint, std::string method, Json body);
+  Task<Result<Json>> call(std::string endpoint, std::string method, Json body, Duration timeout);
+  Task<Result<std::vector<KeyValue>>> read_range(std::string endpoint, Json range);
+  Task<Result<bool>> take_foreign_lock(std::string endpoint, std::string name, std::string owner, uint64_t lease);
+  Task<Status<>> change(std::string endpoint, std::string method, Json body);
 
   Network& network_;
   TlsFiles tls_;

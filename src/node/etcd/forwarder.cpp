@@ -17,10 +17,10 @@ constexpr Duration kAfterFailure = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Status<std::string> Forwarder::listen(const std::string& address) {
+Status<> Forwarder::listen(const std::string& address) {
   const std::optional<SocketAddress> parsed = parse_socket_address(address);
   if (!parsed) return Failure{"\"" + address + "\" is not an IPv4 address with a port"};
-  Result<std::unique_ptr<Listener>, std::string> opened = Listener::open(readiness_, *parsed);
+  Result<std::unique_ptr<Listener>> opened = Listener::open(readiness_, *parsed);
   if (!opened.ok()) return Failure{opened.error()};
   listener_ = std::move(*opened);
   loop_.spawn(serve());
@@ -45,9 +45,9 @@ Task<std::shared_ptr<Stream>> Forwarder::reach(std::string protocol) {
     Result<std::unique_ptr<Stream>> connected = co_await connect_stream(readiness_, to, kMemberConnectTimeout);
     if (!connected.ok()) continue;
     std::shared_ptr<Stream> stream = std::move(*connected);
-    const Status<std::string> secured = co_await stream->secure(tls_, address, protocol, kHandshakeTimeout);
+    const Status<> secured = co_await stream->secure(tls_, address, protocol, kHandshakeTimeout);
     if (secured.ok()) co_return stream;
-    log_.write(LogLevel::kWarn, "cannot connect to an etcd member: " + secured.error());
+    log_.write(LogLevel::kWarn, "cannot connect to an etcd member: " + secured.error().message);
   }
   co_return nullptr;
 }
@@ -65,7 +65,7 @@ Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
   connection->client = std::move(client);
   std::string first;
   while (first.empty() && !connection->calls.rejection(false)) {
-    const Result<std::string, std::string> piece = co_await connection->client->read(kIdleTimeout);
+    const Result<std::string> piece = co_await connection->client->read(kIdleTimeout);
     if (!piece.ok() || piece->empty()) co_return;
     first = connection->calls.take(*piece);
   }
@@ -82,7 +82,7 @@ Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
     co_return;
   }
   ++connections_;
-  const Status<std::string> passed = co_await connection->member->write(first, kWriteTimeout);
+  const Status<> passed = co_await connection->member->write(first, kWriteTimeout);
   if (!passed.ok()) co_return;
   loop_.spawn(log_exceptions(log_, forward_responses(connection)));
   co_await forward_requests(connection);
@@ -91,14 +91,14 @@ Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
 // Copies from the client to the member, until a call is rejected.
 Task<void> Forwarder::forward_requests(std::shared_ptr<Connection> connection) {
   while (!connection->calls.rejection(false)) {
-    const Result<std::string, std::string> piece = co_await connection->client->read(kIdleTimeout);
+    const Result<std::string> piece = co_await connection->client->read(kIdleTimeout);
     if (!piece.ok()) break;
     if (piece->empty()) {
       connection->member->finish();
       co_return;
     }
     const std::string allowed = connection->calls.take(*piece);
-    const Status<std::string> passed = co_await connection->member->write(allowed, kWriteTimeout);
+    const Status<> passed = co_await connection->member->write(allowed, kWriteTimeout);
     if (!passed.ok()) break;
   }
   connection->member->abort();  // forward_responses() then sends the rejection or closes the client
@@ -109,7 +109,7 @@ Task<void> Forwarder::forward_responses(std::shared_ptr<Connection> connection) 
   std::string rest;
   bool whole = false;
   while (true) {
-    const Result<std::string, std::string> piece = co_await connection->member->read(kIdleTimeout);
+    const Result<std::string> piece = co_await connection->member->read(kIdleTimeout);
     whole = piece.ok() && piece->empty();
     if (!piece.ok() || piece->empty()) break;
     rest += *piece;
@@ -120,7 +120,7 @@ Task<void> Forwarder::forward_responses(std::shared_ptr<Connection> connection) 
     }
     if (!ready) break;
     connection->has_responded = connection->has_responded || !ready->empty();
-    const Status<std::string> passed = co_await connection->client->write(*ready, kWriteTimeout);
+    const Status<> passed = co_await connection->client->write(*ready, kWriteTimeout);
     if (!passed.ok()) break;
   }
   if (connection->calls.rejection(false)) {
@@ -135,10 +135,10 @@ Task<void> Forwarder::forward_responses(std::shared_ptr<Connection> connection) 
 
 Task<void> Forwarder::reject(std::shared_ptr<Connection> connection) {
   const std::string rejection = connection->calls.rejection(connection->has_responded).value_or("");
-  const Status<std::string> sent = co_await connection->client->write(rejection, kWriteTimeout);
+  const Status<> sent = co_await connection->client->write(rejection, kWriteTimeout);
   connection->client->finish();
   // Drains the client's remaining bytes. Otherwise a TCP reset could overtake the rejection.
-  Result<std::string, std::string> piece = co_await connection->client->read(kLingerTimeout);
+  Result<std::string> piece = co_await connection->client->read(kLingerTimeout);
   while (sent.ok() && piece.ok() && !piece->empty()) piece = co_await connection->client->read(kLingerTimeout);
 }
 

@@ -20,7 +20,7 @@ class Forwarder {
             Log& log)
       : loop_(loop), readiness_(readiness), tls_(std::move(tls)), addresses_(std::move(addresses)), log_(log) {}
   // Serves from now on, for as long as this lives.
-  Status<std::string> listen(const std::string& address);
+  Status<> listen(const std::string& address);
   uint64_t connections() const { return connections_; }  // ever carried
   uint64_t refused() const { return refused_; }          // no member could be reached
 

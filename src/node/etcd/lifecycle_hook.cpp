@@ -1,16 +1,16 @@
 #include "node/etcd/lifecycle_hook.h"
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
-Task<Result<int, std::string>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
+Task<Result<int>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
   const std::string service = "autoscaling";
   const std::string describe = "DescribeLifecycleHooks";
   nlohmann::json query{{"AutoScalingGroupName", group_}};
   const aws::ApiResult hooks = co_await client_.call(service, describe, std::move(query));
-  if (!hooks.ok()) co_return Failure{error_message(hooks.error())};
+  if (!hooks.ok()) co_return Failure{aws::to_error(hooks.error())};
   params["AutoScalingGroupName"] = group_;
   params["InstanceId"] = instance_;
   int holding = 0;
@@ -21,32 +21,32 @@ Task<Result<int, std::string>> LifecycleHook::call_for_each(std::string operatio
     const aws::ApiResult done = co_await client_.call(service, operation, std::move(request));
     if (done.ok()) ++holding;
     // ValidationError is "No active Lifecycle Action found".
-    if (!done.ok() && done.error().code != "ValidationError") co_return Failure{error_message(done.error())};
+    if (!done.ok() && done.error().code != "ValidationError") co_return Failure{aws::to_error(done.error())};
   }
   co_return holding;
 }
 
-Task<Status<std::string>> LifecycleHook::release() {
+Task<Status<>> LifecycleHook::release() {
   std::string operation = "CompleteLifecycleAction";
   nlohmann::json params{{"LifecycleActionResult", "CONTINUE"}};
-  const Result<int, std::string> held = co_await call_for_each(std::move(operation), std::move(params));
+  const Result<int> held = co_await call_for_each(std::move(operation), std::move(params));
   if (!held.ok()) co_return Failure{held.error()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> LifecycleHook::extend() {
+Task<Status<>> LifecycleHook::extend() {
   std::string operation = "RecordLifecycleActionHeartbeat";
   nlohmann::json params = nlohmann::json::object();
-  const Result<int, std::string> held = co_await call_for_each(std::move(operation), std::move(params));
+  const Result<int> held = co_await call_for_each(std::move(operation), std::move(params));
   if (!held.ok()) co_return Failure{held.error()};
   if (*held == 0) co_return Failure{"no lifecycle hook is pending for " + instance_};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // EC2 Auto Scaling User Guide, "Retrieve the target lifecycle state through instance metadata".
-Task<Result<bool, std::string>> OwnTermination::is_announced() {
+Task<Result<bool>> OwnTermination::is_announced() {
   const std::string path = "meta-data/autoscaling/target-lifecycle-state";
-  const Result<std::optional<std::string>, std::string> state = co_await metadata_.get(path);
+  const Result<std::optional<std::string>> state = co_await metadata_.get(path);
   if (!state.ok()) co_return Failure{state.error()};
   co_return state->value_or("") == "Terminated";
 }

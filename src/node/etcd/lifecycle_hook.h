@@ -15,13 +15,13 @@ class LifecycleHook {
       : client_(client), group_(std::move(group)), instance_(std::move(instance)) {}
 
   // Lets the group terminate the instance. A hook that has already ended is no error.
-  Task<Status<std::string>> release();
+  Task<Status<>> release();
   // Restarts the timeout of the hooks. Fails unless one of them holds the instance now.
-  Task<Status<std::string>> extend();
+  Task<Status<>> extend();
 
  private:
   // Calls `operation` for each termination hook. Returns how many of them held the instance.
-  Task<Result<int, std::string>> call_for_each(std::string operation, nlohmann::json params);
+  Task<Result<int>> call_for_each(std::string operation, nlohmann::json params);
 
   aws::Client& client_;
   std::string group_;
@@ -32,9 +32,9 @@ class OwnTermination final : public Termination {
  public:
   OwnTermination(InstanceMetadata& metadata, LifecycleHook hook) : metadata_(metadata), hook_(std::move(hook)) {}
 
-  Task<Result<bool, std::string>> is_announced() override;
-  Task<Status<std::string>> extend() override { return hook_.extend(); }
-  Task<Status<std::string>> release() override { return hook_.release(); }
+  Task<Result<bool>> is_announced() override;
+  Task<Status<>> extend() override { return hook_.extend(); }
+  Task<Status<>> release() override { return hook_.release(); }
 
  private:
   InstanceMetadata& metadata_;

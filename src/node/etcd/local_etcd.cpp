@@ -23,7 +23,7 @@ constexpr Duration kStartLasted = std::chrono::minutes(1);
 constexpr const char* kPeerSecurity = "peer-transport-security";
 constexpr uint32_t kOwnerOnly = 0700;
 
-Status<std::string> plain(const Status<FileError>& status) {
+Status<> plain(const Status<FileError>& status) {
   if (status.ok()) return {};
   return Failure{status.error().message};
 }
@@ -45,21 +45,21 @@ LocalEtcd::LocalEtcd(Loop& loop, FileSystem& files, BucketStore& store, Supervis
       trusted_(join_path(directory_of(tls_.ca), "etcd-ca.pem")) {}
 
 // A disk that is detached leaves the empty directory that it was mounted on.
-Status<std::string> LocalEtcd::find_disk() {
+Status<> LocalEtcd::find_disk() {
   const bool mounted = is_mount_point(files_, paths_.etcd);
   if (has_own_disk_ && !mounted) return Failure{"no disk is mounted at " + paths_.etcd};
   has_own_disk_ = mounted;
   return {};
 }
 
-Status<std::string> LocalEtcd::make_place() {
-  const Status<std::string> found = find_disk();
+Status<> LocalEtcd::make_place() {
+  const Status<> found = find_disk();
   if (!found.ok()) return found;
   return plain(files_.make_directories(paths_.etcd, kOwnerOnly));
 }
 
-Result<bool, std::string> LocalEtcd::has_data() {
-  const Status<std::string> found = find_disk();
+Result<bool> LocalEtcd::has_data() {
+  const Status<> found = find_disk();
   if (!found.ok()) return Failure{found.error()};
   // etcd writes its log before it serves anything; a directory without one holds nothing.
   const Result<std::vector<DirectoryEntry>, FileError> log = files_.list(join_path(data_, "member/wal"));
@@ -67,19 +67,19 @@ Result<bool, std::string> LocalEtcd::has_data() {
   return log.ok() && !log->empty();
 }
 
-Result<std::optional<Record>, std::string> LocalEtcd::record() {
+Result<std::optional<Record>> LocalEtcd::record() {
   const Result<std::string, FileError> text = files_.read(record_);
   if (!text.ok() && text.error().not_found()) return std::optional<Record>();
   if (!text.ok()) return Failure{text.error().message};
-  const Result<Record, std::string> record = parse_record(*text);
+  const Result<Record> record = parse_record(*text);
   if (!record.ok())
-    return Failure{
-        fmt::format("{}: {}; without this file the node discards its data and joins again", record_, record.error())};
+    return Failure{fmt::format("{}: {}; without this file the node discards its data and joins again", record_,
+                               record.error().message)};
   return std::optional<Record>(*record);
 }
 
-Status<std::string> LocalEtcd::write_record(const Record& record) {
-  const Status<std::string> made = make_place();
+Status<> LocalEtcd::write_record(const Record& record) {
+  const Status<> made = make_place();
   if (!made.ok()) return made;
   return plain(files_.write_atomic(record_, to_text(record), 0600));
 }
@@ -93,7 +93,7 @@ bool LocalEtcd::serves_privately() {
 
 bool LocalEtcd::is_named() {
   const Result<std::string, FileError> text = files_.read(tls_.certificate);
-  const Result<pki::Certificate, std::string> mine = pki::read_certificate(text.ok() ? *text : "");
+  const Result<pki::Certificate> mine = pki::read_certificate(text.ok() ? *text : "");
   if (!mine.ok()) return false;
   return std::find(mine->names.dns.begin(), mine->names.dns.end(), kMemberName) != mine->names.dns.end();
 }
@@ -125,7 +125,7 @@ bool LocalEtcd::is_outdated() {
   return !trusted.ok() || *trusted != *now || object_at(document, kPeerSecurity) != security(true);
 }
 
-Status<std::string> LocalEtcd::write_trusted() {
+Status<> LocalEtcd::write_trusted() {
   const Result<std::string, FileError> now = files_.read(tls_.ca);
   if (!now.ok()) return Failure{now.error().message};
   const Result<std::string, FileError> here = files_.read(trusted_);
@@ -133,13 +133,13 @@ Status<std::string> LocalEtcd::write_trusted() {
   return plain(files_.write_atomic(trusted_, *now, 0644));
 }
 
-Status<std::string> LocalEtcd::write_configuration(const EtcdStart& how) {
+Status<> LocalEtcd::write_configuration(const EtcdStart& how) {
   const std::string peer = fmt::format("https://{}:2380", address_);
   const std::string client = "https://" + client_endpoint(address_);
   std::vector<Member> members = how.members;
   if (members.empty()) members.push_back(Member{0, instance_, address_, false, false});
   strict_ = is_strict() || how.strictly;
-  const Status<std::string> trusted = write_trusted();
+  const Status<> trusted = write_trusted();
   if (!trusted.ok() && !files_.exists(trusted_)) return trusted;
   const Json document{
       {"name", instance_},
@@ -207,8 +207,8 @@ Task<bool> LocalEtcd::running() {
   co_return runs;
 }
 
-Task<Status<std::string>> LocalEtcd::start(EtcdStart how) {
-  Status<std::string> status = make_place();
+Task<Status<>> LocalEtcd::start(EtcdStart how) {
+  Status<> status = make_place();
   if (!status.ok()) co_return status;
   if (how.fresh) {
     co_await stop();  // it may be about to start etcd again
@@ -219,28 +219,28 @@ Task<Status<std::string>> LocalEtcd::start(EtcdStart how) {
   status = write_configuration(how);
   if (status.ok()) status = co_await supervisor_.start();
   if (!status.ok()) {
-    note_failure("etcd cannot be started: " + status.error());
+    note_failure("etcd cannot be started: " + status.error().message);
     co_return status;
   }
   started_ = loop_.clock().monotonic();
   const Duration end = loop_.clock().monotonic() + kEtcdLimit;
   while (true) {
-    const Result<bool, std::string> made = has_data();
+    const Result<bool> made = has_data();
     if (!made.ok()) co_return Failure{made.error()};
     if (*made) break;
     const bool runs = co_await running();
-    if (!runs) co_return Failure{std::string("etcd exited before it had initialized its data")};
-    if (loop_.clock().monotonic() >= end) co_return Failure{std::string("etcd did not initialize its data in time")};
+    if (!runs) co_return Failure{"etcd exited before it had initialized its data"};
+    if (loop_.clock().monotonic() >= end) co_return Failure{"etcd did not initialize its data in time"};
     co_await loop_.sleep(kEtcdLook);
   }
   co_return status;
 }
 
-Task<Status<std::string>> LocalEtcd::put_aside() {
+Task<Status<>> LocalEtcd::put_aside() {
   co_await stop();  // one that has ended may be about to be started again, and would begin anew
   std::error_code code;
   // A restored copy that lost to another node's has served no client. It must not displace this node's earlier data.
-  const Result<std::optional<Record>, std::string> own = record();
+  const Result<std::optional<Record>> own = record();
   if (own.ok() && *own && (*own)->phase == Phase::kSeeding && !(*own)->restore.empty()) {
     fs::remove_all(data_, code);
     if (code) co_return Failure{fmt::format("{} cannot be removed: {}", data_, code.message())};
@@ -264,25 +264,25 @@ Task<Status<std::string>> LocalEtcd::put_aside() {
     const Status<FileError> moved = files_.rename(data_, join_path(previous, "data"));
     if (!moved.ok()) co_return Failure{moved.error().message};
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> LocalEtcd::restore(Record record, std::string key) {
+Task<Status<>> LocalEtcd::restore(Record record, std::string key) {
   const Status<FileError> made = files_.make_directories(paths_.state, kOwnerOnly);
   if (!made.ok()) co_return Failure{made.error().message};
   const std::string snapshot = join_path(paths_.state, "restore.db");
-  const Status<std::string> fetched = co_await store_.get_file(key, files_, snapshot);
-  if (!fetched.ok()) co_return Failure{"the snapshot " + key + " cannot be downloaded: " + fetched.error()};
+  const Status<> fetched = co_await store_.get_file(key, files_, snapshot);
+  if (!fetched.ok()) co_return Failure{"the snapshot " + key + " cannot be downloaded: " + fetched.error().message};
   // Data first, then the record that says whose they are: data without one are moved aside.
   co_await stop();
   std::error_code code;
   fs::remove_all(data_, code);
-  const Status<std::string> place = make_place();
+  const Status<> place = make_place();
   if (!place.ok()) co_return place;
   const std::string peer = fmt::format("https://{}:2380", address_);
   // etcd 3.6 has it in etcdutl alone, 3.4 in etcdctl; nodes of earlier configurations have no etcdutl either.
   std::vector<std::string> ask = {"etcdutl", "version"};
-  const Result<int, std::string> known = co_await run_to_end(loop_, std::move(ask), kEtcdLimit);
+  const Result<int> known = co_await run_to_end(loop_, std::move(ask), kEtcdLimit);
   const std::string tool = known.ok() && *known == 0 ? "etcdutl" : "etcdctl";
   std::vector<std::string> arguments = {tool,
                                         "snapshot",
@@ -294,7 +294,7 @@ Task<Status<std::string>> LocalEtcd::restore(Record record, std::string key) {
                                         "--initial-advertise-peer-urls=" + peer,
                                         "--initial-cluster-token=" + record.token};
   ChildProcess restoring(loop_, std::move(arguments));
-  const Status<std::string> started = restoring.launch();
+  const Status<> started = restoring.launch();
   if (!started.ok()) co_return started;
   const int status = co_await restoring.ended();
   const Status<FileError> removed = files_.remove(snapshot);

@@ -8,9 +8,9 @@
 #include "base/file_system.h"
 #include "base/network.h"
 #include "node/etcd/effects.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/settings.h"
 #include "node/runtime/supervisor.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -20,16 +20,16 @@ class LocalEtcd final : public EtcdProcess {
   LocalEtcd(Loop& loop, FileSystem& files, BucketStore& store, Supervisor& supervisor, NodePaths paths, TlsFiles tls,
             std::string instance, std::string address);
 
-  Result<bool, std::string> has_data() override;
-  Result<std::optional<Record>, std::string> record() override;
-  Status<std::string> write_record(const Record& record) override;
-  Task<Status<std::string>> start(EtcdStart how) override;
+  Result<bool> has_data() override;
+  Result<std::optional<Record>> record() override;
+  Status<> write_record(const Record& record) override;
+  Task<Status<>> start(EtcdStart how) override;
   Task<void> stop() override;
   Task<bool> running() override;
   bool serves_privately() override;
   bool is_named() override;
-  Task<Status<std::string>> put_aside() override;
-  Task<Status<std::string>> restore(Record record, std::string key) override;
+  Task<Status<>> put_aside() override;
+  Task<Status<>> restore(Record record, std::string key) override;
 
   // Whether it would begin with other certificates to trust, or with other peers to accept, than it did: etcd reads
   // both at its start alone.
@@ -44,10 +44,10 @@ class LocalEtcd final : public EtcdProcess {
 
  private:
   // The error says that the disk of etcd's data is not mounted.
-  Status<std::string> find_disk();
-  Status<std::string> make_place();
-  Status<std::string> write_configuration(const EtcdStart& how);
-  Status<std::string> write_trusted();
+  Status<> find_disk();
+  Status<> make_place();
+  Status<> write_configuration(const EtcdStart& how);
+  Status<> write_trusted();
   void note_failure(std::string why);
   nlohmann::json security(bool of_peers) const;
 

@@ -4,6 +4,7 @@
 
 #include "node/etcd/documents.h"
 #include "node/runtime/background_task.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -33,7 +34,7 @@ Task<void> MemberList::refresh() {
   std::vector<Member> members;
   const std::vector<std::string> known = endpoints();
   for (const std::string& endpoint : known) {
-    const Result<Cluster, std::string> cluster = co_await etcd_.members(endpoint);
+    const Result<Cluster> cluster = co_await etcd_.members(endpoint);
     if (!cluster.ok()) continue;
     members = cluster->members;
     reached = true;
@@ -41,10 +42,9 @@ Task<void> MemberList::refresh() {
   }
   reached_ = reached;
   if (!reached) {
-    const std::string key = kInitialClusterKey;
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-    if (!object.ok() || !*object) co_return;
-    members = parse_initial_cluster((*object)->body);
+    const Result<Stored<std::string>> list = co_await kInitialCluster.read(store_);
+    if (!list.ok() || !list->value) co_return;
+    members = parse_initial_cluster(*list->value);
   }
   std::vector<std::string> addresses;
   for (const Member& each : members)
@@ -57,7 +57,7 @@ Task<void> MemberList::follow() {
   Duration changed = loop_.clock().monotonic();
   while (true) {
     const std::vector<std::string> before = addresses_;
-    const Status<std::string> done = co_await catch_exceptions(refresh());
+    const Status<> done = co_await catch_exceptions(refresh());
     if (!done.ok()) reached_ = false;
     const Duration now = loop_.clock().monotonic();
     if (!reached_ || addresses_ != before) changed = now;

@@ -3,6 +3,7 @@
 #include "node/etcd/versions.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/warn_once.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -20,35 +21,34 @@ Task<void> MemberUpgrade::run() {
   while (true) {
     Duration pause = kUpgradePoll;
     co_await parts_.loop.sleep(pause);
-    const Status<std::string> polled = co_await catch_exceptions(poll());
+    const Status<> polled = co_await catch_exceptions(poll());
     warnings.check("upgrading etcd", polled);
   }
 }
 
-Task<Status<std::string>> MemberUpgrade::poll() {
+Task<Status<>> MemberUpgrade::poll() {
   const Result<std::string, FileError> text = parts_.files.read(parts_.image_file);
   const std::string image = image_in_environment(text.ok() ? *text : "");
   const std::optional<EtcdVersion> next = version_of_image(image);
   const std::optional<EtcdVersion> running = parse_etcd_version(parts_.running_version());
-  if (!next || !running || next == running) co_return Status<std::string>();
+  if (!next || !running || next == running) co_return Status<>();
 
   const Duration now = parts_.loop.clock().monotonic();
   if (image != pending_image_) active_since_ = next_read_ = now;
   pending_image_ = image;
-  if (now < next_read_) co_return Status<std::string>();
+  if (now < next_read_) co_return Status<>();
   if (now - active_since_ >= kUpgradeActiveFor) next_read_ = now + kUpgradeIdlePoll;
-  const std::string key = kUpgradeRequestObject;
-  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  const UpgradeRequest request = parse_upgrade_request(*object ? (*object)->body : "");
+  const Result<Stored<UpgradeRequest>> stored = co_await kUpgradeRequest.read(parts_.store);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const UpgradeRequest request = stored->value.value_or(UpgradeRequest());
   if (request.image != image || request.member != parts_.instance || request.id == served_request_)
-    co_return Status<std::string>();
+    co_return Status<>();
 
   next_read_ = now;
-  const Result<bool, std::string> restarted = co_await parts_.restart();
+  const Result<bool> restarted = co_await parts_.restart();
   if (!restarted.ok()) co_return Failure{restarted.error()};
   if (*restarted) served_request_ = request.id;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

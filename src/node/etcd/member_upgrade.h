@@ -8,7 +8,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "node/runtime/store.h"
+#include "records/store.h"
 
 namespace terrace::node {
 
@@ -23,7 +23,7 @@ class MemberUpgrade {
     std::string image_file;                        // names the image of etcd's next start, once it is pulled
     std::function<std::string()> running_version;  // empty unless etcd serves
     // Returns false without a restart if the cluster cannot spare this member now.
-    std::function<Task<Result<bool, std::string>>()> restart;
+    std::function<Task<Result<bool>>()> restart;
   };
 
   explicit MemberUpgrade(Parts parts) : parts_(std::move(parts)) {}
@@ -31,7 +31,7 @@ class MemberUpgrade {
   Task<void> run();
 
  private:
-  Task<Status<std::string>> poll();
+  Task<Status<>> poll();
 
   Parts parts_;
   std::string pending_image_;

@@ -14,10 +14,6 @@ const Instance* GroupView::find(const std::string& id) const {
   return nullptr;
 }
 
-const std::string& name_of(const Member& member) {
-  return member.name.empty() ? member.address : member.name;
-}
-
 bool can_spare_one(const std::vector<Member>& members) {
   const bool all_serve =
       std::all_of(members.begin(), members.end(), [](const Member& each) { return !each.learner && each.healthy; });

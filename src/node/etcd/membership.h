@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "node/runtime/reason.h"
+#include "records/etcd.h"
 
 namespace terrace::node {
 
@@ -32,42 +33,6 @@ struct Record {
   std::string restore;  // the restore request that these data were made for; empty for none
   bool operator==(const Record&) const = default;
 };
-
-// The durable object that says which cluster there is. Absent before the first one; replaced by a restore alone.
-struct Marker {
-  enum class Kind : uint8_t { kFormed, kRestore };
-  Kind kind = Kind::kFormed;
-  std::string token;
-  uint64_t generation = 1;
-  uint64_t cluster_id = 0;
-  std::string seed;      // the instance that formed it
-  std::string snapshot;  // of a restore: the key of what to restore
-  std::string restore;   // the request's own id
-  std::string etag;      // as the store told it; not part of the content
-};
-
-// What a node says of itself in the store before it does anything else.
-struct Report {
-  std::string instance;
-  std::string address;
-  bool has_data = false;
-  std::string token;  // of its data
-  uint64_t generation = 0;
-  bool named = false;        // its certificate names it as a member of etcd; those of earlier agents do not
-  std::string restore = {};  // the restore request that it has seen in the marker; earlier agents do not say
-  bool operator==(const Report&) const = default;
-};
-
-struct Member {
-  uint64_t id = 0;
-  std::string name;     // the instance id; empty until the member has started once
-  std::string address;  // of its peer URL
-  bool learner = false;
-  bool healthy = false;  // its etcd answered just now
-};
-
-// What a member is called: by its address until it has started once.
-const std::string& name_of(const Member& member);
 
 // Whether any one of the members may reboot: all of them serve, and the others are a quorum. Of a single one they never
 // are; it reboots all the same, for nothing else could help it.

@@ -57,7 +57,7 @@ bool RebootWindow::contains(const std::tm& local) const {
   return since < length;
 }
 
-Result<RebootWindow, std::string> parse_reboot_window(const std::string& text) {
+Result<RebootWindow> parse_reboot_window(const std::string& text) {
   const auto refuse = [&](const std::string& why) {
     return Failure{fmt::format("\"{}\" is not a valid reboot window: {}. Write it as \"05:30 3h\", or \"Sun 05:30 3h\"",
                                text, why)};
@@ -86,7 +86,7 @@ Result<RebootWindow, std::string> parse_reboot_window(const std::string& text) {
 }
 
 std::optional<RebootWindow> window_of(const Settings& settings) {
-  Result<RebootWindow, std::string> window = parse_reboot_window(settings.reboot_window);
+  Result<RebootWindow> window = parse_reboot_window(settings.reboot_window);
   return window.ok() ? std::optional(*window) : std::nullopt;
 }
 
@@ -97,7 +97,7 @@ std::string to_text(const std::vector<RebootHolder>& holders) {
   return json_text(Json{{"holders", std::move(list)}});
 }
 
-Result<std::vector<RebootHolder>, std::string> parse_reboot_holders(const std::string& text) {
+Result<std::vector<RebootHolder>> parse_reboot_holders(const std::string& text) {
   std::vector<RebootHolder> holders;
   try {
     const Json document = need_object(text);
@@ -138,7 +138,7 @@ RebootLock::RebootLock(const Parts& parts, std::string root, std::string group, 
       window_(window) {}
 
 Task<int> RebootLock::run_tool(std::vector<std::string> arguments) {
-  const Result<int, std::string> code = co_await run_to_end(parts_.loop, std::move(arguments), kRebootLimit);
+  const Result<int> code = co_await run_to_end(parts_.loop, std::move(arguments), kRebootLimit);
   co_return code.ok() ? *code : 127;
 }
 
@@ -147,28 +147,27 @@ bool RebootLock::may_reboot() {
   return granted_;
 }
 
-Task<Status<std::string>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t revision) {
+Task<Status<>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t revision) {
   const std::vector<std::string> endpoints = parts_.endpoints();
-  if (endpoints.empty()) co_return Failure{std::string("no etcd endpoint is known yet")};
+  if (endpoints.empty()) co_return Failure{"no etcd endpoint is known yet"};
   const std::string key = reboot_key(group_);
   const std::string text = to_text(holders);
   const std::string endpoint = endpoints.front();
-  const Result<bool, std::string> written = co_await parts_.etcd.put_if(endpoint, key, text, 0, revision);
+  const Result<bool> written = co_await parts_.etcd.put_if(endpoint, key, text, 0, revision);
   if (!written.ok()) co_return Failure{written.error()};
-  if (!*written) co_return Failure{std::string("another node took the lock first")};
-  co_return Status<std::string>();
+  if (!*written) co_return Failure{"another node took the lock first"};
+  co_return Status<>();
 }
 
-Task<Status<std::string>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
-                                                  std::function<Task<Result<bool, std::string>>(std::string)> is_gone,
-                                                  Log& log) {
+Task<Status<>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
+                                       std::function<Task<Result<bool>>(std::string)> is_gone, Log& log) {
   for (const char* role : {"etcd", "worker", "admiral"}) {
     const std::string key = reboot_key(role);
-    const Result<std::optional<KeyValue>, std::string> found = co_await etcd.get(endpoint, key);
+    const Result<std::optional<KeyValue>> found = co_await etcd.get(endpoint, key);
     if (!found.ok()) co_return Failure{found.error()};
     if (!*found) continue;
     const KeyValue& group = **found;
-    const Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders(group.value);
+    const Result<std::vector<RebootHolder>> holders = parse_reboot_holders(group.value);
     if (!holders.ok()) continue;  // the next node that reboots overwrites it
     std::vector<RebootHolder> left;
     size_t asked = 0;
@@ -179,7 +178,7 @@ Task<Status<std::string>> free_places_of_the_gone(EtcdClient& etcd, std::string 
         continue;
       }
       std::string instance = each.instance;
-      const Result<bool, std::string> gone = co_await is_gone(std::move(instance));
+      const Result<bool> gone = co_await is_gone(std::move(instance));
       if (!gone.ok()) co_return Failure{gone.error()};
       if (*gone) {
         log.write(LogLevel::kInfo,
@@ -191,10 +190,10 @@ Task<Status<std::string>> free_places_of_the_gone(EtcdClient& etcd, std::string 
     if (left.size() == holders->size()) continue;
     // Where somebody else changed it meanwhile, the next look takes the place.
     const std::string text = to_text(left);
-    const Result<bool, std::string> written = co_await etcd.put_if(endpoint, group.key, text, 0, group.mod_revision);
+    const Result<bool> written = co_await etcd.put_if(endpoint, group.key, text, 0, group.mod_revision);
     if (!written.ok()) co_return Failure{written.error()};
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<RebootStep> RebootLock::step() {
@@ -203,16 +202,16 @@ Task<RebootStep> RebootLock::step() {
   if (endpoints.empty()) co_return RebootStep::kWait;
   const std::string endpoint = endpoints.front();
   const std::string key = reboot_key(group_);
-  const Result<std::optional<KeyValue>, std::string> found = co_await parts_.etcd.get(endpoint, key);
+  const Result<std::optional<KeyValue>> found = co_await parts_.etcd.get(endpoint, key);
   if (!found.ok()) {
-    problem_ = found.error();
+    problem_ = found.error().message;
     co_return RebootStep::kWait;
   }
   RebootView view;
   uint64_t revision = 0;
   if (*found) {
     // Any node can write the key. A damaged value has no holders, or it would stop all reboots.
-    Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders((*found)->value);
+    Result<std::vector<RebootHolder>> holders = parse_reboot_holders((*found)->value);
     if (holders.ok()) view.holders = std::move(*holders);
     revision = (*found)->mod_revision;
   }
@@ -243,8 +242,8 @@ Task<RebootStep> RebootLock::step() {
   granted_ = step == RebootStep::kReboot && asked;
   if (step == RebootStep::kTake) {
     holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall())});
-    const Status<std::string> taken = co_await write(std::move(holders), revision);
-    problem_ = taken.ok() ? "" : taken.error();
+    const Status<> taken = co_await write(std::move(holders), revision);
+    problem_ = taken.ok() ? "" : taken.error().message;
     took_place_ = taken.ok();
     if (taken.ok()) parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
   } else if (step == RebootStep::kReboot && own) {
@@ -254,8 +253,8 @@ Task<RebootStep> RebootLock::step() {
     if (code != 0) problem_ = fmt::format("systemctl reboot failed with {}", code);
   } else if (step == RebootStep::kGiveBack) {
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
-    const Status<std::string> given = co_await write(std::move(holders), revision);
-    problem_ = given.ok() ? "" : given.error();
+    const Status<> given = co_await write(std::move(holders), revision);
+    problem_ = given.ok() ? "" : given.error().message;
     took_place_ = false;
     if (given.ok()) parts_.log.write(LogLevel::kInfo, "the reboot is complete, and the lock is released");
   }
@@ -269,9 +268,9 @@ Task<void> RebootLock::round() {
 Task<void> RebootLock::keep() {
   WarnOnce warnings(parts_.log);
   while (true) {
-    const Status<std::string> done = co_await catch_exceptions(round());
-    if (!done.ok()) problem_ = done.error();
-    warnings.check("the reboot lock", problem_.empty() ? Status<std::string>() : Failure{problem_});
+    const Status<> done = co_await catch_exceptions(round());
+    if (!done.ok()) problem_ = done.error().message;
+    warnings.check("the reboot lock", problem_.empty() ? Status<>() : Failure{problem_});
     Duration pause = kLockLook + std::chrono::duration_cast<Duration>(kLookSpread * parts_.random.uniform());
     co_await parts_.loop.sleep(pause);
   }

@@ -26,7 +26,7 @@ struct RebootWindow {
   int length = 0;          // minutes, at most a week
   bool contains(const std::tm& local) const;
 };
-Result<RebootWindow, std::string> parse_reboot_window(const std::string& text);
+Result<RebootWindow> parse_reboot_window(const std::string& text);
 
 struct RebootHolder {
   std::string instance;
@@ -34,14 +34,13 @@ struct RebootHolder {
   std::string since;
 };
 std::string to_text(const std::vector<RebootHolder>& holders);
-Result<std::vector<RebootHolder>, std::string> parse_reboot_holders(const std::string& text);
+Result<std::vector<RebootHolder>> parse_reboot_holders(const std::string& text);
 std::string reboot_key(const std::string& group);  // "terrace/reboot/worker"
 
 // Takes the places of every group from holders that will never come back; `is_gone` tells of an instance. The leader's
 // node does it for all.
-Task<Status<std::string>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
-                                                  std::function<Task<Result<bool, std::string>>(std::string)> is_gone,
-                                                  Log& log);
+Task<Status<>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
+                                       std::function<Task<Result<bool>>(std::string)> is_gone, Log& log);
 
 // What should be done about the lock now.
 enum class RebootStep : uint8_t { kNothing, kWait, kTake, kReboot, kGiveBack };
@@ -86,7 +85,7 @@ class RebootLock {
 
  private:
   Task<void> round();
-  Task<Status<std::string>> write(std::vector<RebootHolder> holders, uint64_t revision);
+  Task<Status<>> write(std::vector<RebootHolder> holders, uint64_t revision);
   Task<int> run_tool(std::vector<std::string> arguments);
 
   Parts parts_;

@@ -13,7 +13,7 @@ Task<void> EtcdRepositoryFeed::announce(std::string version) {
   const std::vector<std::string> endpoints = endpoints_();
   if (endpoints.empty()) co_return;
   const std::string key = kRepositoryKey;
-  const Result<uint64_t, std::string> lease = co_await etcd_.grant(endpoints.front(), kAnnouncementSeconds);
+  const Result<uint64_t> lease = co_await etcd_.grant(endpoints.front(), kAnnouncementSeconds);
   if (lease.ok()) (void)co_await etcd_.put(endpoints.front(), key, version, *lease);
 }
 
@@ -21,7 +21,7 @@ Task<std::optional<std::string>> EtcdRepositoryFeed::announced() {
   const std::vector<std::string> endpoints = endpoints_();
   const std::string key = kRepositoryKey;
   for (const std::string& endpoint : endpoints) {
-    const Result<std::vector<KeyValue>, std::string> found = co_await etcd_.list(endpoint, key);
+    const Result<std::vector<KeyValue>> found = co_await etcd_.list(endpoint, key);
     if (!found.ok()) continue;
     if (!found->empty() && found->front().key == key) co_return found->front().value;
     break;

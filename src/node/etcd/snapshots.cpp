@@ -113,7 +113,7 @@ std::string SnapshotCheck::sha256() const {
   return hex_encode(digest_->with(end_));
 }
 
-Task<Status<std::string>> Snapshots::take(std::string endpoint, std::string why) {
+Task<Status<>> Snapshots::take(std::string endpoint, std::string why) {
   Semaphore::Acquire acquire = turn_.acquire();
   co_await acquire;
   const Turn turn{turn_, files_, path_};
@@ -126,35 +126,35 @@ Task<Status<std::string>> Snapshots::take(std::string endpoint, std::string why)
     check.read(bytes);
     if (written.ok()) written = (*file)->append(bytes);
   };
-  const Status<std::string> read = co_await etcd_.snapshot(std::move(endpoint), std::move(sink));
-  if (!read.ok()) co_return Failure{"failed to take a snapshot: " + read.error()};
+  const Status<> read = co_await etcd_.snapshot(std::move(endpoint), std::move(sink));
+  if (!read.ok()) co_return Failure{"failed to take a snapshot: " + read.error().message};
   if (!written.ok()) co_return Failure{"failed to take a snapshot: " + written.error().message};
-  if (!check.is_whole()) co_return Failure{std::string("invalid snapshot: its SHA-256 does not match")};
+  if (!check.is_whole()) co_return Failure{"invalid snapshot: its SHA-256 does not match"};
   const std::string key = snapshot_key(clock_.wall());
-  const Status<std::string> put = co_await store_.put_file(key, path_, check.sha256());
-  if (!put.ok()) co_return Failure{"failed to take a snapshot: " + put.error()};
+  const Status<> put = co_await store_.put_file(key, path_, check.sha256());
+  if (!put.ok()) co_return Failure{"failed to take a snapshot: " + put.error().message};
   last_ = key;
   log_.write(LogLevel::kInfo, fmt::format("snapshot {} of {} bytes, {}", key, check.size(), why));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::optional<Duration>, std::string>> Snapshots::newest() {
-  using Answer = Result<std::optional<Duration>, std::string>;
+Task<Result<std::optional<Duration>>> Snapshots::newest() {
+  using Answer = Result<std::optional<Duration>>;
   const std::string prefix = kSnapshotPrefix;
-  const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
+  const Result<std::vector<std::string>> keys = co_await store_.list_keys(prefix);
   if (!keys.ok()) co_return Answer(Failure{keys.error()});
   co_return Answer(snapshot_time(newest_snapshot(*keys, clock_.wall())));
 }
 
-Task<Status<std::string>> Snapshots::trim() {
+Task<Status<>> Snapshots::trim() {
   const std::string prefix = kSnapshotPrefix;
-  const Result<std::vector<std::string>, std::string> keys = co_await store_.list_keys(prefix);
+  const Result<std::vector<std::string>> keys = co_await store_.list_keys(prefix);
   if (!keys.ok()) co_return Failure{keys.error()};
   for (const std::string& key : expired_snapshots(*keys, clock_.wall())) {
-    const Status<std::string> erased = co_await store_.erase(key);
+    const Status<> erased = co_await store_.erase(key);
     if (!erased.ok()) co_return erased;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

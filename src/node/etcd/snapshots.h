@@ -10,7 +10,7 @@
 
 #include "base/loop.h"
 #include "node/etcd/etcd_client.h"
-#include "node/runtime/bucket_store.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -58,13 +58,13 @@ class Snapshots final : public Backups {
         log_(log),
         turn_(loop, 1) {}
 
-  Task<Status<std::string>> take(std::string endpoint, std::string why) override;
+  Task<Status<>> take(std::string endpoint, std::string why) override;
   // The key of the last one that was taken here; empty for none.
   const std::string& last() const { return last_; }
   // When the newest one in the store was taken; nothing where there is none.
-  Task<Result<std::optional<Duration>, std::string>> newest();
+  Task<Result<std::optional<Duration>>> newest();
   // Removes those that are expired.
-  Task<Status<std::string>> trim();
+  Task<Status<>> trim();
 
  private:
   const Clock& clock_;

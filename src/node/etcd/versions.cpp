@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::node {
@@ -47,21 +46,6 @@ std::string image_in_environment(std::string_view text) {
   }
   const bool is_quoted = image.size() >= 2 && image.front() == image.back() && (image[0] == '"' || image[0] == '\'');
   return is_quoted ? image.substr(1, image.size() - 2) : image;
-}
-
-std::string to_text(const UpgradeRequest& request) {
-  const nlohmann::json document{{"version", 1},
-                                {"request", request.id},
-                                {"image", request.image},
-                                {"previous_image", request.previous_image},
-                                {"member", request.member}};
-  return json_text(document, 2) + "\n";
-}
-
-UpgradeRequest parse_upgrade_request(const std::string& text) {
-  const nlohmann::json document = checked_json(text);
-  return {text_at(document, "request"), text_at(document, "image"), text_at(document, "previous_image"),
-          text_at(document, "member")};
 }
 
 }  // namespace terrace::node

@@ -1,4 +1,4 @@
-// Versions of etcd, the images that have them, and the operator's request to upgrade a member.
+// Versions of etcd, and the images that have them.
 #pragma once
 
 #include <compare>
@@ -9,7 +9,6 @@
 namespace terrace::node {
 
 inline constexpr const char* kEtcdEnvironment = "/etc/terrace/etcd.env";
-inline constexpr const char* kUpgradeRequestObject = "etcd/upgrade.json";
 
 struct EtcdVersion {
   int major = 0;
@@ -27,17 +26,5 @@ std::optional<EtcdVersion> parse_etcd_version(std::string_view text);
 std::optional<EtcdVersion> version_of_image(std::string_view image);
 // Returns the value of ETCD_IMAGE in an environment file of systemd, or an empty string.
 std::string image_in_environment(std::string_view text);
-
-// `terrace etcd upgrade` keeps this object in the bucket until all members run `image`.
-struct UpgradeRequest {
-  std::string id;  // of one run of the command
-  std::string image;
-  std::string previous_image;
-  std::string member;  // the instance that is to restart its etcd now; empty for none
-};
-
-std::string to_text(const UpgradeRequest& request);
-// Members that cannot be read stay empty.
-UpgradeRequest parse_upgrade_request(const std::string& text);
 
 }  // namespace terrace::node

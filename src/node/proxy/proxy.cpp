@@ -34,9 +34,9 @@ Task<void> Proxy::run() {
   changed_ = parts_.loop.clock().monotonic();
   may_exist_ = parts_.files.exists(join_path(parts_.folder, kLoadedFile));
   while (true) {
-    const Result<bool, std::string> acted = co_await catch_exceptions(pass());
+    const Result<bool> acted = co_await catch_exceptions(pass());
     warnings_.check("the proxy", acted);
-    error_ = acted.ok() ? "" : acted.error();
+    error_ = acted.ok() ? "" : acted.error().message;
     Duration pause = is_on() || !knows_routes_ ? kProxyPollInterval : kProxyIdleInterval;
     if (acted.ok() && *acted) pause = kProxyPauseAfterStep;
     co_await parts_.loop.sleep(pause);
@@ -51,26 +51,26 @@ std::string Proxy::problem() const {
   return {};
 }
 
-Task<Result<bool, std::string>> Proxy::pass() {
-  const Status<std::string> read = co_await read_routes();
+Task<Result<bool>> Proxy::pass() {
+  const Status<> read = co_await read_routes();
   warnings_.check("reading the routes", read);
   if (!knows_routes_ || (!is_on() && !may_exist_)) co_return false;
-  const Status<std::string> observed = co_await observe();
+  const Status<> observed = co_await observe();
   if (!observed.ok()) co_return Failure{observed.error()};
   const ProxyStep step = next_proxy_step(ProxyPolicy{}, view_);
   // A container that was just started responds within a moment.
   if (step.kind == ProxyStep::Kind::kNothing) co_return view_.is_running&& view_.unchanged < kProxyPollInterval;
-  const Status<std::string> done = co_await perform(step);
+  const Status<> done = co_await perform(step);
   if (!done.ok()) co_return Failure{done.error()};
   co_return true;
 }
 
 // Keeps the last routes if etcd does not respond, or if HAProxy rejects the new ones.
-Task<Status<std::string>> Proxy::read_routes() {
+Task<Status<>> Proxy::read_routes() {
   const Words endpoints = parts_.endpoints();
-  if (endpoints.empty()) co_return Status<std::string>();
+  if (endpoints.empty()) co_return Status<>();
   const std::string key = kRoutesKey;
-  const Result<std::optional<KeyValue>, std::string> stored = co_await parts_.etcd.get_from_any(endpoints, key);
+  const Result<std::optional<KeyValue>> stored = co_await parts_.etcd.get_from_any(endpoints, key);
   if (!stored.ok()) co_return Failure{stored.error()};
   const std::string text = *stored ? (*stored)->value : "";
   const Duration now = parts_.loop.clock().monotonic();
@@ -80,12 +80,12 @@ Task<Status<std::string>> Proxy::read_routes() {
     view_.routes.reset();
     failed_networks_.clear();
   } else if (text != accepted_ || !is_on()) {
-    Result<Routes, std::string> routes = parse_routes(text);
-    Status<std::string> checked;
+    Result<Routes> routes = parse_routes(text);
+    Status<> checked;
     if (!routes.ok()) checked = Failure{routes.error()};
     if (routes.ok()) checked = co_await check_routes(*routes);
     if (!checked.ok()) {
-      rejected_.emplace(text, Attempt{now, checked.error()});
+      rejected_.emplace(text, Attempt{now, checked.error().message});
       co_return checked;
     }
     view_.routes = std::move(*routes);
@@ -93,18 +93,18 @@ Task<Status<std::string>> Proxy::read_routes() {
   accepted_ = text;
   rejected_.reset();
   knows_routes_ = true;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> Proxy::check_routes(Routes routes) {
-  const Status<std::string> written = write_config(kCheckedFile, ProxyConfig{std::move(routes), true});
+Task<Status<>> Proxy::check_routes(Routes routes) {
+  const Status<> written = write_config(kCheckedFile, ProxyConfig{std::move(routes), true});
   if (!written.ok()) co_return written;
   Words command = haproxy_command({"--rm", "--network=none"}, kCheckedFile);
   command.emplace_back("-c");
   co_return co_await docker(std::move(command));
 }
 
-Task<Status<std::string>> Proxy::observe() {
+Task<Status<>> Proxy::observe() {
   const std::string path = docker_path("/containers/json", {{"name", {fmt::format("^/{}$", kProxyContainer)}}});
   const DockerEngine::Response found = co_await parts_.docker.get(path + "&all=1");
   view_.has_served = view_.has_served && found.ok();
@@ -147,7 +147,7 @@ Task<Status<std::string>> Proxy::observe() {
   for (const auto& [network, attempt] : failed_networks_) {
     if (now - attempt.time < kProxyRetryDelay) view_.failed_networks.insert(network);
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<HttpResult> Proxy::ask(const std::string& path) {
@@ -158,7 +158,7 @@ Task<HttpResult> Proxy::ask(const std::string& path) {
   return parts_.network.send(std::move(request));
 }
 
-Task<Status<std::string>> Proxy::perform(ProxyStep step) {
+Task<Status<>> Proxy::perform(ProxyStep step) {
   using Kind = ProxyStep::Kind;
   if (step.kind == Kind::kStart) co_return co_await start(std::move(step.config));
   if (step.kind == Kind::kStop) co_return co_await stop();
@@ -166,30 +166,30 @@ Task<Status<std::string>> Proxy::perform(ProxyStep step) {
     parts_.log.write(LogLevel::kInfo,
                      fmt::format("the proxy has {}, and is {}", count_text(std::ssize(step.config.routes), "route"),
                                  step.config.is_ready ? "ready" : "not ready"));
-    const Status<std::string> written = write_config(kLoadedFile, step.config);
+    const Status<> written = write_config(kLoadedFile, step.config);
     if (!written.ok()) co_return written;
     Words reload = {"kill", "--signal=USR2", kProxyContainer};
-    const Status<std::string> signalled = co_await docker(std::move(reload));
+    const Status<> signalled = co_await docker(std::move(reload));
     view_.reload = ProxyReload{step.config.id()};
     reloaded_ = parts_.loop.clock().monotonic();
     co_return signalled;
   }
   Words change = {"network", step.kind == Kind::kConnect ? "connect" : "disconnect", step.network, kProxyContainer};
-  const Status<std::string> changed = co_await docker(std::move(change));
+  const Status<> changed = co_await docker(std::move(change));
   if (step.kind != Kind::kConnect) co_return changed;
   warnings_.check("joining " + step.network, changed);
-  if (!changed.ok()) failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error()};
-  co_return Status<std::string>();
+  if (!changed.ok()) failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error().message};
+  co_return Status<>();
 }
 
-Task<Status<std::string>> Proxy::start(ProxyConfig config) {
-  const Status<std::string> written = write_config(kLoadedFile, config);
+Task<Status<>> Proxy::start(ProxyConfig config) {
+  const Status<> written = write_config(kLoadedFile, config);
   if (!written.ok()) co_return written;
   if (view_.exists) {
     Words logs = {"logs", "--tail=20", kProxyContainer};
     const Result<std::string, DockerError> output = co_await parts_.docker.run(std::move(logs), kProxyCommandTimeout);
     Words remove = {"rm", "--force", kProxyContainer};
-    const Status<std::string> removed = co_await docker(std::move(remove));
+    const Status<> removed = co_await docker(std::move(remove));
     if (!removed.ok()) co_return removed;
     // A start that fails at once must not be repeated without a pause, nor without a trace.
     if (view_.unchanged < kProxyRetryDelay && output.ok() && output->find("[ALERT]") != std::string::npos)
@@ -202,25 +202,25 @@ Task<Status<std::string>> Proxy::start(ProxyConfig config) {
                                    fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},
                                   kLoadedFile);
   command.insert(command.end(), {"-W", "-db"});
-  const Status<std::string> started = co_await docker(std::move(command));
+  const Status<> started = co_await docker(std::move(command));
   changed_ = parts_.loop.clock().monotonic();
   co_return started;
 }
 
 // SIGUSR1 lets the open requests finish.
-Task<Status<std::string>> Proxy::stop() {
+Task<Status<>> Proxy::stop() {
   parts_.log.write(LogLevel::kInfo, "stopping the proxy");
   Words stop = {"stop", "-t", "60", kProxyContainer};
-  const Status<std::string> stopped = co_await docker(std::move(stop));
+  const Status<> stopped = co_await docker(std::move(stop));
   if (!stopped.ok()) co_return stopped;
   Words remove = {"rm", kProxyContainer};
   co_return co_await docker(std::move(remove));
 }
 
-Task<Status<std::string>> Proxy::docker(Words arguments) {
+Task<Status<>> Proxy::docker(Words arguments) {
   const Result<std::string, DockerError> ran = co_await parts_.docker.run(std::move(arguments), kProxyCommandTimeout);
   if (!ran.ok()) co_return Failure{first_alert(ran.error())};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Words Proxy::haproxy_command(Words options, const std::string& file) const {
@@ -232,7 +232,7 @@ Words Proxy::haproxy_command(Words options, const std::string& file) const {
   return options;
 }
 
-Status<std::string> Proxy::write_config(const std::string& file, const ProxyConfig& config) {
+Status<> Proxy::write_config(const std::string& file, const ProxyConfig& config) {
   Status<FileError> written = parts_.files.make_directories(parts_.folder, 0755);
   if (written.ok()) written = parts_.files.write_atomic(join_path(parts_.folder, file), config.text(), 0644);
   if (!written.ok()) return Failure{written.error().message};

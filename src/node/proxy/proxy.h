@@ -51,17 +51,17 @@ class Proxy {
 
  private:
   // Returns whether the next pass should follow at once.
-  Task<Result<bool, std::string>> pass();
-  Task<Status<std::string>> read_routes();
-  Task<Status<std::string>> check_routes(Routes routes);
-  Task<Status<std::string>> observe();
+  Task<Result<bool>> pass();
+  Task<Status<>> read_routes();
+  Task<Status<>> check_routes(Routes routes);
+  Task<Status<>> observe();
   Task<HttpResult> ask(const std::string& path);
-  Task<Status<std::string>> perform(ProxyStep step);
-  Task<Status<std::string>> start(ProxyConfig config);
-  Task<Status<std::string>> stop();
-  Task<Status<std::string>> docker(std::vector<std::string> arguments);
+  Task<Status<>> perform(ProxyStep step);
+  Task<Status<>> start(ProxyConfig config);
+  Task<Status<>> stop();
+  Task<Status<>> docker(std::vector<std::string> arguments);
   std::vector<std::string> haproxy_command(std::vector<std::string> options, const std::string& file) const;
-  Status<std::string> write_config(const std::string& file, const ProxyConfig& config);
+  Status<> write_config(const std::string& file, const ProxyConfig& config);
 
   struct Attempt {
     Duration time{0};  // monotonic

@@ -35,7 +35,7 @@ std::string routes_text(const Routes& routes) {
   return json_text({{"version", 1}, {"hosts", std::move(hosts)}});
 }
 
-Result<Routes, std::string> parse_routes(const std::string& text) {
+Result<Routes> parse_routes(const std::string& text) {
   try {
     const nlohmann::json document = need_object(text);
     if (!document.contains("hosts") || !document["hosts"].is_object())

@@ -24,7 +24,7 @@ using Routes = std::map<std::string, Route>;  // by host
 
 std::string routes_text(const Routes& routes);
 // Any node can write the key, so this fails unless every name is one that a Compose file can have.
-Result<Routes, std::string> parse_routes(const std::string& text);
+Result<Routes> parse_routes(const std::string& text);
 
 // Return the network on which the proxies reach an application, and those of all routes.
 std::string proxy_network(const std::string& app);

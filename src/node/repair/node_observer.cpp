@@ -5,17 +5,18 @@
 
 #include <fmt/format.h>
 
+#include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/stream.h"
 #include "base/text.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/certificate_requests.h"
-#include "node/runtime/node_condition.h"
 #include "node/swarm/machines.h"
 #include "node/swarm/swarm_documents.h"
+#include "records/catalog.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 
@@ -69,15 +70,15 @@ Task<std::optional<SwarmSurvey>> NodeObserver::survey(std::shared_ptr<const Grou
   co_return survey_of(*nodes, *tasks, *listing);
 }
 
-Task<Status<std::string>> NodeObserver::observe(RepairView* view) {
+Task<Status<>> NodeObserver::observe(RepairView* view) {
   view->has_swarm = has_swarm();
   view->now_s = whole_seconds(parts_.loop.clock().wall() + parts_.client.clock_offset());
   Nodes nodes;
   for (RepairNode& node : view->nodes) nodes[node.id] = &node;
   const std::string endpoint = client_endpoint(parts_.settings.address);
-  const Result<Cluster, std::string> cluster = co_await parts_.etcd.members(endpoint);
+  const Result<Cluster> cluster = co_await parts_.etcd.members(endpoint);
   if (!cluster.ok()) co_return Failure{cluster.error()};
-  const Status<std::string> registry = co_await read_registry(view, &nodes);
+  const Status<> registry = co_await read_registry(view, &nodes);
   if (!registry.ok()) co_return registry;
   co_await ask_members(&*cluster, view);
   TaskGroup probes(parts_.loop);
@@ -90,9 +91,9 @@ Task<Status<std::string>> NodeObserver::observe(RepairView* view) {
   co_return co_await read_bucket(cluster->cluster_id, view, &nodes);
 }
 
-Task<Status<std::string>> NodeObserver::read_registry(RepairView* view, const Nodes* nodes) {
+Task<Status<>> NodeObserver::read_registry(RepairView* view, const Nodes* nodes) {
   const std::string endpoint = client_endpoint(parts_.settings.address);
-  const Result<std::vector<Machine>, std::string> machines = co_await registered_machines(parts_.etcd, endpoint);
+  const Result<std::vector<Machine>> machines = co_await registered_machines(parts_.etcd, endpoint);
   if (!machines.ok()) co_return Failure{machines.error()};
   for (const Machine& machine : *machines) {
     const auto found = nodes->find(machine.id);
@@ -103,16 +104,16 @@ Task<Status<std::string>> NodeObserver::read_registry(RepairView* view, const No
     if (has_swarm() && !machine.metadata.contains("containers")) view->volumes[machine.id].insert("/opt/data");
   }
   const std::string prefix = reboot_key("");
-  const Result<std::vector<KeyValue>, std::string> locks = co_await parts_.etcd.list(endpoint, prefix);
+  const Result<std::vector<KeyValue>> locks = co_await parts_.etcd.list(endpoint, prefix);
   if (!locks.ok()) co_return Failure{locks.error()};
   for (const KeyValue& lock : *locks) {
-    const Result<std::vector<RebootHolder>, std::string> holders = parse_reboot_holders(lock.value);
+    const Result<std::vector<RebootHolder>> holders = parse_reboot_holders(lock.value);
     if (!holders.ok()) continue;
     for (const RebootHolder& holder : *holders) {
       if (const auto found = nodes->find(holder.instance); found != nodes->end()) found->second->is_rebooting = true;
     }
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<void> NodeObserver::ask_members(const Cluster* cluster, RepairView* view) {
@@ -126,7 +127,7 @@ Task<void> NodeObserver::ask_members(const Cluster* cluster, RepairView* view) {
     });
     const bool is_member = member != cluster->members.end();
     const std::string endpoint = client_endpoint(node.address);
-    const Result<EtcdStatus, std::string> status = co_await parts_.etcd.status(endpoint);
+    const Result<EtcdStatus> status = co_await parts_.etcd.status(endpoint);
     node.is_voter = is_member && !member->learner;
     node.etcd_runs = status.ok();
     node.works = status.ok() && is_member && status->member_id == member->id && status->leader != 0;
@@ -178,7 +179,7 @@ Task<void> NodeObserver::probe(RepairNode* node) {
 }
 
 // Sends no request unless a node has failed.
-Task<Status<std::string>> NodeObserver::read_bucket(uint64_t cluster_id, RepairView* view, const Nodes* nodes) {
+Task<Status<>> NodeObserver::read_bucket(uint64_t cluster_id, RepairView* view, const Nodes* nodes) {
   std::erase_if(certified_, [&](const std::string& instance) { return !nodes->contains(instance); });
   bool has_failures = false;
   for (RepairNode& node : view->nodes) {
@@ -186,42 +187,43 @@ Task<Status<std::string>> NodeObserver::read_bucket(uint64_t cluster_id, RepairV
     has_failures = true;
     const bool is_member = node.role == "etcd";
     if (!is_member && (node.is_watched || certified_.contains(node.id))) continue;
-    const std::string key = is_member ? member_problems_key(node.id) : certificate_object(node.id);
-    const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-    if (!object.ok()) co_return Failure{object.error()};
     if (!is_member) {
-      node.never_ran = !*object && !node.works;
+      const Result<Stored<std::string>> certificate =
+          co_await kNodeCertificate.of(node.id).read(parts_.store, IfDamaged::kNoValue);
+      if (!certificate.ok()) co_return Failure{certificate.error()};
+      node.never_ran = certificate->object.etag.empty() && !node.works;
       if (!node.never_ran) certified_.insert(node.id);
-    } else if (*object) {
-      const NodeCondition condition = read_condition(checked_json((*object)->body));
-      node.disk_fault = disk_fault_of(condition);
-      // Without a port to ask at, this report is the agent's only sign of life.
-      if (!has_swarm() && (condition.has(problem_code::kEtcdImage) || condition.has(problem_code::kEtcdStart)))
-        node.agent = AgentProbe::kResponded;
+      continue;
     }
+    const Result<Stored<NodeCondition>> problems = co_await kMemberProblems.of(node.id).read(parts_.store);
+    if (!problems.ok()) co_return Failure{problems.error()};
+    if (!problems->value) continue;
+    const NodeCondition& condition = *problems->value;
+    node.disk_fault = disk_fault_of(condition);
+    // Without a port to ask at, this report is the agent's only sign of life.
+    if (!has_swarm() && (condition.has(problem_code::kEtcdImage) || condition.has(problem_code::kEtcdStart)))
+      node.agent = AgentProbe::kResponded;
   }
-  if (!has_failures) co_return Status<std::string>();
-  std::string key = kMarkerKey;
-  Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  const Result<Marker, std::string> marker = parse_marker(*object ? (*object)->body : "");
-  view->is_restoring = !marker.ok() || marker->kind == Marker::Kind::kRestore ||
+  if (!has_failures) co_return Status<>();
+  const Result<Stored<Marker>> stored = co_await kMarker.read(parts_.store, IfDamaged::kNoValue);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const std::optional<Marker>& marker = stored->value;
+  view->is_restoring = !marker || marker->kind == Marker::Kind::kRestore ||
                        (marker->cluster_id != 0 && marker->cluster_id != cluster_id);
-  key = kRollNoticeObject;
-  object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  view->is_rolling = *object && parse_roll_notice((*object)->body) > view->now_s;
-  co_return Status<std::string>();
+  const Result<Stored<RollNotice>> notice = co_await kRollNotice.read(parts_.store);
+  if (!notice.ok()) co_return Failure{notice.error()};
+  view->is_rolling = notice->value && notice->value->until_s > view->now_s;
+  co_return Status<>();
 }
 
-Task<Result<bool, std::string>> NodeObserver::mark_unhealthy(std::string instance) {
+Task<Result<bool>> NodeObserver::mark_unhealthy(std::string instance) {
   Json params{{"InstanceId", std::move(instance)}, {"HealthStatus", "Unhealthy"}, {"ShouldRespectGracePeriod", true}};
   const std::string service = "autoscaling";
   const std::string operation = "SetInstanceHealth";
   const aws::ApiResult marked = co_await parts_.client.call(service, operation, std::move(params));
   if (marked.ok()) co_return true;
   if (marked.error().code == "AccessDenied") co_return false;
-  co_return Failure{error_message(marked.error())};
+  co_return Failure{aws::to_error(marked.error())};
 }
 
 }  // namespace terrace::node

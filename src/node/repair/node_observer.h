@@ -38,16 +38,16 @@ class NodeObserver final : public RepairEffects {
 
   bool leads() const override { return parts_.leads(); }
   Task<std::optional<SwarmSurvey>> survey(std::shared_ptr<const GroupListing> listing) override;
-  Task<Status<std::string>> observe(RepairView* view) override;
-  Task<Result<bool, std::string>> mark_unhealthy(std::string instance) override;
+  Task<Status<>> observe(RepairView* view) override;
+  Task<Result<bool>> mark_unhealthy(std::string instance) override;
 
  private:
   using Nodes = std::map<std::string, RepairNode*>;  // by instance
 
   bool has_swarm() const { return !parts_.settings.containers.empty(); }
-  Task<Status<std::string>> read_registry(RepairView* view, const Nodes* nodes);
+  Task<Status<>> read_registry(RepairView* view, const Nodes* nodes);
   Task<void> ask_members(const Cluster* cluster, RepairView* view);
-  Task<Status<std::string>> read_bucket(uint64_t cluster_id, RepairView* view, const Nodes* nodes);
+  Task<Status<>> read_bucket(uint64_t cluster_id, RepairView* view, const Nodes* nodes);
   Task<void> probe(RepairNode* node);
   Task<HttpResult> get(std::string url, TlsFiles tls, size_t limit);
 

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "node/etcd/membership.h"
-#include "node/repair/repair_record.h"
+#include "records/repairs.h"
 
 namespace terrace::node {
 

@@ -23,28 +23,29 @@ bool is_unsettled(const RepairRecord& record) {
 
 Task<void> Repairer::run() {
   while (true) {
-    const Status<std::string> done = co_await catch_exceptions(pass());
+    const Status<> done = co_await catch_exceptions(pass());
     warnings_.check("auto-repair", done);
     Duration pause = kRepairInterval;
     co_await parts_.loop.sleep(pause);
   }
 }
 
-Task<Status<std::string>> Repairer::pass() {
-  Result<std::optional<RepairStep>, std::string> polled = co_await poll(kIdleListingAge);
+Task<Status<>> Repairer::pass() {
+  Result<std::optional<RepairStep>> polled = co_await poll(kIdleListingAge);
   if (!polled.ok()) co_return Failure{polled.error()};
-  if (!*polled || (*polled)->record == stored_->record || now() < next_write_) co_return Status<std::string>();
+  if (!*polled || (*polled)->record == stored_->record || now() < next_write_) co_return Status<>();
   const Duration start = now();
   if (!(*polled)->replace.empty()) {
     polled = co_await poll(Duration{0});
     if (!polled.ok()) co_return Failure{polled.error()};
-    if (!*polled) co_return Status<std::string>();
+    if (!*polled) co_return Status<>();
   }
   const RepairStep step = std::move(**polled);
-  const Result<bool, std::string> written = co_await write_record(step.record);
-  warnings_.check(std::string("auto-repair is off while ") + kRepairsObject + " cannot be written", written);
-  const bool may_replace = written.ok() && *written && now() - start < kDecisionLifetime;
-  if (step.replace.empty() || !may_replace) co_return Status<std::string>();
+  const Status<> written = co_await write_record(step.record);
+  if (!written.ok() && written.error().code == Error::kConflict) co_return Status<>();
+  warnings_.check("auto-repair is off while " + kRepairs.key + " cannot be written", written);
+  const bool may_replace = written.ok() && now() - start < kDecisionLifetime;
+  if (step.replace.empty() || !may_replace) co_return Status<>();
   co_return co_await replace(step.replace, step.record.replacements.back().reason);
 }
 
@@ -68,7 +69,7 @@ RepairView Repairer::view_of(const GroupListing& listing, const std::optional<Sw
   return view;
 }
 
-Task<Result<std::optional<RepairStep>, std::string>> Repairer::poll(Duration listing_age) {
+Task<Result<std::optional<RepairStep>>> Repairer::poll(Duration listing_age) {
   const ClusterGroups::Listed listed = co_await parts_.groups.list(listing_age);
   if (!listed.ok()) co_return Failure{listed.error()};
   const Duration start = now();
@@ -81,12 +82,12 @@ Task<Result<std::optional<RepairStep>, std::string>> Repairer::poll(Duration lis
     co_return std::optional<RepairStep>();
   }
   RepairView view = view_of(**listed, survey);
-  const Status<std::string> observed = co_await parts_.effects.observe(&view);
+  const Status<> observed = co_await parts_.effects.observe(&view);
   if (!observed.ok()) co_return Failure{observed.error()};
   watch_.remember(view.volumes, now());
   // A steady cluster costs no requests. If the copy is outdated, the conditional write fails.
   if (!stored_ || is_unsettled(stored_->record)) {
-    const Status<std::string> read = co_await read_record();
+    const Status<> read = co_await read_record();
     if (!read.ok()) co_return Failure{read.error()};
   }
   view.volumes = watch_.volumes();
@@ -94,40 +95,29 @@ Task<Result<std::optional<RepairStep>, std::string>> Repairer::poll(Duration lis
   co_return std::optional(decide(policy_, view, stored_->record));
 }
 
-Task<Status<std::string>> Repairer::read_record() {
+Task<Status<>> Repairer::read_record() {
   stored_.reset();
-  const std::string key = kRepairsObject;
-  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  StoredRecord stored;
-  if (*object) {
-    Result<RepairRecord, std::string> parsed = parse_repair_record((*object)->body);
-    if (!parsed.ok()) co_return Failure{parsed.error()};
-    stored = {std::move(*parsed), (*object)->etag};
-  }
-  watch_.remember(stored.record.volumes, now());
-  stored_ = std::move(stored);
-  co_return Status<std::string>();
+  Result<Stored<RepairRecord>> stored = co_await kRepairs.read(parts_.store);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  stored_ = StoredRecord{stored->value.value_or(RepairRecord()), std::move(stored->object)};
+  watch_.remember(stored_->record.volumes, now());
+  co_return Status<>();
 }
 
-Task<Result<bool, std::string>> Repairer::write_record(RepairRecord record) {
-  const std::string key = kRepairsObject;
-  const std::string text = to_text(record);
-  const std::string etag = stored_->etag;
+Task<Status<>> Repairer::write_record(RepairRecord record) {
+  Task<Status<>> request = kRepairs.update(parts_.store, stored_->object, std::move(record));
   stored_.reset();
-  Task<Result<bool, std::string>> request =
-      etag.empty() ? parts_.store.put_if_absent(key, text) : parts_.store.put_if_match(key, text, etag);
-  const Result<bool, std::string> written = co_await request;
-  if (!written.ok()) next_write_ = now() + kRecordRetry;
+  const Status<> written = co_await request;
+  if (!written.ok() && written.error().code != Error::kConflict) next_write_ = now() + kRecordRetry;
   co_return written;
 }
 
-Task<Status<std::string>> Repairer::replace(std::string instance, std::string reason) {
-  const Result<bool, std::string> marked = co_await parts_.effects.mark_unhealthy(instance);
-  if (!marked.ok()) co_return Failure{"marking " + instance + " unhealthy: " + marked.error()};
+Task<Status<>> Repairer::replace(std::string instance, std::string reason) {
+  const Result<bool> marked = co_await parts_.effects.mark_unhealthy(instance);
+  if (!marked.ok()) co_return Failure{"marking " + instance + " unhealthy: " + marked.error().message};
   if (*marked) {
     parts_.log.write(LogLevel::kWarn, "marked " + instance + " unhealthy, so that its group replaces it. " + reason);
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   denied_until_ = now() + kDeniedRetry;
   warnings_.warn(
@@ -137,14 +127,12 @@ Task<Status<std::string>> Repairer::replace(std::string instance, std::string re
 }
 
 // Removes a replacement that certainly has not begun. If this fails, it is abandoned after its timeout.
-Task<Status<std::string>> Repairer::withdraw(std::string instance) {
-  const Status<std::string> read = co_await read_record();
+Task<Status<>> Repairer::withdraw(std::string instance) {
+  const Status<> read = co_await read_record();
   if (!read.ok()) co_return read;
   RepairRecord record = stored_->record;
   std::erase_if(record.replacements, [&](const NodeReplacement& each) { return each.instance == instance; });
-  const Result<bool, std::string> written = co_await write_record(std::move(record));
-  if (!written.ok()) co_return Failure{written.error()};
-  co_return Status<std::string>();
+  co_return co_await write_record(std::move(record));
 }
 
 }  // namespace terrace::node

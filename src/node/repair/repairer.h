@@ -8,8 +8,9 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "node/repair/volume_watch.h"
-#include "node/runtime/store.h"
 #include "node/runtime/warn_once.h"
+#include "records/catalog.h"
+#include "records/store.h"
 
 namespace terrace::node {
 
@@ -21,9 +22,9 @@ class RepairEffects {
   virtual Task<std::optional<SwarmSurvey>> survey(std::shared_ptr<const GroupListing> listing) = 0;
   // Completes `view`, which has the groups and their instances, with what etcd, the bucket and the nodes say. Fails
   // unless etcd has a quorum.
-  virtual Task<Status<std::string>> observe(RepairView* view) = 0;
+  virtual Task<Status<>> observe(RepairView* view) = 0;
   // Returns false if AWS denies the request. After an error the request may still have taken effect.
-  virtual Task<Result<bool, std::string>> mark_unhealthy(std::string instance) = 0;
+  virtual Task<Result<bool>> mark_unhealthy(std::string instance) = 0;
 };
 
 class Repairer {
@@ -44,17 +45,17 @@ class Repairer {
  private:
   struct StoredRecord {
     RepairRecord record;
-    std::string etag;  // empty if the object does not exist
+    StoredObject object;
   };
-  Task<Status<std::string>> pass();
+  Task<Status<>> pass();
   // Returns nullopt if this node does not lead.
-  Task<Result<std::optional<RepairStep>, std::string>> poll(Duration listing_age);
+  Task<Result<std::optional<RepairStep>>> poll(Duration listing_age);
   RepairView view_of(const GroupListing& listing, const std::optional<SwarmSurvey>& survey) const;
-  Task<Status<std::string>> read_record();
-  // Returns false if somebody else has changed the record.
-  Task<Result<bool, std::string>> write_record(RepairRecord record);
-  Task<Status<std::string>> replace(std::string instance, std::string reason);
-  Task<Status<std::string>> withdraw(std::string instance);
+  Task<Status<>> read_record();
+  // Fails with kConflict if somebody else has changed the record.
+  Task<Status<>> write_record(RepairRecord record);
+  Task<Status<>> replace(std::string instance, std::string reason);
+  Task<Status<>> withdraw(std::string instance);
   Duration now() const { return parts_.loop.clock().monotonic(); }
 
   Parts parts_;

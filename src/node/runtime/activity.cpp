@@ -23,7 +23,7 @@ Duration Activity::report_interval() const {
 Task<void> Activity::poll(InstanceMetadata& metadata) {
   const std::string tags = "meta-data/tags/instance/";
   const std::string wake_path = tags + kWakeTag;
-  const Result<std::optional<std::string>, std::string> wake = co_await metadata.get(wake_path);
+  const Result<std::optional<std::string>> wake = co_await metadata.get(wake_path);
   if (!wake.ok()) {
     shows_tags_ = false;
     co_return;
@@ -33,7 +33,7 @@ Task<void> Activity::poll(InstanceMetadata& metadata) {
   if (has_changed) note();
   if (shows_tags_ && !has_changed) co_return;
   const std::string cluster_path = tags + "Cluster";  // every node has this tag
-  const Result<std::optional<std::string>, std::string> cluster = co_await metadata.get(cluster_path);
+  const Result<std::optional<std::string>> cluster = co_await metadata.get(cluster_path);
   shows_tags_ = cluster.ok() && cluster->has_value();
 }
 

@@ -11,7 +11,7 @@
 
 namespace terrace::node {
 
-// Converts an exception from `work` to an error. `Outcome` is a Status or a Result whose error is a string.
+// Converts an exception from `work` to an error. `Outcome` is a Status or a Result.
 template <typename Outcome>
 Task<Outcome> catch_exceptions(Task<Outcome> work) {
   std::string message;
@@ -24,21 +24,21 @@ Task<Outcome> catch_exceptions(Task<Outcome> work) {
   co_return Outcome(Failure{"unexpected error: " + message});
 }
 
-inline Task<Status<std::string>> catch_exceptions(Task<void> work) {
+inline Task<Status<>> catch_exceptions(Task<void> work) {
   std::string message;
   try {
     co_await work;
-    co_return Status<std::string>();
+    co_return Status<>();
   } catch (const std::exception& error) {
     message = error.what();
   }
-  co_return Status<std::string>(Failure{"unexpected error: " + message});
+  co_return Status<>(Failure{"unexpected error: " + message});
 }
 
 // Logs an exception from `work`. Wraps tasks that are spawned or added to a TaskGroup.
 inline Task<void> log_exceptions(Log& log, Task<void> work) {
-  const Status<std::string> done = co_await catch_exceptions(std::move(work));
-  if (!done.ok()) log.write(LogLevel::kError, done.error());
+  const Status<> done = co_await catch_exceptions(std::move(work));
+  if (!done.ok()) log.write(LogLevel::kError, done.error().message);
 }
 
 }  // namespace terrace::node

@@ -16,15 +16,15 @@ bool is_watched(const std::string& key) {
 Task<void> BucketWatch::refresh() {
   listed_ = clock_.monotonic();
   std::string folder(kWatchedFolder);
-  const Result<std::vector<ListedObject>, std::string> listed = co_await store_.list_folder(std::move(folder));
+  const Result<std::vector<ListedObject>> listed = co_await store_.list_folder(std::move(folder));
   etags_.reset();
   if (!listed.ok()) co_return;  // readers then make their own requests, and see the error
   etags_.emplace();
   for (const ListedObject& each : *listed) (*etags_)[each.key] = each.etag;
 }
 
-Task<Result<std::optional<StoredObject>, std::string>> BucketWatch::get_cached(std::string key) {
-  using Answer = Result<std::optional<StoredObject>, std::string>;
+Task<Result<std::optional<StoredObject>>> BucketWatch::get_cached(std::string key, size_t max_bytes) {
+  using Answer = Result<std::optional<StoredObject>>;
   if (!activity_.may_sleep()) {
     etags_.reset();
     listed_.reset();
@@ -35,7 +35,7 @@ Task<Result<std::optional<StoredObject>, std::string>> BucketWatch::get_cached(s
     if (etags_ && known != objects_.end() && known->second.etag == etags_->at(key))
       co_return Answer(std::optional<StoredObject>(known->second));
   }
-  Answer object = co_await store_.get(key);
+  Answer object = co_await store_.get(key, max_bytes);
   if (object.ok() && *object) objects_[key] = **object;
   co_return object;
 }

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "node/runtime/activity.h"
-#include "node/runtime/bucket_store.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -16,7 +16,7 @@ class BucketWatch final : public ObjectCache {
       : store_(store), clock_(clock), activity_(activity) {}
 
   // Reads the object unless the node may sleep and the listing shows no change. Lists again after 90 seconds.
-  Task<Result<std::optional<StoredObject>, std::string>> get_cached(std::string key) override;
+  Task<Result<std::optional<StoredObject>>> get_cached(std::string key, size_t max_bytes) override;
   // Lists now.
   Task<void> refresh();
   // Returns false if the last listing lacks this object, or this folder with its slash.

@@ -7,15 +7,13 @@
 #include <string>
 
 #include "aws/client.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/certificates.h"
 #include "node/runtime/settings.h"
 #include "node/runtime/warn_once.h"
+#include "records/bucket_store.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
-
-inline constexpr const char* kRequestPrefix = "etcd/requests/";
-std::string certificate_object(const std::string& instance);  // "etcd/certificates/i-1.pem"
 
 // The instance that the request `key` must come from: what stands behind its last colon.
 std::string requester_of(const std::string& key);
@@ -27,13 +25,13 @@ class CertificateRequester {
       : client_(client), store_(store), clock_(clock), certificate_(certificate) {}
   // One look: takes the answer if it is there and fits, else asks if it is time to. The error says what stands in the
   // way; it is empty while an answer is awaited.
-  Task<Status<std::string>> step();
+  Task<Status<>> step();
   // Returns how long to wait before the next step while an answer is awaited.
   Duration poll_interval() const { return std::chrono::seconds(unanswered_ < 3 ? 2 : 10); }
 
  private:
-  Task<Result<bool, std::string>> take_answer();
-  Task<Status<std::string>> ask();
+  Task<Result<bool>> take_answer();
+  Task<Status<>> ask();
 
   aws::Client& client_;
   BucketStore& store_;
@@ -60,20 +58,19 @@ class CertificateSigner {
   // Answers up to 100 of the requests that are there, and removes them. One that is refused is removed, too, and
   // logged; one that cannot be answered now does not keep the others from it. The error says what keeps all of them.
   // EC2 is not asked about the instances in `running`.
-  Task<Status<std::string>> answer_all(std::set<std::string> running = {});
+  Task<Status<>> answer_all(std::set<std::string> running = {});
   // Sets the CA to sign with. Without one, it is read for each batch of requests.
   void use(std::optional<Authority> authority) { authority_ = std::move(authority); }
   // Whether EC2 has this instance, running, with the cluster's tag.
-  Task<Result<bool, std::string>> is_ours(std::string instance);
+  Task<Result<bool>> is_ours(std::string instance);
 
  private:
   // Answers the requests of `queue`, one after the other, until it is empty.
   Task<void> drain(std::vector<ListedObject>& queue, const Authority& authority, const std::set<std::string>& running);
   // The error says why this one cannot be answered now.
-  Task<Status<std::string>> answer(const Authority& authority, ListedObject object, bool is_running);
+  Task<Status<>> answer(const Authority& authority, ListedObject object, bool is_running);
   // The certificate, or what is wrong with the request.
-  Result<std::string, std::string> judge(const Authority& authority, const std::string& instance,
-                                         const std::string& request);
+  Result<std::string> judge(const Authority& authority, const std::string& instance, const std::string& request);
 
   Loop& loop_;
   aws::Client& client_;

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "aws/timestamp.h"
+#include "aws/to_error.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -24,8 +24,8 @@ pki::Moment now_by(const Clock& clock) {
 // The CA's certificates that lead from `certificate` to others of `trusted`, for a reader who trusts only one of those:
 // etcd reads whom to trust at its start alone.
 std::string issuers_of(const std::string& certificate, const std::string& trusted) {
-  const Result<pki::Certificate, std::string> mine = pki::read_certificate(certificate);
-  const Result<std::vector<pki::Certificate>, std::string> known = pki::read_certificates(trusted);
+  const Result<pki::Certificate> mine = pki::read_certificate(certificate);
+  const Result<std::vector<pki::Certificate>> known = pki::read_certificates(trusted);
   std::string text;
   if (!mine.ok() || !known.ok()) return text;
   // The way to the earliest first, and up to the root: OpenSSL takes the first that fits and tries no other.
@@ -70,8 +70,8 @@ std::string trusted_of(const std::vector<pki::Certificate>& bundle) {
   return text;
 }
 
-Result<std::string, std::string> make_authority(const std::string& cluster, const Clock& clock, Random& random) {
-  const Result<pki::PrivateKey, std::string> key = pki::make_key(pki::KeyKind::kEcdsaP256);
+Result<std::string> make_authority(const std::string& cluster, const Clock& clock, Random& random) {
+  const Result<pki::PrivateKey> key = pki::make_key(pki::KeyKind::kEcdsaP256);
   if (!key.ok()) return Failure{key.error()};
   pki::CertificatePlan plan;
   plan.subject.common_name = cluster + " etcd CA";
@@ -79,26 +79,25 @@ Result<std::string, std::string> make_authority(const std::string& cluster, cons
   plan.is_ca = true;
   plan.path_length = 1;  // an operator's CA may take its place, certified by it
   plan.key_usages = {"keyCertSign", "cRLSign"};
-  const Result<std::string, std::string> certificate = pki::self_sign(plan, *key, random);
+  const Result<std::string> certificate = pki::self_sign(plan, *key, random);
   if (!certificate.ok()) return certificate;
   return *certificate + key->pem();
 }
 
-Result<Authority, std::string> parse_authority(const std::string& pem) {
-  Result<std::vector<pki::Certificate>, std::string> certificates = pki::read_certificates(pem);
-  if (!certificates.ok()) return Failure{"the CA's certificate: " + certificates.error()};
-  Result<pki::PrivateKey, std::string> key = pki::read_key(pem);
-  if (!key.ok()) return Failure{"the CA's key: " + key.error()};
+Result<Authority> parse_authority(const std::string& pem) {
+  Result<std::vector<pki::Certificate>> certificates = pki::read_certificates(pem);
+  if (!certificates.ok()) return Failure{"the CA's certificate: " + certificates.error().message};
+  Result<pki::PrivateKey> key = pki::read_key(pem);
+  if (!key.ok()) return Failure{"the CA's key: " + key.error().message};
   const auto signing = std::find_if(certificates->begin(), certificates->end(),
                                     [&](const pki::Certificate& each) { return each.public_key == key->public_key(); });
-  if (signing == certificates->end())
-    return Failure{std::string("the CA's key does not match any of its certificates")};
+  if (signing == certificates->end()) return Failure{"the CA's key does not match any of its certificates"};
   std::iter_swap(certificates->begin(), signing);
   return Authority{std::move(*certificates), std::move(*key)};
 }
 
-Result<std::string, std::string> certify(const Authority& authority, const Holder& holder, const pki::PublicKey& key,
-                                         std::chrono::seconds life, const Clock& clock, Random& random) {
+Result<std::string> certify(const Authority& authority, const Holder& holder, const pki::PublicKey& key,
+                            std::chrono::seconds life, const Clock& clock, Random& random) {
   pki::CertificatePlan plan;
   plan.subject.common_name = holder.instance;
   plan.validity = pki::valid_from_now(clock, life, kBackdate);
@@ -112,8 +111,8 @@ Result<std::string, std::string> certify(const Authority& authority, const Holde
   return pki::sign(plan, key, authority.certificates.front(), authority.key, random);
 }
 
-Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::string cluster, bool make,
-                                                    const Clock& clock, Random& random) {
+Task<Result<Authority>> read_authority(aws::Client& client, std::string cluster, bool make, const Clock& clock,
+                                       Random& random) {
   const std::string service = "ssm";
   const std::string get = "GetParameter";
   const std::string put = "PutParameter";
@@ -122,15 +121,15 @@ Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::st
     Json params{{"Name", name}, {"WithDecryption", true}};
     const aws::ApiResult answer = co_await client.call(service, get, std::move(params));
     if (answer.ok()) {
-      Result<Authority, std::string> authority = parse_authority(text_at(object_at(*answer, "Parameter"), "Value"));
-      if (!authority.ok()) co_return Failure{"parameter " + name + ": " + authority.error()};
+      Result<Authority> authority = parse_authority(text_at(object_at(*answer, "Parameter"), "Value"));
+      if (!authority.ok()) co_return Failure{"parameter " + name + ": " + authority.error().message};
       const std::optional<Duration> published =
           aws::parse_timestamp(text_at(object_at(*answer, "Parameter"), "LastModifiedDate"));
       if (published && clock.wall() - *published >= kChangeLasts) authority->end_change();
       co_return authority;
     }
-    if (answer.error().code != "ParameterNotFound" || !make || made) co_return Failure{error_message(answer.error())};
-    Result<std::string, std::string> text = make_authority(cluster, clock, random);
+    if (answer.error().code != "ParameterNotFound" || !make || made) co_return Failure{aws::to_error(answer.error())};
+    Result<std::string> text = make_authority(cluster, clock, random);
     if (!text.ok()) co_return Failure{text.error()};
     Json creation{{"Name", name},
                   {"Type", "SecureString"},
@@ -140,7 +139,7 @@ Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::st
     const aws::ApiResult created = co_await client.call(service, put, std::move(creation));
     // Another node may have been first: what counts is what stands there then.
     if (!created.ok() && created.error().code != "ParameterAlreadyExists")
-      co_return Failure{error_message(created.error())};
+      co_return Failure{aws::to_error(created.error())};
   }
 }
 
@@ -159,8 +158,8 @@ std::optional<pki::Certificate> NodeCertificate::current() const {
   const Result<std::string, FileError> certificate_text = files_.read(paths_.certificate);
   const Result<std::string, FileError> key_text = files_.read(paths_.key);
   if (!certificate_text.ok() || !key_text.ok() || !files_.exists(paths_.ca)) return std::nullopt;
-  Result<pki::Certificate, std::string> certificate = pki::read_certificate(*certificate_text);
-  const Result<pki::PrivateKey, std::string> key = pki::read_key(*key_text);
+  Result<pki::Certificate> certificate = pki::read_certificate(*certificate_text);
+  const Result<pki::PrivateKey> key = pki::read_key(*key_text);
   if (!certificate.ok() || !key.ok() || !(key->public_key() == certificate->public_key)) return std::nullopt;
   const bool mine = certificate->subject.common_name == holder_.instance && certificate->names.ips == holder_.addresses;
   if (!mine) return std::nullopt;
@@ -203,7 +202,7 @@ std::string NodeCertificate::known_bundle() const {
 }
 
 bool NodeCertificate::trusts(const Authority& authority) const {
-  const Result<std::vector<pki::Certificate>, std::string> trusted = pki::read_certificates(known_bundle());
+  const Result<std::vector<pki::Certificate>> trusted = pki::read_certificates(known_bundle());
   if (!trusted.ok()) return true;
   return std::any_of(trusted->begin(), trusted->end(), [&](const pki::Certificate& known) {
     return std::any_of(authority.certificates.begin(), authority.certificates.end(),
@@ -211,13 +210,13 @@ bool NodeCertificate::trusts(const Authority& authority) const {
   });
 }
 
-Result<pki::PrivateKey, std::string> NodeCertificate::key() {
+Result<pki::PrivateKey> NodeCertificate::key() {
   const Result<std::string, FileError> text = files_.read(paths_.key);
   if (text.ok()) {
-    Result<pki::PrivateKey, std::string> known = pki::read_key(*text);
+    Result<pki::PrivateKey> known = pki::read_key(*text);
     if (known.ok()) return known;
   }
-  Result<pki::PrivateKey, std::string> made = pki::make_key(pki::KeyKind::kEcdsaP256);
+  Result<pki::PrivateKey> made = pki::make_key(pki::KeyKind::kEcdsaP256);
   if (!made.ok()) return made;
   const Status<FileError> folder = files_.make_directories(folder_, 0700);
   if (!folder.ok()) return Failure{folder.error().message};
@@ -226,9 +225,9 @@ Result<pki::PrivateKey, std::string> NodeCertificate::key() {
   return made;
 }
 
-Status<std::string> NodeCertificate::write(const std::string& certificate, const std::string& bundle) {
-  const Result<std::vector<pki::Certificate>, std::string> authorities = pki::read_certificates(bundle);
-  if (!authorities.ok()) return Failure{"the CA's certificates: " + authorities.error()};
+Status<> NodeCertificate::write(const std::string& certificate, const std::string& bundle) {
+  const Result<std::vector<pki::Certificate>> authorities = pki::read_certificates(bundle);
+  if (!authorities.ok()) return Failure{"the CA's certificates: " + authorities.error().message};
   const Status<FileError> folder = files_.make_directories(folder_, 0700);
   if (!folder.ok()) return Failure{folder.error().message};
   // Trust first: a new certificate is never shown by a node that would refuse its own kind.

@@ -34,8 +34,8 @@ struct Authority {
 std::string trusted_of(const std::vector<pki::Certificate>& bundle);
 
 // A CA for `cluster` as the parameter holds it: certificates, then the key.
-Result<std::string, std::string> make_authority(const std::string& cluster, const Clock& clock, Random& random);
-Result<Authority, std::string> parse_authority(const std::string& pem);
+Result<std::string> make_authority(const std::string& cluster, const Clock& clock, Random& random);
+Result<Authority> parse_authority(const std::string& pem);
 
 // Whom a certificate stands for. Without addresses it is for clients only.
 struct Holder {
@@ -47,13 +47,13 @@ inline constexpr std::chrono::seconds kCertificateLife = std::chrono::hours(48);
 inline constexpr const char* kMemberName = "member.etcd.terrace.internal";
 // With less than this left, whoever should have signed another has not for half a day: the node is not well.
 inline constexpr std::chrono::seconds kCertificateOverdue = kCertificateLife / 4;
-Result<std::string, std::string> certify(const Authority& authority, const Holder& holder, const pki::PublicKey& key,
-                                         std::chrono::seconds life, const Clock& clock, Random& random);
+Result<std::string> certify(const Authority& authority, const Holder& holder, const pki::PublicKey& key,
+                            std::chrono::seconds life, const Clock& clock, Random& random);
 
 // Reads the CA; where there is none and `make` is set, makes one on condition that there still is none. The CA before
 // it ends when it was published for long enough: every node has a new certificate by then.
-Task<Result<Authority, std::string>> read_authority(aws::Client& client, std::string cluster, bool make,
-                                                    const Clock& clock, Random& random);
+Task<Result<Authority>> read_authority(aws::Client& client, std::string cluster, bool make, const Clock& clock,
+                                       Random& random);
 
 // This node's own files: a key made once, a certificate that is made anew when half of its life is over.
 class NodeCertificate {
@@ -75,9 +75,9 @@ class NodeCertificate {
   // the running cluster nobody there believes, and etcd reads whom to trust only when it starts.
   bool trusts(const Authority& authority) const;
   // The key; made where there is none.
-  Result<pki::PrivateKey, std::string> key();
+  Result<pki::PrivateKey> key();
   // Writes what was signed for the key, and the bundle of the CA that did.
-  Status<std::string> write(const std::string& certificate, const std::string& bundle);
+  Status<> write(const std::string& certificate, const std::string& bundle);
   const Holder& holder() const { return holder_; }
 
  private:

@@ -20,7 +20,7 @@ constexpr size_t kMaxOutputBytes = 64U << 10U;
 ChildProcess::ChildProcess(Loop& loop, std::vector<std::string> arguments, int output)
     : loop_(loop), arguments_(std::move(arguments)), output_(output) {}
 
-Status<std::string> ChildProcess::launch() {
+Status<> ChildProcess::launch() {
   if (is_alive()) return {};
   const char* path = std::getenv("PATH");
   SpawnOptions options;
@@ -30,8 +30,8 @@ Status<std::string> ChildProcess::launch() {
   options.environment["PATH"] = path == nullptr ? "/usr/bin:/bin" : path;
   options.output = output_;
   options.parent_death_signal = SIGKILL;
-  Result<Subprocess, std::string> started = Subprocess::spawn(options);
-  if (!started.ok()) return Failure{arguments_[0] + " cannot be run: " + started.error()};
+  Result<Subprocess> started = Subprocess::spawn(options);
+  if (!started.ok()) return Failure{arguments_[0] + " cannot be run: " + started.error().message};
   child_.emplace(std::move(*started));
   return {};
 }
@@ -67,10 +67,10 @@ int ChildProcess::wait() {
   return child_ ? child_->wait().shell_code() : 0;
 }
 
-Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit, int output) {
+Task<Result<int>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit, int output) {
   const std::string name = arguments.front() + (arguments.size() > 1 ? " " + arguments[1] : "");
   ChildProcess program(loop, std::move(arguments), output);
-  const Status<std::string> started = program.launch();
+  const Status<> started = program.launch();
   if (!started.ok()) co_return Failure{started.error()};
   const Duration end = loop.clock().monotonic() + limit;
   while (program.is_alive()) {
@@ -83,12 +83,11 @@ Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> a
   co_return co_await program.ended();
 }
 
-Task<Result<std::string, std::string>> output_of_program(Loop& loop, std::vector<std::string> arguments,
-                                                         Duration limit) {
+Task<Result<std::string>> output_of_program(Loop& loop, std::vector<std::string> arguments, Duration limit) {
   const std::string name = arguments.front();
   const Descriptor file = memory_file("");
   if (!file.valid()) co_return Failure{name + " cannot be run: " + std::strerror(errno)};
-  const Result<int, std::string> code = co_await run_to_end(loop, std::move(arguments), limit, file.get());
+  const Result<int> code = co_await run_to_end(loop, std::move(arguments), limit, file.get());
   if (!code.ok()) co_return Failure{code.error()};
   if (*code != 0) co_return Failure{name + " failed with status " + std::to_string(*code)};
   std::string output(kMaxOutputBytes, '\0');

@@ -92,10 +92,10 @@ HttpServer::~HttpServer() {
   if (service_->listener != nullptr) service_->listener->end();
 }
 
-Status<std::string> HttpServer::listen(const std::string& address) {
+Status<> HttpServer::listen(const std::string& address) {
   const std::optional<SocketAddress> parsed = parse_socket_address(address);
   if (!parsed) return Failure{"\"" + address + "\" is not an IPv4 address with a port"};
-  Result<std::unique_ptr<Listener>, std::string> opened = Listener::open(service_->readiness, *parsed);
+  Result<std::unique_ptr<Listener>> opened = Listener::open(service_->readiness, *parsed);
   if (!opened.ok()) return Failure{opened.error()};
   service_->listener = std::move(*opened);
   service_->loop.spawn(serve(service_));
@@ -118,7 +118,7 @@ Task<void> HttpServer::serve(std::shared_ptr<Service> service) {
 Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_ptr<Stream> stream) {
   std::string request;
   while (request.find("\r\n\r\n") == std::string::npos) {
-    const Result<std::string, std::string> piece = co_await stream->read(kPatience);
+    const Result<std::string> piece = co_await stream->read(kPatience);
     if (!piece.ok() || piece->empty() || request.size() > kLongestRequest) co_return;
     request += *piece;
   }
@@ -128,7 +128,7 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
   const auto length = head.headers.find("content-length");
   const size_t body = length == head.headers.end() ? 0 : std::strtoul(length->second.c_str(), nullptr, 10);
   while (request.size() < end + 4 + body) {
-    const Result<std::string, std::string> piece = co_await stream->read(kPatience);
+    const Result<std::string> piece = co_await stream->read(kPatience);
     if (!piece.ok() || piece->empty() || request.size() > kLongestRequest) co_return;
     request += *piece;
   }
@@ -146,7 +146,7 @@ Task<void> HttpServer::serve_one(std::shared_ptr<Service> service, std::unique_p
       "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n"
       "Connection: close\r\n{}\r\n{}",
       page.status, reason_of(page.status), page.type, page.body.size(), headers, page.body);
-  const Status<std::string> written = co_await stream->write(answer, kPatience);
+  const Status<> written = co_await stream->write(answer, kPatience);
   if (written.ok()) stream->finish();
 }
 

@@ -39,7 +39,7 @@ class HttpServer {
 
   // Serves from now on, for as long as this lives, in the network namespace that the thread is in now. The error says
   // why it cannot listen.
-  Status<std::string> listen(const std::string& address);
+  Status<> listen(const std::string& address);
 
  private:
   // What its tasks hold: they may outlive the server by a turn of the loop.

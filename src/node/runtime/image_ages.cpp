@@ -1,20 +1,20 @@
 #include "node/runtime/image_ages.h"
 
 #include "aws/timestamp.h"
+#include "aws/to_error.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
 
-Task<Status<std::string>> ImageAges::read() {
+Task<Status<>> ImageAges::read() {
   nlohmann::json params;
   for (const char* role : {"etcd", "worker", "admiral"})
     params["AutoScalingGroupNames"].push_back(cluster_ + "-" + role);
   const std::string service = "autoscaling";
   const std::string operation = "DescribeAutoScalingGroups";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   std::map<std::string, std::string> launched;  // by role
   nlohmann::json filter{{"Name", "image-id"}};
   for (const nlohmann::json& group : list_at(*response, "AutoScalingGroups")) {
@@ -26,14 +26,14 @@ Task<Status<std::string>> ImageAges::read() {
   }
   if (launched.empty()) {
     created_.clear();
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   // With a filter, a deregistered image is not an error.
   nlohmann::json query{{"Filters", nlohmann::json::array({std::move(filter)})}, {"IncludeDeprecated", true}};
   const std::string ec2 = "ec2";
   const std::string describe = "DescribeImages";
   const aws::ApiResult images = co_await client_.call(ec2, describe, std::move(query));
-  if (!images.ok()) co_return Failure{error_message(images.error())};
+  if (!images.ok()) co_return Failure{aws::to_error(images.error())};
   created_.clear();
   for (const auto& [role, id] : launched) {
     std::optional<Duration>& created = created_[role];
@@ -41,12 +41,12 @@ Task<Status<std::string>> ImageAges::read() {
       if (text_at(image, "ImageId") == id) created = aws::parse_timestamp(text_at(image, "CreationDate"));
     }
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<void> ImageAges::poll() {
   while (true) {
-    const Status<std::string> done = co_await catch_exceptions(read());
+    const Status<> done = co_await catch_exceptions(read());
     warnings_.check("reading the age of the images", done);
     Duration pause = std::chrono::minutes(done.ok() ? 60 : 5);
     co_await loop_.sleep(pause);

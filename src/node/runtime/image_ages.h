@@ -23,7 +23,7 @@ class ImageAges {
   const std::map<std::string, std::optional<Duration>>& created() const { return created_; }
 
  private:
-  Task<Status<std::string>> read();
+  Task<Status<>> read();
 
   Loop& loop_;
   aws::Client& client_;

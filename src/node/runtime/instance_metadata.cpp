@@ -24,7 +24,7 @@ InstanceMetadata::InstanceMetadata(Network& network, const Clock& clock, std::st
   while (endpoint_.ends_with('/')) endpoint_.pop_back();
 }
 
-Task<Status<std::string>> InstanceMetadata::renew_token() {
+Task<Status<>> InstanceMetadata::renew_token() {
   HttpRequest request = request_to(endpoint_ + "/latest/api/token");
   request.method = "PUT";
   request.headers.emplace_back("X-aws-ec2-metadata-token-ttl-seconds", std::to_string(kTokenSeconds));
@@ -34,14 +34,14 @@ Task<Status<std::string>> InstanceMetadata::renew_token() {
     co_return Failure{fmt::format("instance metadata: the token request failed with status {}", answer->status)};
   token_ = answer->body;
   token_ends_ = clock_.monotonic() + std::chrono::seconds(kTokenSeconds / 2);
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<std::optional<std::string>, std::string>> InstanceMetadata::get(std::string path) {
-  using Answer = Result<std::optional<std::string>, std::string>;
+Task<Result<std::optional<std::string>>> InstanceMetadata::get(std::string path) {
+  using Answer = Result<std::optional<std::string>>;
   for (bool retried = false;; retried = true) {
     if (token_.empty() || clock_.monotonic() >= token_ends_) {
-      const Status<std::string> renewed = co_await renew_token();
+      const Status<> renewed = co_await renew_token();
       if (!renewed.ok()) co_return Answer(Failure{renewed.error()});
     }
     HttpRequest request = request_to(endpoint_ + "/latest/" + path);

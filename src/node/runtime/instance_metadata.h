@@ -17,10 +17,10 @@ class InstanceMetadata {
   InstanceMetadata(Network& network, const Clock& clock, std::string endpoint);
 
   // The text under /latest/`path`; nothing where the service knows no such path. The error says what went wrong.
-  Task<Result<std::optional<std::string>, std::string>> get(std::string path);
+  Task<Result<std::optional<std::string>>> get(std::string path);
 
  private:
-  Task<Status<std::string>> renew_token();
+  Task<Status<>> renew_token();
 
   Network& network_;
   const Clock& clock_;

@@ -76,8 +76,8 @@ Task<Result<Settings, SettingsError>> read_settings(InstanceMetadata& metadata, 
   const Parsed given = read_node_file(files, node_file);
   if (!given.ok()) co_return Answer(Failure{given.error()});
   const std::string document_path = "dynamic/instance-identity/document";
-  const Result<std::optional<std::string>, std::string> document = co_await metadata.get(document_path);
-  if (!document.ok()) co_return Answer(Failure{SettingsError{document.error(), true}});
+  const Result<std::optional<std::string>> document = co_await metadata.get(document_path);
+  if (!document.ok()) co_return Answer(Failure{SettingsError{document.error().message, true}});
   const json identity = checked_json(document->value_or(""));
   if (!identity.is_object())
     co_return Answer(Failure{SettingsError{"instance metadata: the identity document is not JSON", true}});
@@ -102,8 +102,8 @@ Task<Result<Settings, SettingsError>> read_settings(InstanceMetadata& metadata, 
   for (const Wanted& each : wanted) {
     if (!each.value->empty()) continue;
     const std::string path = std::string("meta-data/tags/instance/") + each.tag;
-    const Result<std::optional<std::string>, std::string> answer = co_await metadata.get(path);
-    if (!answer.ok()) co_return Answer(Failure{SettingsError{answer.error(), true}});
+    const Result<std::optional<std::string>> answer = co_await metadata.get(path);
+    if (!answer.ok()) co_return Answer(Failure{SettingsError{answer.error().message, true}});
     if (!*answer)
       co_return Answer(
           Failure{to_mend(fmt::format("this node's {} is unknown: it is not in {}, and the instance metadata has no "

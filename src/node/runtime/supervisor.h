@@ -17,7 +17,7 @@ namespace terrace::node {
 class Supervisor {
  public:
   virtual ~Supervisor() = default;
-  virtual Task<Status<std::string>> start() = 0;
+  virtual Task<Status<>> start() = 0;
   // It has ended when this returns, if need be by force.
   virtual Task<void> stop() = 0;
   virtual Task<bool> running() = 0;
@@ -34,12 +34,12 @@ class ChildProcess final : public Supervisor {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
-  Task<Status<std::string>> start() override { co_return launch(); }
+  Task<Status<>> start() override { co_return launch(); }
   Task<void> stop() override;
   Task<bool> running() override { co_return is_alive(); }
   Task<std::string> last_exit() override;
   // What start() and running() do, for who does not wait: it is done at once.
-  Status<std::string> launch();
+  Status<> launch();
   bool is_alive();
   // Waits until it ends by itself: its exit status, or 128 and the signal's number.
   Task<int> ended();
@@ -55,11 +55,10 @@ class ChildProcess final : public Supervisor {
 
 // Runs a program to its end: its exit status, or 128 and the signal's number. One that takes longer than `limit` is
 // ended. The error says that it could not be started, or that it was ended.
-Task<Result<int, std::string>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit,
-                                          int output = SpawnOptions::kInherit);
+Task<Result<int>> run_to_end(Loop& loop, std::vector<std::string> arguments, Duration limit,
+                             int output = SpawnOptions::kInherit);
 // Like run_to_end(), but returns the standard output, and also fails unless the program succeeds.
-Task<Result<std::string, std::string>> output_of_program(Loop& loop, std::vector<std::string> arguments,
-                                                         Duration limit);
+Task<Result<std::string>> output_of_program(Loop& loop, std::vector<std::string> arguments, Duration limit);
 
 // When a process began, out of its /proc/PID/stat: field 22 of proc(5), in clock ticks since boot. Empty where it has
 // none.
@@ -82,17 +81,17 @@ class SystemdUnit final : public Supervisor {
   // `unit` is its whole name, as in "terrace-etcd.service".
   SystemdUnit(Loop& loop, std::string unit) : loop_(loop), unit_(std::move(unit)) {}
 
-  Task<Status<std::string>> start() override;
+  Task<Status<>> start() override;
   Task<void> stop() override;
   // A unit that waits to be restarted does not run; start() then starts it at once.
   Task<bool> running() override;
   // The exit status of its main process, and that process's last lines in the journal.
   Task<std::string> last_exit() override;
-  Task<Result<UnitState, std::string>> state();
+  Task<Result<UnitState>> state();
 
  private:
   // The exit status of `systemctl VERB ... UNIT`, or why it cannot be run. What it has to say goes to standard error.
-  Task<Result<int, std::string>> ask(std::vector<std::string> words);
+  Task<Result<int>> ask(std::vector<std::string> words);
 
   Loop& loop_;
   std::string unit_;

@@ -47,46 +47,45 @@ std::string exit_reason(const std::string& log) {
   return joined(last, " ");
 }
 
-Task<Result<UnitState, std::string>> SystemdUnit::state() {
+Task<Result<UnitState>> SystemdUnit::state() {
   std::vector<std::string> show = {
       "systemctl", "show", "--timestamp=us+utc",
       "--property=ActiveState,InactiveExitTimestamp,ExecMainPID,ExecMainCode,ExecMainStatus", unit_};
-  const Result<std::string, std::string> text = co_await output_of_program(loop_, std::move(show), kUnitQueryTimeout);
+  const Result<std::string> text = co_await output_of_program(loop_, std::move(show), kUnitQueryTimeout);
   if (!text.ok()) co_return Failure{text.error()};
   co_return parse_unit_state(*text);
 }
 
 Task<std::string> SystemdUnit::last_exit() {
-  const Result<UnitState, std::string> found = co_await state();
+  const Result<UnitState> found = co_await state();
   if (!found.ok() || found->exit.empty() || found->main_pid.empty()) co_return std::string();
   std::vector<std::string> journal = {"journalctl",   "--boot",     "--quiet",
                                       "--output=cat", "--lines=60", "_PID=" + found->main_pid};
-  const Result<std::string, std::string> lines =
-      co_await output_of_program(loop_, std::move(journal), kUnitQueryTimeout);
+  const Result<std::string> lines = co_await output_of_program(loop_, std::move(journal), kUnitQueryTimeout);
   const std::string last = exit_reason(lines.ok() ? *lines : "");
   co_return last.empty() ? found->exit : found->exit + ": " + last;
 }
 
-Task<Result<int, std::string>> SystemdUnit::ask(std::vector<std::string> words) {
+Task<Result<int>> SystemdUnit::ask(std::vector<std::string> words) {
   words.insert(words.begin(), "systemctl");
   words.push_back(unit_);
   ChildProcess asked(loop_, std::move(words));
-  const Status<std::string> started = asked.launch();
+  const Status<> started = asked.launch();
   if (!started.ok()) co_return Failure{started.error()};
   co_return co_await asked.ended();
 }
 
-Task<Status<std::string>> SystemdUnit::start() {
+Task<Status<>> SystemdUnit::start() {
   const std::vector<std::string> start = {"start"};
-  Result<int, std::string> code = co_await ask(start);
+  Result<int> code = co_await ask(start);
   if (code.ok() && *code != 0) {
     // A unit that was started too often is not started again before that is forgiven.
     const std::vector<std::string> forgive = {"reset-failed"};
-    const Result<int, std::string> forgiven = co_await ask(forgive);
+    const Result<int> forgiven = co_await ask(forgive);
     if (forgiven.ok() && *forgiven == 0) code = co_await ask(start);
   }
   if (!code.ok()) co_return Failure{code.error()};
-  if (*code == 0) co_return Status<std::string>();
+  if (*code == 0) co_return Status<>();
   co_return Failure{fmt::format("systemctl start {0} failed with status {1}; see systemctl status {0}", unit_, *code)};
 }
 
@@ -98,7 +97,7 @@ Task<void> SystemdUnit::stop() {
 
 Task<bool> SystemdUnit::running() {
   const std::vector<std::string> words = {"is-active", "--quiet"};
-  const Result<int, std::string> code = co_await ask(words);
+  const Result<int> code = co_await ask(words);
   co_return code.ok() && *code == 0;
 }
 

@@ -20,13 +20,13 @@ class WarnOnce {
     last->second = error;
     log_.write(LogLevel::kWarn, subject.empty() ? error : subject + ": " + error);
   }
-  // Warns about a failure. A success resets the subject. `outcome` is a Status or a Result whose error is a string.
+  // Warns about a failure. A success resets the subject. `outcome` is a Status or a Result.
   template <typename Outcome>
   void check(const std::string& subject, const Outcome& outcome) {
     if (outcome.ok()) {
       reset(subject);
     } else {
-      warn(subject, outcome.error());
+      warn(subject, Error(outcome.error()).message);
     }
   }
   void reset(const std::string& subject) { errors_.erase(subject); }

@@ -19,10 +19,10 @@ constexpr int kMaxReleasesOfAPass = 50;  // each takes two requests to AWS, and 
 Task<Leaving> termination_notice(InstanceMetadata& metadata) {
   // This path exists only in the two minutes before AWS interrupts a spot instance.
   const std::string spot = "meta-data/spot/instance-action";
-  const Result<std::optional<std::string>, std::string> notice = co_await metadata.get(spot);
+  const Result<std::optional<std::string>> notice = co_await metadata.get(spot);
   if (notice.ok() && *notice) co_return Leaving::kSpot;
   const std::string lifecycle = "meta-data/autoscaling/target-lifecycle-state";
-  const Result<std::optional<std::string>, std::string> target = co_await metadata.get(lifecycle);
+  const Result<std::optional<std::string>> target = co_await metadata.get(lifecycle);
   const bool is_terminating = target.ok() && target->value_or("") == "Terminated";
   co_return is_terminating ? Leaving::kScaleIn : Leaving::kNo;
 }
@@ -39,7 +39,7 @@ Task<bool> has_runs(DockerEngine& docker) {
   co_return running.ok() && !running->empty();
 }
 
-Task<Result<bool, std::string>> Departures::has_tasks(std::vector<std::string> entries) {
+Task<Result<bool>> Departures::has_tasks(std::vector<std::string> entries) {
   const std::string path = docker_path("/tasks", {{"node", entries}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
@@ -61,7 +61,7 @@ std::vector<Departure> departures_in(const SwarmView& view) {
   return departures;
 }
 
-Task<Status<std::string>> Departures::reconcile(std::vector<Departure> departures) {
+Task<Status<>> Departures::reconcile(std::vector<Departure> departures) {
   const Duration now = clock_.monotonic();
   std::map<std::string, Progress> progress;
   for (const Departure& each : departures) {
@@ -74,18 +74,18 @@ Task<Status<std::string>> Departures::reconcile(std::vector<Departure> departure
     Progress& mine = progress_.at(each.instance);
     if (mine.is_released || now - mine.since <= kDrainTakesEffect) continue;
     if (now - mine.since < SwarmPolicy{}.drain_timeout && !each.entries.empty()) {
-      const Result<bool, std::string> busy = co_await has_tasks(each.entries);
+      const Result<bool> busy = co_await has_tasks(each.entries);
       if (!busy.ok()) co_return Failure{busy.error()};
       if (*busy) continue;
     }
     LifecycleHook hook(client_, cluster_ + "-" + each.role, each.instance);
-    const Status<std::string> released = co_await hook.release();
+    const Status<> released = co_await hook.release();
     if (!released.ok()) co_return released;
     mine.is_released = true;
     log_.write(LogLevel::kInfo, each.instance + " is drained and can be terminated");
     if (++releases == kMaxReleasesOfAPass) break;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -39,10 +39,10 @@ class Departures {
       : client_(client), clock_(clock), docker_(docker), cluster_(std::move(cluster)), log_(log) {}
 
   // Completes the lifecycle hooks of nodes that are drained or have reached the drain timeout.
-  Task<Status<std::string>> reconcile(std::vector<Departure> departures);
+  Task<Status<>> reconcile(std::vector<Departure> departures);
 
  private:
-  Task<Result<bool, std::string>> has_tasks(std::vector<std::string> entries);
+  Task<Result<bool>> has_tasks(std::vector<std::string> entries);
 
   aws::Client& client_;
   const Clock& clock_;

@@ -114,8 +114,8 @@ Task<Result<std::string, DockerError>> DockerEngine::run(std::vector<std::string
   command.timeout = timeout;
   std::string output;
   std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
-  const Result<ExitStatus, std::string> status = co_await processes_.execute(std::move(command), std::move(append));
-  if (!status.ok()) co_return Failure{DockerError{DockerError::kRejected, name + ": " + status.error()}};
+  const Result<ExitStatus> status = co_await processes_.execute(std::move(command), std::move(append));
+  if (!status.ok()) co_return Failure{DockerError{DockerError::kRejected, name + ": " + status.error().message}};
   if (status->success()) co_return output;
   if (status->timed_out) {
     std::string message = fmt::format("{} did not finish within {} s and was stopped", name, whole_seconds(timeout));

@@ -77,7 +77,7 @@ std::vector<SwarmEntry> entries_of(const Json& nodes) {
   return entries;
 }
 
-Task<Status<std::string>> DockerSwarm::read_swarm(Engine* engine) {
+Task<Status<>> DockerSwarm::read_swarm(Engine* engine) {
   const std::string nodes_path = "/nodes";
   const DockerEngine::Response nodes = co_await docker_.get(nodes_path);
   if (!nodes.ok()) co_return Failure{nodes.error().message};
@@ -88,28 +88,28 @@ Task<Status<std::string>> DockerSwarm::read_swarm(Engine* engine) {
   engine->token = text_at(object_at(*swarm, "JoinTokens"), "Worker");
   const Json& dispatcher = object_at(object_at(*swarm, "Spec"), "Dispatcher");
   engine->heartbeat = std::chrono::nanoseconds(number_at(dispatcher, "HeartbeatPeriod"));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<Engine, std::string>> DockerSwarm::poll() {
+Task<Result<Engine>> DockerSwarm::poll() {
   const std::string path = "/info";
   const DockerEngine::Response info = co_await docker_.get(path);
   if (!info.ok()) co_return Failure{info.error().message};
   Engine engine = engine_of(*info);
   if (engine.has_leader) {
-    const Status<std::string> seen = co_await read_swarm(&engine);
+    const Status<> seen = co_await read_swarm(&engine);
     engine.has_leader = seen.ok();  // the leader may have been lost since
   }
   co_return engine;
 }
 
-Task<Status<std::string>> DockerSwarm::post(std::string path, Json body) {
+Task<Status<>> DockerSwarm::post(std::string path, Json body) {
   const DockerEngine::Response response = co_await docker_.post(std::move(path), std::move(body));
   if (!response.ok()) co_return Failure{response.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DockerSwarm::init(bool force) {
+Task<Status<>> DockerSwarm::init(bool force) {
   // Listens on the node's address only, because etcd may need a port on the loopback interface.
   Json body{{"ListenAddr", with_port(address_)}, {"AdvertiseAddr", with_port(address_)},
             {"DataPathAddr", address_},          {"Availability", "drain"},
@@ -122,7 +122,7 @@ Task<Status<std::string>> DockerSwarm::init(bool force) {
   co_return co_await post(path, std::move(body));
 }
 
-Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, std::string token) {
+Task<Status<>> DockerSwarm::join(std::vector<std::string> addresses, std::string token) {
   // Passes only reachable managers: Docker tries one address for twenty seconds, and keeps trying after it responds.
   Json living = Json::array();
   for (const std::string& address : addresses) {
@@ -130,7 +130,7 @@ Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, 
     const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, std::move(to), kReachable);
     if (stream.ok()) living.push_back(with_port(address));
   }
-  if (living.empty()) co_return Failure{std::string("no manager of the swarm can be reached")};
+  if (living.empty()) co_return Failure{"no manager of the swarm can be reached"};
   Json body{{"ListenAddr", with_port(address_)},
             {"AdvertiseAddr", with_port(address_)},
             {"DataPathAddr", address_},
@@ -141,22 +141,22 @@ Task<Status<std::string>> DockerSwarm::join(std::vector<std::string> addresses, 
   co_return co_await post(path, std::move(body));
 }
 
-Task<Status<std::string>> DockerSwarm::leave() {
+Task<Status<>> DockerSwarm::leave() {
   const std::string info_path = "/info";
   const DockerEngine::Response info = co_await docker_.get(info_path);
   if (!info.ok()) co_return Failure{info.error().message};
   if (engine_of(*info).in_swarm()) {
     const std::string path = "/swarm/leave?force=true";
     Json nothing;
-    const Status<std::string> left = co_await post(path, std::move(nothing));
+    const Status<> left = co_await post(path, std::move(nothing));
     if (!left.ok()) co_return left;
   }
   const Status<FileError> removed = files_.remove(record_);
   if (!removed.ok()) co_return Failure{removed.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
+Task<Status<>> DockerSwarm::change(SwarmEntry entry) {
   const std::string path = "/nodes/" + entry.id;
   const DockerEngine::Response node = co_await docker_.get(path);
   if (!node.ok()) co_return Failure{node.error().message};
@@ -172,14 +172,14 @@ Task<Status<std::string>> DockerSwarm::change(SwarmEntry entry) {
   co_return co_await post(path + "/update?version=" + version, std::move(spec));
 }
 
-Task<Status<std::string>> DockerSwarm::remove(std::string entry) {
+Task<Status<>> DockerSwarm::remove(std::string entry) {
   const std::string path = "/nodes/" + entry + "?force=true";
   const DockerEngine::Response removed = co_await docker_.erase(path);
   if (!removed.ok()) co_return Failure{removed.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DockerSwarm::set_heartbeat(Duration period) {
+Task<Status<>> DockerSwarm::set_heartbeat(Duration period) {
   const std::string path = "/swarm";
   const DockerEngine::Response swarm = co_await docker_.get(path);
   if (!swarm.ok()) co_return Failure{swarm.error().message};
@@ -189,16 +189,16 @@ Task<Status<std::string>> DockerSwarm::set_heartbeat(Duration period) {
   co_return co_await post(path + "/update?version=" + version, std::move(spec));
 }
 
-Result<std::optional<SwarmRecord>, std::string> DockerSwarm::record() {
+Result<std::optional<SwarmRecord>> DockerSwarm::record() {
   const Result<std::string, FileError> text = files_.read(record_);
   if (!text.ok() && text.error().not_found()) return std::optional<SwarmRecord>();
   if (!text.ok()) return Failure{text.error().message};
-  Result<SwarmRecord, std::string> record = parse_swarm_record(*text);
-  if (!record.ok()) return Failure{record_ + ": " + record.error()};
+  Result<SwarmRecord> record = from_text<SwarmRecord>(*text);
+  if (!record.ok()) return Failure{record_ + ": " + record.error().message};
   return std::optional<SwarmRecord>(*record);
 }
 
-Status<std::string> DockerSwarm::write_record(const SwarmRecord& record) {
+Status<> DockerSwarm::write_record(const SwarmRecord& record) {
   const Status<FileError> written = files_.write_atomic(record_, to_text(record), 0600);
   if (!written.ok()) return Failure{written.error().message};
   return {};

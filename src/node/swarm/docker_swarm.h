@@ -22,19 +22,19 @@ class DockerSwarm final : public SwarmEngine {
         networks_(std::move(networks)),
         record_(std::move(record)) {}
 
-  Task<Result<Engine, std::string>> poll() override;
-  Task<Status<std::string>> init(bool force) override;
-  Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) override;
-  Task<Status<std::string>> leave() override;
-  Task<Status<std::string>> change(SwarmEntry entry) override;
-  Task<Status<std::string>> remove(std::string entry) override;
-  Task<Status<std::string>> set_heartbeat(Duration period) override;
-  Result<std::optional<SwarmRecord>, std::string> record() override;
-  Status<std::string> write_record(const SwarmRecord& record) override;
+  Task<Result<Engine>> poll() override;
+  Task<Status<>> init(bool force) override;
+  Task<Status<>> join(std::vector<std::string> addresses, std::string token) override;
+  Task<Status<>> leave() override;
+  Task<Status<>> change(SwarmEntry entry) override;
+  Task<Status<>> remove(std::string entry) override;
+  Task<Status<>> set_heartbeat(Duration period) override;
+  Result<std::optional<SwarmRecord>> record() override;
+  Status<> write_record(const SwarmRecord& record) override;
 
  private:
-  Task<Status<std::string>> read_swarm(Engine* engine);
-  Task<Status<std::string>> post(std::string path, nlohmann::json body);
+  Task<Status<>> read_swarm(Engine* engine);
+  Task<Status<>> post(std::string path, nlohmann::json body);
 
   DockerEngine& docker_;
   Readiness& readiness_;

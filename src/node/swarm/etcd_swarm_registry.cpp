@@ -14,25 +14,25 @@ constexpr Duration kStatusTimeout = std::chrono::seconds(3);
 
 }  // namespace
 
-Task<Result<SwarmRegistry::Key, std::string>> EtcdSwarmRegistry::read_key() {
+Task<Result<SwarmRegistry::Key>> EtcdSwarmRegistry::read_key() {
   const std::vector<std::string> endpoints = endpoints_();
   const std::string key = kSwarmKey;
-  const Result<std::optional<KeyValue>, std::string> stored = co_await etcd_.get_from_any(endpoints, key);
+  const Result<std::optional<KeyValue>> stored = co_await etcd_.get_from_any(endpoints, key);
   if (!stored.ok()) co_return Failure{stored.error()};
   co_return *stored ? Key{(*stored)->value, (*stored)->mod_revision} : Key{};
 }
 
-Task<Result<bool, std::string>> EtcdSwarmRegistry::write_key(std::string text, uint64_t revision) {
+Task<Result<bool>> EtcdSwarmRegistry::write_key(std::string text, uint64_t revision) {
   const std::vector<std::string> endpoints = endpoints_();
   if (endpoints.empty()) co_return Failure{std::string(kNoEtcdEndpoint)};
   const std::string key = kSwarmKey;
   co_return co_await etcd_.put_if(endpoints.front(), key, std::move(text), 0, revision);
 }
 
-Task<Result<std::vector<SwarmPeer>, std::string>> EtcdSwarmRegistry::nodes() {
+Task<Result<std::vector<SwarmPeer>>> EtcdSwarmRegistry::nodes() {
   const std::vector<std::string> endpoints = endpoints_();
   if (endpoints.empty()) co_return Failure{std::string(kNoEtcdEndpoint)};
-  Result<std::vector<Machine>, std::string> machines = co_await registered_machines(etcd_, endpoints.front());
+  Result<std::vector<Machine>> machines = co_await registered_machines(etcd_, endpoints.front());
   if (!machines.ok()) co_return Failure{machines.error()};
   std::vector<SwarmPeer> peers;
   for (Machine& each : *machines)
@@ -50,7 +50,7 @@ Task<SwarmRegistry::Response> EtcdSwarmRegistry::ask(std::string instance, std::
   const HttpResult response = co_await network_.send(std::move(request));
   if (response.ok() && response->status == 404) co_return Response{Contact::kOldAgent, {}};
   if (!response.ok() || response->status != 200) co_return Response{};
-  const Result<Machine, std::string> machine = parse_machine(response->body);
+  const Result<Machine> machine = from_text<Machine>(response->body);
   // Another instance may have taken over the address.
   if (!machine.ok() || machine->id != instance) co_return Response{};
   co_return Response{Contact::kDirect, machine->swarm};

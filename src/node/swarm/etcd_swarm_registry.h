@@ -15,10 +15,10 @@ class EtcdSwarmRegistry final : public SwarmRegistry {
                     std::function<std::vector<std::string>()> endpoints)
       : etcd_(etcd), network_(network), registration_(registration), endpoints_(std::move(endpoints)) {}
 
-  Task<Result<Key, std::string>> read_key() override;
-  Task<Result<bool, std::string>> write_key(std::string text, uint64_t revision) override;
-  Task<Result<std::vector<SwarmPeer>, std::string>> nodes() override;
-  Task<Status<std::string>> report(SwarmStatus status) override { return registration_.report(std::move(status)); }
+  Task<Result<Key>> read_key() override;
+  Task<Result<bool>> write_key(std::string text, uint64_t revision) override;
+  Task<Result<std::vector<SwarmPeer>>> nodes() override;
+  Task<Status<>> report(SwarmStatus status) override { return registration_.report(std::move(status)); }
   Task<Response> ask(std::string instance, std::string address) override;
 
  private:

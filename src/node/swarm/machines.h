@@ -1,5 +1,5 @@
 // The registry of a cluster's machines: each node under a lease of its own in etcd, all of them published to the bucket
-// by the leader's node. Nodes write it; `terrace machines` and the like read what is published with parse_machines().
+// by the leader's node. Nodes write it.
 #pragma once
 
 #include <functional>
@@ -12,38 +12,20 @@
 #include "base/loop.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/etcd/etcd_client.h"
-#include "node/runtime/node_condition.h"
 #include "node/runtime/settings.h"
 #include "node/swarm/swarm.h"
+#include "records/machines.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 
-struct Machine {
-  std::string id;  // of the instance
-  std::string address;
-  // env, platform, provider, region, role, zone; containers where the node is to run some: "joining", then "active"
-  std::map<std::string, std::string> metadata;
-  SwarmStatus swarm = {};
-  bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
-  int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
-  NodeCondition condition = {};
-  bool operator==(const Machine&) const = default;
-};
-
-inline constexpr const char* kMachinePrefix = "terrace/nodes/";       // in etcd, with the id behind it
-inline constexpr const char* kMachinesObject = "etcd/machines.json";  // in the bucket
-inline constexpr size_t kMaxMachineBytes = 16U << 10U;                // of one entry
+inline constexpr const char* kMachinePrefix = "terrace/nodes/";  // in etcd, with the id behind it
+inline constexpr size_t kMaxMachineBytes = 16U << 10U;           // of one entry
 
 Machine machine_of(const Settings& settings);
-std::string to_text(const Machine& machine);
-Result<Machine, std::string> parse_machine(const std::string& text);
-// All of them, sorted by role and id, as the object holds them.
-std::string to_text(std::vector<Machine> machines);
-Result<std::vector<Machine>, std::string> parse_machines(const std::string& text);
-
 // Reads the registry. Any node can write any entry, so an entry proves nothing. Skips those that are damaged, too large
 // or under another node's key.
-Task<Result<std::vector<Machine>, std::string>> registered_machines(EtcdClient& etcd, std::string endpoint);
+Task<Result<std::vector<Machine>>> registered_machines(EtcdClient& etcd, std::string endpoint);
 
 // Keeps the machines that a group lists, and gives them the role, address and zone that AWS reports.
 std::vector<Machine> listed_machines(std::vector<Machine> machines, const GroupListing& listing);
@@ -59,13 +41,13 @@ class Registration {
   const Machine& machine() const { return me_; }
   bool registered() const { return lease_ != 0; }
   // Adds the swarm status to this node's entry. Writes it immediately if the node is registered.
-  Task<Status<std::string>> report(SwarmStatus status);
+  Task<Status<>> report(SwarmStatus status);
   // The next renewal writes it.
   void set_condition(NodeCondition condition) { me_.condition = std::move(condition); }
 
  private:
-  Task<Status<std::string>> renew(std::string endpoint);
-  Task<Status<std::string>> write(std::string endpoint);
+  Task<Status<>> renew(std::string endpoint);
+  Task<Status<>> write(std::string endpoint);
   void observe_self(bool was_registered);
 
   Loop& loop_;

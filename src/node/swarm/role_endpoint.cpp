@@ -4,9 +4,9 @@
 #include <re2/re2.h>
 
 #include "aws/timestamp.h"
+#include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -34,25 +34,25 @@ RoleEndpoint::RoleEndpoint(const Parts& parts)
       server_(parts.loop, parts.readiness,
               HttpServer::SlowAnswer([this](PageRequest request) { return respond(std::move(request)); })) {}
 
-Task<Status<std::string>> RoleEndpoint::listen() {
+Task<Status<>> RoleEndpoint::listen() {
   const std::string& address = parts_.settings.role_address;
   Command command;
   command.arguments = {"ip", "address", "replace", address + "/32", "scope", "host", "dev", "lo"};
   std::string output;
   std::function<void(std::string_view)> collect = [&output](std::string_view piece) { output += piece; };
-  const Status<std::string> added = co_await parts_.processes.run(std::move(command), std::move(collect));
-  if (!added.ok()) co_return Failure{fmt::format("ip address: {} {}", added.error(), trim(output))};
+  const Status<> added = co_await parts_.processes.run(std::move(command), std::move(collect));
+  if (!added.ok()) co_return Failure{fmt::format("ip address: {} {}", added.error().message, trim(output))};
   co_return server_.listen(fmt::format("{}:{}", address, kRolePort));
 }
 
 Task<void> RoleEndpoint::run() {
   const std::string any;
   while (true) {
-    const Status<std::string> listening = co_await catch_exceptions(listen());
+    const Status<> listening = co_await catch_exceptions(listen());
     warnings_.check("serving the applications' roles", listening);
     if (listening.ok()) break;
-    const Result<std::set<std::string>, std::string> users = co_await applications_with(any);
-    listen_error_ = users.ok() && !users->empty() ? listening.error() : "";
+    const Result<std::set<std::string>> users = co_await applications_with(any);
+    listen_error_ = users.ok() && !users->empty() ? listening.error().message : "";
     Duration pause = kRolePollInterval;
     co_await parts_.loop.sleep(pause);
   }
@@ -60,7 +60,7 @@ Task<void> RoleEndpoint::run() {
   while (true) {
     Duration pause = kRolePollInterval;
     co_await parts_.loop.sleep(pause);
-    const Status<std::string> renewed = co_await catch_exceptions(renew());
+    const Status<> renewed = co_await catch_exceptions(renew());
     warnings_.check("renewing the applications' roles", renewed);
   }
 }
@@ -74,7 +74,7 @@ std::string RoleEndpoint::problem() const {
 }
 
 // Docker sets the label with the service's name, APP_SERVICE, whatever the Compose file or the image says.
-Task<Result<std::set<std::string>, std::string>> RoleEndpoint::applications_with(std::string id) {
+Task<Result<std::set<std::string>>> RoleEndpoint::applications_with(std::string id) {
   const std::string label = kCredentialsLabel + (id.empty() ? "" : "=" + id);
   // A task may ask before Docker lists it as running.
   const std::string path = docker_path("/containers/json", {{"label", {label}}}) + (id.empty() ? "" : "&all=1");
@@ -99,7 +99,7 @@ Task<void> RoleEndpoint::assume_role(std::string app) {
   const std::string operation = "AssumeRole";
   const aws::ApiResult response = co_await parts_.client.call(service, operation, std::move(params));
   Role& role = roles_[app];
-  role.error = response.ok() ? "" : error_message(response.error());
+  role.error = response.ok() ? "" : aws::to_error(response.error()).message;
   role.retry_at = clock.monotonic() + kRoleRetryDelay;
   if (!response.ok()) {
     warnings_.warn(arn, role.error);
@@ -116,10 +116,10 @@ Task<void> RoleEndpoint::assume_role(std::string app) {
                              {"Expiration", rfc3339(expires)}});
 }
 
-Task<Status<std::string>> RoleEndpoint::renew() {
-  if (roles_.empty()) co_return Status<std::string>();
+Task<Status<>> RoleEndpoint::renew() {
+  if (roles_.empty()) co_return Status<>();
   const std::string any;
-  const Result<std::set<std::string>, std::string> users = co_await applications_with(any);
+  const Result<std::set<std::string>> users = co_await applications_with(any);
   if (!users.ok()) co_return Failure{users.error()};
   std::erase_if(roles_, [&](const auto& each) { return !users->contains(each.first); });
   for (const std::string& app : *users) {
@@ -127,15 +127,15 @@ Task<Status<std::string>> RoleEndpoint::renew() {
     if (role != roles_.end() && role->second.expires - parts_.loop.clock().monotonic() <= kRoleRenewalMargin)
       co_await assume_role(app);
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<Page> RoleEndpoint::respond(PageRequest request) {
   static const RE2 kPath("/v2/credentials/([0-9a-f-]{36})");
   std::string id;
-  Result<std::set<std::string>, std::string> apps = std::set<std::string>();
+  Result<std::set<std::string>> apps = std::set<std::string>();
   if (RE2::FullMatch(request.path, kPath, &id)) apps = co_await applications_with(id);
-  if (!apps.ok()) co_return role_error(503, "ServiceUnavailable", "Docker does not respond: " + apps.error());
+  if (!apps.ok()) co_return role_error(503, "ServiceUnavailable", "Docker does not respond: " + apps.error().message);
   if (apps->size() != 1) co_return role_error(403, "InvalidIdInRequest", "No task on this node has this ID.");
   const std::string app = *apps->begin();
   const Clock& clock = parts_.loop.clock();

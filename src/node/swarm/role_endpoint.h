@@ -39,7 +39,7 @@ class RoleEndpoint {
 
   // The parts of run().
   Task<Page> respond(PageRequest request);
-  Task<Status<std::string>> renew();
+  Task<Status<>> renew();
 
  private:
   struct Role {
@@ -49,9 +49,9 @@ class RoleEndpoint {
     std::string error;  // of the last attempt
   };
 
-  Task<Status<std::string>> listen();
+  Task<Status<>> listen();
   // Returns the applications of the local containers with this ID, or without one, of those that run with any.
-  Task<Result<std::set<std::string>, std::string>> applications_with(std::string id);
+  Task<Result<std::set<std::string>>> applications_with(std::string id);
   Task<void> assume_role(std::string app);
 
   Parts parts_;

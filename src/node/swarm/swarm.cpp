@@ -26,20 +26,6 @@ const SwarmPeer* SwarmView::find(const std::string& instance) const {
   return nullptr;
 }
 
-const char* to_string(Leaving leaving) {
-  switch (leaving) {
-    case Leaving::kNo:
-      return "";
-    case Leaving::kScaleIn:
-      return "scale-in";
-    case Leaving::kSpot:
-      return "spot";
-    case Leaving::kReboot:
-      return "reboot";
-  }
-  return "";
-}
-
 const char* to_string(SwarmStep::Kind kind) {
   switch (kind) {
     case Kind::kWait:

@@ -14,44 +14,9 @@
 
 #include "base/clock.h"
 #include "node/runtime/reason.h"
+#include "records/swarm.h"
 
 namespace terrace::node {
-
-// Identifies the swarm that an engine's data belongs to. It is stored with that data, and lost with it.
-struct SwarmRecord {
-  std::string id;
-  uint64_t generation = 0;  // grows with each new swarm, and when a manager continues alone
-  bool operator==(const SwarmRecord&) const = default;
-};
-
-// The cluster's current swarm. It is changed only by compare-and-swap (swarm_store.h).
-struct SwarmState {
-  std::string id;  // empty while a new one is formed
-  uint64_t generation = 0;
-  std::string forming;                          // the instance that forms it or continues alone, if any
-  std::string token;                            // to join as a worker
-  std::map<std::string, std::string> managers;  // addresses by instance
-  std::set<std::string> orphans;                // instances that report an entry that the swarm does not have
-  bool operator==(const SwarmState&) const = default;
-};
-
-// The reason why a node is being drained.
-enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot };
-
-// The swarm membership that a node reports for its engine.
-struct SwarmMembership {
-  SwarmRecord record;
-  std::string node;  // the engine's node id; empty outside a swarm
-  bool manager = false;
-  bool operator==(const SwarmMembership&) const = default;
-};
-
-// The swarm status that a node reports.
-struct SwarmStatus {
-  std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
-  Leaving leaving = Leaving::kNo;
-  bool operator==(const SwarmStatus&) const = default;
-};
 
 // The outcome of asking a node for its status at its own address.
 enum class Contact : uint8_t {
@@ -237,7 +202,6 @@ struct SwarmStep {
 };
 
 const char* to_string(SwarmStep::Kind kind);
-const char* to_string(Leaving leaving);  // "scale-in"; empty for kNo
 
 // Returns the next step.
 SwarmStep decide(const SwarmPolicy& policy, const SwarmView& view);

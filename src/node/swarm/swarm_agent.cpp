@@ -34,7 +34,7 @@ SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string insta
 Task<void> SwarmAgent::run() {
   if (peers_) parts_.loop.spawn(watch_absences());
   while (!ended_) {
-    const Status<std::string> stepped = co_await catch_exceptions(reconcile());
+    const Status<> stepped = co_await catch_exceptions(reconcile());
     if (!stepped.ok()) check(stepped);
     const bool is_idle =
         step_.kind == Kind::kWait || step_.kind == Kind::kReconcile || step_.kind == Kind::kWorkers || !error_.empty();
@@ -57,22 +57,22 @@ Task<void> SwarmAgent::watch_absences() {
   }
 }
 
-void SwarmAgent::check(const Status<std::string>& status) {
-  if (!status.ok()) error_ = status.error();
+void SwarmAgent::check(const Status<>& status) {
+  if (!status.ok()) error_ = status.error().message;
   warnings_.check(to_string(step_.kind), status);
 }
 
 Task<void> SwarmAgent::report() {
   const SwarmStatus current = status();
   if (reported_ == current) co_return;
-  const Status<std::string> reported = co_await parts_.registry.report(current);
+  const Status<> reported = co_await parts_.registry.report(current);
   if (reported.ok()) reported_ = current;
 }
 
 // Needs neither etcd nor AWS. An operator may have chosen a longer period.
 Task<void> SwarmAgent::raise_heartbeat(const Engine& engine) {
   if (!engine.leads() || engine.heartbeat >= policy_.heartbeat) co_return;
-  const Status<std::string> raised = co_await parts_.engine.set_heartbeat(policy_.heartbeat);
+  const Status<> raised = co_await parts_.engine.set_heartbeat(policy_.heartbeat);
   warnings_.check("setting the period of the swarm's heartbeats", raised);
 }
 
@@ -81,8 +81,8 @@ Task<SwarmView> SwarmAgent::observe_node() {
   view.me = instance_;
   view.address = address_;
   view.is_etcd = peers_.has_value();
-  Result<Engine, std::string> engine = co_await parts_.engine.poll();
-  const Result<std::optional<SwarmRecord>, std::string> record = parts_.engine.record();
+  Result<Engine> engine = co_await parts_.engine.poll();
+  const Result<std::optional<SwarmRecord>> record = parts_.engine.record();
   view.leaving = leaving_;
   view.docker_responds = engine.ok() && record.ok();
   if (!view.docker_responds) co_return view;
@@ -130,7 +130,7 @@ Task<SwarmStep> SwarmAgent::step() {
   if (!view_.engine.leads() || !view_.etcd_responds) has_reconciled_ = false;
   const SwarmStep step = step_;
   co_await perform(step);
-  const Status<std::string> published = co_await store_.publish();
+  const Status<> published = co_await store_.publish();
   warnings_.check("copying the swarm's state to etcd", published);
   co_return step;
 }
@@ -138,12 +138,12 @@ Task<SwarmStep> SwarmAgent::step() {
 Task<void> SwarmAgent::change_workers(SwarmStep step) {
   int errors = 0;
   for (const SwarmEntry& each : step.changed) {
-    const Status<std::string> changed = co_await parts_.engine.change(each);
+    const Status<> changed = co_await parts_.engine.change(each);
     check(changed);
     if (!changed.ok() && ++errors == kMaxErrorsOfAPass) co_return;
   }
   for (const std::string& each : step.removed) {
-    const Status<std::string> removed = co_await parts_.engine.remove(each);
+    const Status<> removed = co_await parts_.engine.remove(each);
     check(removed);
     if (!removed.ok() && ++errors == kMaxErrorsOfAPass) co_return;
   }
@@ -153,8 +153,8 @@ Task<void> SwarmAgent::reconcile_applications() {
   if (!parts_.applications) co_return;
   Task<void> pass = parts_.applications(!has_reconciled_);
   has_reconciled_ = true;
-  const Status<std::string> done = co_await catch_exceptions(std::move(pass));
-  if (!done.ok()) parts_.log.write(LogLevel::kError, "managing the applications: " + done.error());
+  const Status<> done = co_await catch_exceptions(std::move(pass));
+  if (!done.ok()) parts_.log.write(LogLevel::kError, "managing the applications: " + done.error().message);
 }
 
 Task<void> SwarmAgent::perform(SwarmStep step) {
@@ -163,7 +163,7 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       break;
     case Kind::kWrite: {
       // If another node wrote first, the next poll reads its state.
-      const Status<std::string> written = co_await store_.write(step.state);
+      const Status<> written = co_await store_.write(step.state);
       check(written);
       break;
     }
@@ -171,10 +171,10 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       check(parts_.engine.write_record(step.record));
       break;
     case Kind::kInit: {
-      const Status<std::string> begun = co_await parts_.engine.init(false);
+      const Status<> begun = co_await parts_.engine.init(false);
       check(begun);
       if (!begun.ok()) break;
-      const Result<Engine, std::string> engine = co_await parts_.engine.poll();
+      const Result<Engine> engine = co_await parts_.engine.poll();
       if (!engine.ok() || engine->swarm.empty()) break;  // the next pass starts over
       step.record.id = engine->swarm;
       check(parts_.engine.write_record(step.record));
@@ -187,14 +187,14 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
         state.managers = {{instance_, address_}};
         (void)co_await store_.write(state);
       }
-      const Status<std::string> forced = co_await parts_.engine.init(true);
+      const Status<> forced = co_await parts_.engine.init(true);
       check(forced);
       if (forced.ok()) check(parts_.engine.write_record(step.record));
       break;
     }
     case Kind::kJoin: {
       const std::string token = view_.state->token;
-      const Status<std::string> joined = co_await parts_.engine.join(step.addresses, token);
+      const Status<> joined = co_await parts_.engine.join(step.addresses, token);
       check(joined);
       if (joined.ok()) {
         check(parts_.engine.write_record(step.record));
@@ -205,17 +205,17 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       break;
     }
     case Kind::kLeave: {
-      const Status<std::string> left = co_await parts_.engine.leave();
+      const Status<> left = co_await parts_.engine.leave();
       check(left);
       break;
     }
     case Kind::kRemove: {
-      const Status<std::string> removed = co_await parts_.engine.remove(step.entry.id);
+      const Status<> removed = co_await parts_.engine.remove(step.entry.id);
       check(removed);
       break;
     }
     case Kind::kChange: {
-      const Status<std::string> changed = co_await parts_.engine.change(step.entry);
+      const Status<> changed = co_await parts_.engine.change(step.entry);
       check(changed);
       break;
     }

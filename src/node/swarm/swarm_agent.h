@@ -22,20 +22,20 @@ namespace terrace::node {
 class SwarmEngine {
  public:
   virtual ~SwarmEngine() = default;
-  virtual Task<Result<Engine, std::string>> poll() = 0;
+  virtual Task<Result<Engine>> poll() = 0;
   // Creates a swarm. With `force`, continues the current one without its other managers.
-  virtual Task<Status<std::string>> init(bool force) = 0;
+  virtual Task<Status<>> init(bool force) = 0;
   // Joins as a drained worker, through one of `addresses`.
-  virtual Task<Status<std::string>> join(std::vector<std::string> addresses, std::string token) = 0;
+  virtual Task<Status<>> join(std::vector<std::string> addresses, std::string token) = 0;
   // Leaves the current swarm and deletes the record. The node's tasks stop.
-  virtual Task<Status<std::string>> leave() = 0;
+  virtual Task<Status<>> leave() = 0;
   // Only the leader calls these three.
-  virtual Task<Status<std::string>> change(SwarmEntry entry) = 0;
-  virtual Task<Status<std::string>> remove(std::string entry) = 0;
-  virtual Task<Status<std::string>> set_heartbeat(Duration period) = 0;
+  virtual Task<Status<>> change(SwarmEntry entry) = 0;
+  virtual Task<Status<>> remove(std::string entry) = 0;
+  virtual Task<Status<>> set_heartbeat(Duration period) = 0;
 
-  virtual Result<std::optional<SwarmRecord>, std::string> record() = 0;
-  virtual Status<std::string> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
+  virtual Result<std::optional<SwarmRecord>> record() = 0;
+  virtual Status<> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
 };
 
 class SwarmAgent {
@@ -81,7 +81,7 @@ class SwarmAgent {
   Task<void> change_workers(SwarmStep step);
   Task<void> reconcile_applications();
   Task<void> perform(SwarmStep step);
-  void check(const Status<std::string>& status);
+  void check(const Status<>& status);
 
   Parts parts_;
   SwarmPolicy policy_;

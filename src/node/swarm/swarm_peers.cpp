@@ -67,7 +67,7 @@ void set_reported_status(const SwarmStatus& status, SwarmPeer* peer) {
 // After an error the registry counts as empty: whoever can write to etcd can make it too large to read.
 Task<void> SwarmPeers::read_registry() {
   if (registered_) co_return;
-  Result<std::vector<SwarmPeer>, std::string> nodes = co_await registry_.nodes();
+  Result<std::vector<SwarmPeer>> nodes = co_await registry_.nodes();
   registered_.emplace();
   if (!nodes.ok()) co_return;
   for (SwarmPeer& each : *nodes) {

@@ -25,12 +25,12 @@ class SwarmRegistry {
 
   virtual ~SwarmRegistry() = default;
   // Read and write kSwarmKey. write_key() returns false if the key was changed after `revision`.
-  virtual Task<Result<Key, std::string>> read_key() = 0;
-  virtual Task<Result<bool, std::string>> write_key(std::string text, uint64_t revision) = 0;
+  virtual Task<Result<Key>> read_key() = 0;
+  virtual Task<Result<bool>> write_key(std::string text, uint64_t revision) = 0;
   // Returns the entries of the registry.
-  virtual Task<Result<std::vector<SwarmPeer>, std::string>> nodes() = 0;
+  virtual Task<Result<std::vector<SwarmPeer>>> nodes() = 0;
   // Publishes this node's status in the registry.
-  virtual Task<Status<std::string>> report(SwarmStatus status) = 0;
+  virtual Task<Status<>> report(SwarmStatus status) = 0;
   // Requests the status of `instance` from its agent at `address`.
   virtual Task<Response> ask(std::string instance, std::string address) = 0;
 };

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/try.h"
 #include "node/swarm/swarm_documents.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -20,11 +22,11 @@ bool is_old_member(const SwarmPeer& peer) {
 }  // namespace
 
 Task<bool> SwarmStore::poll(bool confirm) {
-  Result<SwarmRegistry::Key, std::string> key = co_await registry_.read_key();
+  Result<SwarmRegistry::Key> key = co_await registry_.read_key();
   etcd_responds_ = key.ok();
   if (key.ok() && *key != key_) {
     key_ = std::move(*key);
-    Result<SwarmState, std::string> parsed = parse_swarm_state(key_.text);
+    Result<SwarmState> parsed = from_text<SwarmState>(key_.text);
     key_state_ = parsed.ok() ? std::optional(std::move(*parsed)) : std::nullopt;
     is_stale_ = true;
     if (in_etcd_) ++changes_;
@@ -38,27 +40,20 @@ Task<bool> SwarmStore::poll(bool confirm) {
 // Reads the object. After an error the last one stays.
 Task<bool> SwarmStore::load() {
   loaded_ = clock_.monotonic();
-  const std::string name = kSwarmObject;
-  const Result<std::optional<StoredObject>, std::string> stored = co_await bucket_.get(name);
-  if (!stored.ok()) {
-    error_ = "the bucket is unreachable: " + stored.error();
+  Result<Stored<SwarmObject>> stored = co_await kSwarmObject.read(bucket_);
+  if (!stored.ok() && stored.error().code == Error::kDamaged) {
+    error_ = kSwarmObject.key + " in the bucket is damaged: delete it, and a manager will recreate it";
+    object_.reset();
+    is_stale_ = true;
     co_return false;
   }
-  Object object;
-  if (*stored) object.etag = (*stored)->etag;
-  if (*stored && (*stored)->body != kStateInEtcd) {
-    Result<SwarmState, std::string> parsed = parse_swarm_state((*stored)->body);
-    if (!parsed.ok()) {
-      error_ = fmt::format("{} in the bucket is damaged: delete it, and a manager will recreate it", name);
-      object_.reset();
-      is_stale_ = true;
-      co_return false;
-    }
-    object.state = std::move(*parsed);
-    object.text = (*stored)->body;
+  if (!stored.ok()) {
+    error_ = "the bucket is unreachable: " + stored.error().message;
+    co_return false;
   }
-  if (*stored) was_in_bucket_ = object.state.has_value();
-  if (!object_ || object_->etag != object.etag) ++changes_;
+  Object object{stored->value.value_or(SwarmObject()).state, std::move(stored->object)};
+  if (stored->value) was_in_bucket_ = object.state.has_value();
+  if (!object_ || object_->stored.etag != object.stored.etag) ++changes_;
   object_ = std::move(object);
   is_stale_ = false;
   co_return true;
@@ -94,36 +89,35 @@ void SwarmStore::fill(SwarmView* view) {
   if (!object_->state && !etcd_responds_) view->store_error = "etcd does not respond";
 }
 
-Task<Status<std::string>> SwarmStore::write_object(std::string text) {
-  const std::string name = kSwarmObject;
+// After a conflict, the next step decides from the other node's state.
+Task<Status<>> SwarmStore::after_write(Task<Status<>> request) {
   is_stale_ = true;
-  Task<Result<bool, std::string>> request = object_->etag ? bucket_.put_if_match(name, std::move(text), *object_->etag)
-                                                          : bucket_.put_if_absent(name, std::move(text));
-  const Result<bool, std::string> written = co_await request;
-  if (!written.ok()) co_return Failure{written.error()};
+  const Status<> written = co_await request;
+  if (!written.ok() && written.error().code != Error::kConflict) co_return written;
   (void)co_await load();
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> SwarmStore::write(SwarmState state) {
-  std::string text = to_text(state);
-  if (!in_etcd_) co_return co_await write_object(std::move(text));
-  const Result<bool, std::string> written = co_await registry_.write_key(std::move(text), key_.revision);
-  if (!written.ok()) co_return Failure{written.error()};
-  co_return Status<std::string>();
+Task<Status<>> SwarmStore::write(SwarmState state) {
+  if (!in_etcd_) {
+    SwarmObject next{std::move(state)};
+    co_return co_await after_write(kSwarmObject.update(bucket_, object_->stored, std::move(next)));
+  }
+  CO_TRY(co_await registry_.write_key(to_text(state), key_.revision));
+  co_return Status<>();
 }
 
-Task<Status<std::string>> SwarmStore::publish() {
+Task<Status<>> SwarmStore::publish() {
   // The object was read after the key, and the write compares the key's revision. So the copy never goes back.
-  if (!is_etcd_ || !etcd_responds_ || is_stale_ || in_etcd_ || !object_->state) co_return Status<std::string>();
-  if (key_.text != object_->text) {
-    const Result<bool, std::string> written = co_await registry_.write_key(object_->text, key_.revision);
+  if (!is_etcd_ || !etcd_responds_ || is_stale_ || in_etcd_ || !object_->state) co_return Status<>();
+  if (key_.text != object_->stored.body) {
+    const Result<bool> written = co_await registry_.write_key(object_->stored.body, key_.revision);
     if (!written.ok()) co_return Failure{written.error()};
   } else if (has_old_agents_ && policy_.follow_old_agents) {
-    std::string text = kStateInEtcd;
-    co_return co_await write_object(std::move(text));
+    const StoredObject before{"", object_->stored.etag};  // released agents compare the bytes, so no member may stay
+    co_return co_await after_write(kSwarmObject.update(bucket_, before, SwarmObject()));
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

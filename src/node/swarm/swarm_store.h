@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/clock.h"
-#include "node/runtime/store.h"
 #include "node/swarm/swarm_registry.h"
+#include "records/store.h"
 
 namespace terrace::node {
 
@@ -21,18 +21,17 @@ class SwarmStore {
   // Sets the view's state from the last poll. The view's peers decide whether the key or the bucket counts.
   void fill(SwarmView* view);
   // Replaces the state of the last fill(), unless another node has changed it.
-  Task<Status<std::string>> write(SwarmState state);
+  Task<Status<>> write(SwarmState state);
   // On an etcd node, repairs the copy in etcd. Hands the state back to etcd if an old agent has joined the etcd group.
-  Task<Status<std::string>> publish();
+  Task<Status<>> publish();
 
  private:
   struct Object {
-    std::optional<SwarmState> state;  // nullopt if the object is missing, or is kStateInEtcd
-    std::optional<std::string> etag;  // nullopt if it is missing
-    std::string text;
+    std::optional<SwarmState> state;  // nullopt if the object is missing, or says that the state is in etcd
+    StoredObject stored;
   };
   Task<bool> load();
-  Task<Status<std::string>> write_object(std::string text);
+  Task<Status<>> after_write(Task<Status<>> request);
   bool is_in_etcd(const SwarmView& view) const;
 
   const Clock& clock_;

@@ -10,7 +10,7 @@
 
 namespace terrace::node {
 
-Status<std::string> reserve_room_for_tasks(const std::string& path) {
+Status<> reserve_room_for_tasks(const std::string& path) {
   const Descriptor file = open_file(path, O_WRONLY);
   struct stat info {};
   const bool is_reserved = file.valid() && ::fstat(file.get(), &info) == 0 &&

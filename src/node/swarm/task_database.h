@@ -14,6 +14,6 @@ inline constexpr const char* kTaskDatabase = "var/lib/docker/swarm/worker/tasks.
 inline constexpr int64_t kRoomForTasks = 16 << 20;  // bytes
 
 // Allocates the blocks of the file, and kRoomForTasks more. Its size and content stay. A missing file is no error.
-Status<std::string> reserve_room_for_tasks(const std::string& path);
+Status<> reserve_room_for_tasks(const std::string& path);
 
 }  // namespace terrace::node

@@ -40,7 +40,7 @@ std::vector<UnusedImage> unused_images(const nlohmann::json& images, const nlohm
   return unused;
 }
 
-Task<Status<std::string>> ImageCleaner::pass(std::string kept_id, std::function<bool()> needs_space) {
+Task<Status<>> ImageCleaner::pass(std::string kept_id, std::function<bool()> needs_space) {
   const std::set<std::string> before = std::exchange(unused_before_, {});
   const std::string images_path = "/images/json";
   const DockerEngine::Response images = co_await docker_.get(images_path);
@@ -63,7 +63,7 @@ Task<Status<std::string>> ImageCleaner::pass(std::string kept_id, std::function<
       if (removed.ok()) log_.write(LogLevel::kInfo, "removed the unused image " + name);
     }
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -27,7 +27,7 @@ class ImageCleaner {
 
   // Removes images while `needs_space` returns true. An image must have been unused in the previous pass, too: a task
   // pulls its image before it creates its container.
-  Task<Status<std::string>> pass(std::string kept_id, std::function<bool()> needs_space);
+  Task<Status<>> pass(std::string kept_id, std::function<bool()> needs_space);
   // Forgets the previous pass.
   void reset() { unused_before_.clear(); }
 

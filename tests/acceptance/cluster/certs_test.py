@@ -296,7 +296,7 @@ class CertsTest(unittest.TestCase):
     def test_delete_leaves_nothing(self):
         self.terrace("up", "-auto-approve", "s3")
         self.terrace("certs", "create")
-        self.refused("certs", "delete", words=["Nothing was deleted"])
+        self.refused("certs", "delete", words=["Deletion cancelled"])
         self.terrace("certs", "delete", "-auto-approve")
         self.assertEqual(self.files(), {})
         self.assertEqual(self.ssm.describe_parameters()["Parameters"], [])

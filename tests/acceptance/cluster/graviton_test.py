@@ -27,7 +27,7 @@ class Rule(unittest.TestCase):
     def test_it_agrees_with_the_catalog_of_ec2(self) -> None:
         module = (world.ROOT / "platform/modules/node-group/main.tf").read_text()
         [rule] = re.findall(r'regex\("(.*)", type\)\) \? "arm64"', module)
-        self.assertIn(f'"{rule}"', (world.ROOT / "src/node/runtime/architecture.cpp").read_text())
+        self.assertIn(f'"{rule}"', (world.ROOT / "src/base/architecture.cpp").read_text())
         path = pathlib.Path(moto.__file__).with_name("ec2") / "resources/instance_types.json.gz"
         catalog = json.loads(gzip.decompress(path.read_bytes()))
         graviton = {

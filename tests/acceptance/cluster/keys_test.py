@@ -124,7 +124,7 @@ class KeysTest(unittest.TestCase):
         self.assert_whole()
         self.assertIn("*.pem", (self.directory / ".gitignore").read_text().split())
 
-        self.refused("delete", words=["Nothing was deleted"])
+        self.refused("delete", words=["Deletion cancelled"])
         self.assert_whole()
         self.terrace("keys", "delete", "-auto-approve")
         self.assertEqual(list((self.directory / "keys").iterdir()), [])

@@ -147,7 +147,7 @@ class RollTest(Operator):
         self.assertIn("3 of 3 nodes of harbor-worker are out of date", dry)
         self.assertEqual(self.nodes("worker"), before)
         self.assertIn("older configuration", dry)
-        self.assertIn("Roll cancelled. Nothing was changed.", self.terrace("roll", "worker", expect=1))  # nobody answers
+        self.assertIn("Roll cancelled", self.terrace("roll", "worker", expect=1))  # nobody answers
         self.assertEqual(self.nodes("worker"), before)
         events = [json.loads(line) for line in self.terrace("roll", "-auto-approve", "-json", "worker").splitlines()]
         self.assertEqual([e["instance"] for e in events if e["type"] == "replace"], events[0]["outdated"])

@@ -113,7 +113,7 @@ class SharedStatesTest(unittest.TestCase):
         terrace("backend", "local", "-auto-approve", expect=1)
         self.assertEqual(self.texts(terrace.directory), texts)
         proxy.before = None
-        self.assertIn("Cancelled. Nothing was changed.", terrace("backend", "local", expect=1))
+        self.assertIn("Move cancelled", terrace("backend", "local", expect=1))
         self.assertEqual(self.texts(terrace.directory), texts)
         terrace("backend", "local", "-auto-approve")
         self.assertIn("are already in local files", terrace("backend", "local", "-auto-approve"))

@@ -46,7 +46,7 @@ class LogGroupReaderTest : public testing::Test {
     return page;
   }
 
-  LogGroupReader reader(node::LogRequest request, LogGroupReader::Services services) {
+  LogGroupReader reader(LogRequest request, LogGroupReader::Services services) {
     return {[this](const nlohmann::json& params) -> aws::ApiResult { return filter(params); }, std::move(request),
             std::move(services)};
   }
@@ -54,7 +54,7 @@ class LogGroupReaderTest : public testing::Test {
   std::vector<std::string> texts(LogGroupReader& from, bool is_last = false) const {
     const auto lines = from.next(std::chrono::milliseconds(now), is_last);
     std::vector<std::string> found;
-    for (const node::LogLine& each : *lines) found.push_back(each.text);
+    for (const LogLine& each : *lines) found.push_back(each.text);
     return found;
   }
 
@@ -70,9 +70,9 @@ TEST_F(LogGroupReaderTest, NamesTasksAndTimesAsTheNodesDo) {
   write("run_12ab.1.x9task", now, "c");
   LogGroupReader all = reader({"shop", "", 10, ""}, {{"", 1}});
   EXPECT_EQ(*all.next(std::chrono::milliseconds(now), false),
-            (std::vector<node::LogLine>{{"2024-10-03T23:59:59.007000000Z", "web.12", "a"},
-                                        {"2024-10-03T23:59:59.998000000Z", "my_agent.v2", "b"},
-                                        {"2024-10-04T00:00:00.000000000Z", "run_12ab.1", "c"}}));
+            (std::vector<LogLine>{{"2024-10-03T23:59:59.007000000Z", "web.12", "a"},
+                                  {"2024-10-03T23:59:59.998000000Z", "my_agent.v2", "b"},
+                                  {"2024-10-04T00:00:00.000000000Z", "run_12ab.1", "c"}}));
 }
 
 TEST_F(LogGroupReaderTest, FindsTheNewestLinesWithoutReadingAll) {

@@ -53,12 +53,12 @@ HealthFacts healthy_facts() {
   facts.images["ami-1"] = {"ami-1", "Flatcar", time_ago(86400)};
   facts.snapshots = {node::snapshot_key(std::chrono::seconds(kNow_s - 600))};
   facts.is_ca_published = facts.wants_containers = true;
-  node::AppReport app;
+  AppReport app;
   app.name = "shop";
   app.state = "running";
   app.services.emplace_back().desired = 2;
   app.services[0].running = 2;
-  facts.swarm = node::AppsReport{time_ago(10), {app}, {}};
+  facts.swarm = AppsReport{time_ago(10), {app}, {}};
   facts.stacks.emplace_back().name = "vpc";
   return facts;
 }
@@ -69,7 +69,7 @@ struct Fault {
   std::function<void(HealthFacts&)> cause;
 };
 
-void set_marker(HealthFacts& facts, node::Marker::Kind kind, const char* seed, uint64_t cluster_id) {
+void set_marker(HealthFacts& facts, Marker::Kind kind, const char* seed, uint64_t cluster_id) {
   facts.marker.emplace();
   facts.marker->kind = kind;
   facts.marker->seed = seed;
@@ -77,12 +77,12 @@ void set_marker(HealthFacts& facts, node::Marker::Kind kind, const char* seed, u
 }
 
 // Adds an application that has had a state for some seconds, and returns its public service.
-node::ServiceView& add_app(HealthFacts& facts, const char* state, int64_t seconds) {
+ServiceView& add_app(HealthFacts& facts, const char* state, int64_t seconds) {
   facts.swarm->domain = "example.com";
-  node::AppReport& app = facts.swarm->applications.emplace_back();
+  AppReport& app = facts.swarm->applications.emplace_back();
   app.state = state;
   app.since = kNow_s - seconds;
-  node::ServiceView& service = app.services.emplace_back();
+  ServiceView& service = app.services.emplace_back();
   service.desired = service.running = 1;
   service.hosts = {"example.com"};
   return service;
@@ -90,8 +90,8 @@ node::ServiceView& add_app(HealthFacts& facts, const char* state, int64_t second
 
 std::vector<Fault> health_faults() {
   using F = HealthFacts;
-  using Kind = node::Marker::Kind;
-  const auto app = [](F& f) -> node::AppReport& { return f.swarm->applications[0]; };
+  using Kind = Marker::Kind;
+  const auto app = [](F& f) -> AppReport& { return f.swarm->applications[0]; };
   return {
       {"etcd_old_report", 2, [](F& f) { f.etcd->time = time_ago(101); }},
       {"etcd_old_report", 2, [](F& f) { f.etcd->time = "yesterday"; }},
@@ -132,15 +132,15 @@ std::vector<Fault> health_faults() {
        }},
       {"node_disk_filling", 0, [](F& f) { f.machines[2].condition.disk_percent = 90; }},
       {"alarms_missing", 2, [](F& f) { f.alarm_emails = {"ops@example.com"}; }},
-      {"autorepair_paused", 0, [](F& f) { f.repairs = node::RepairRecord(), f.repairs->pauses["i-w1"] = {}; }},
+      {"autorepair_paused", 0, [](F& f) { f.repairs = RepairRecord(), f.repairs->pauses["i-w1"] = {}; }},
       {"swarm_old_report", 2, [](F& f) { f.swarm->time = time_ago(101); }},
       {"app_degraded", 2, [=](F& f) { app(f).services[0].running = 1; }},
       {"app_volume_empty", 2, [=](F& f) { app(f).services[0].volume_loss = "It was on i-1."; }},
       {"app_run_failed", 2,
        [=](F& f) {
          app(f).services[0].schedule = "@daily";
-         app(f).runs.emplace().push_back({"shop", "1", app(f).services[0].name, node::RunKind::kSchedule});
-         app(f).runs->back().state = node::RunState::kLost;
+         app(f).runs.emplace().push_back({"shop", "1", app(f).services[0].name, RunKind::kSchedule});
+         app(f).runs->back().state = RunState::kLost;
        }},
       {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
       {"app_deploying", 0, [](F& f) { add_app(f, "deploying", 900); }},
@@ -195,7 +195,7 @@ TEST(Health, EachFaultIsTheFirstProblem) {
 
 TEST(Health, AFailedApplicationIsCriticalOnlyWithoutTasks) {
   HealthFacts facts = healthy_facts();
-  node::ServiceView& service = add_app(facts, "failed", 0);
+  ServiceView& service = add_app(facts, "failed", 0);
   EXPECT_EQ(judge_health(facts).state(), HealthState::kDegraded);
   service.running = 0;
   EXPECT_EQ(judge_health(facts).state(), HealthState::kCritical);
@@ -254,10 +254,10 @@ TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
   facts.groups[0].nodes[0].id = "i-new1";
   facts.groups[0].nodes[1].id = "i-new2";
   EXPECT_EQ(judge_health(facts).problems[0].command, "terrace etcd restore");
-  set_marker(facts, node::Marker::Kind::kFormed, "i-new1", 2);
+  set_marker(facts, Marker::Kind::kFormed, "i-new1", 2);
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_old_report") << "it was restored a moment ago";
   facts.etcd.reset();
-  set_marker(facts, node::Marker::Kind::kFormed, "i-e1", 1);
+  set_marker(facts, Marker::Kind::kFormed, "i-e1", 1);
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_no_report") << "i-e3 has the data";
   facts.machines.clear();
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_data_lost");
@@ -286,17 +286,17 @@ TEST(Health, FailedLaunchesCountUntilOneSucceeds) {
 TEST(Health, EachReasonNotToReplaceANodeIsExplained) {
   HealthFacts facts = healthy_facts();
   facts.machines.pop_back();
-  facts.repairs = node::RepairRecord();
+  facts.repairs = RepairRecord();
   facts.repairs->leader = "i-e1";
   facts.repairs->volumes["i-w2"] = {"shop_db"};
   std::set<std::string> causes;
-  for (int hold = 1; hold <= static_cast<int>(node::RepairHold::kOther); ++hold) {
-    facts.repairs->failed = {{"i-w2", "worker", static_cast<node::RepairHold>(hold)}};
+  for (int hold = 1; hold <= static_cast<int>(RepairHold::kOther); ++hold) {
+    facts.repairs->failed = {{"i-w2", "worker", static_cast<RepairHold>(hold)}};
     const Verdict verdict = judge_health(facts);
     ASSERT_THAT(codes_of(verdict), ElementsAre("node_unregistered", "node_not_replaced"));
     EXPECT_TRUE(causes.insert(verdict.problems[1].cause).second) << hold;
   }
-  facts.repairs->failed[0].hold = node::RepairHold::kVolumes;
+  facts.repairs->failed[0].hold = RepairHold::kVolumes;
   EXPECT_THAT(judge_health(facts).problems[1].cause, HasSubstr("i-w2 has shop_db"));
   EXPECT_EQ(judge_health(facts).problems[1].command, "terrace autorepair replace i-w2");
   facts.repairs->leader = "i-e2";
@@ -304,9 +304,9 @@ TEST(Health, EachReasonNotToReplaceANodeIsExplained) {
 }
 
 TEST(Health, AReplacementIsShownForADayOrUntilItWorks) {
-  using State = node::NodeReplacement::State;
+  using State = NodeReplacement::State;
   HealthFacts facts = healthy_facts();
-  facts.repairs = node::RepairRecord();
+  facts.repairs = RepairRecord();
   facts.repairs->replacements = {{"i-old", "worker", "It was silent", kNow_s - 600, State::kDone, "i-w1"}};
   EXPECT_EQ(judge_health(facts).problems.at(0).cause, "i-old was marked unhealthy 10 minutes ago. It was silent.");
   EXPECT_EQ(judge_health(facts).exit_code(), 0);
@@ -318,7 +318,7 @@ TEST(Health, AReplacementIsShownForADayOrUntilItWorks) {
 
 TEST(Health, TheVerdictOnAThousandBrokenNodesIsShort) {
   HealthFacts facts = healthy_facts();
-  facts.repairs = node::RepairRecord();
+  facts.repairs = RepairRecord();
   facts.repairs->leader = "i-e1";
   Group& workers = facts.groups[1];
   workers.desired = 1000;
@@ -326,8 +326,8 @@ TEST(Health, TheVerdictOnAThousandBrokenNodesIsShort) {
     Node node = workers.nodes[0];
     node.id = fmt::format("i-{:017x}", i);
     node.healthy = i % 4 != 0;
-    facts.swarm->problems.push_back(node::node_down_text("i-gone" + std::to_string(i), false));
-    facts.repairs->failed.push_back({node.id, "worker", node::RepairHold::kOutage});
+    facts.swarm->problems.push_back(node_down_text("i-gone" + std::to_string(i), false));
+    facts.repairs->failed.push_back({node.id, "worker", RepairHold::kOutage});
     if (i % 2 == 1) {
       facts.machines.push_back({node.id, "10.0.0.1", {{"containers", "joining"}}, {}, true, 600});
       facts.machines.back().condition.problems = {{"disk_full", node.id}, {node.id, "Forged."}};

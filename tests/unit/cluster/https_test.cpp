@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/health/health_https.h"
-#include "cluster/nodes/roll.h"
+#include "cluster/nodes/roll_step.h"
 #include "unit/aws/scripted_aws.h"
 
 namespace terrace::cluster {

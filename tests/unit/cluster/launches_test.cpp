@@ -5,17 +5,6 @@
 namespace terrace::cluster {
 namespace {
 
-TEST(RollRecord, IsReadAsItWasWritten) {
-  const RollRecord whole{Launch{"3", "v1"}, GroupSize{1, 2}, GroupSize{2, 2}};
-  EXPECT_EQ(parse_roll_record(to_text(whole)), whole);
-  EXPECT_EQ(parse_roll_record(to_text({})), RollRecord());
-}
-
-TEST(RollRecord, InvalidTextIsEmpty) {
-  for (const char* text : {"", "[]", "no JSON", R"({"before": 3, "usual": {"desired": "1", "max": 2}, "grown": []})"})
-    EXPECT_EQ(parse_roll_record(text), RollRecord()) << text;
-}
-
 TEST(Launch, HasTheConfigurationAtTheNodesLaunch) {
   const std::vector<Configuration> known = {{"third", 300}, {"second", 200}};
   Node node;

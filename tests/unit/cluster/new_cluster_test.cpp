@@ -47,8 +47,8 @@ TEST_F(NewClusterTest, WritesTheWholePlatformWithItsValuesFilledIn) {
 
 TEST_F(NewClusterTest, TheAgentLiesAmongTheFilesOfNodes) {
   const std::string archive("\x1f\x8b\0any bytes", 12);
-  cluster.agents = {{node::Architecture::kAmd64, folder + "/terraced.tar.gz"},
-                    {node::Architecture::kArm64, folder + "/other.tar.gz"}};
+  cluster.agents = {{Architecture::kAmd64, folder + "/terraced.tar.gz"},
+                    {Architecture::kArm64, folder + "/other.tar.gz"}};
   ASSERT_TRUE(files.write_atomic(folder + "/terraced.tar.gz", archive, 0644));
   ASSERT_TRUE(files.write_atomic(folder + "/other.tar.gz", "for Graviton", 0644));
   ASSERT_TRUE(write_cluster(files, cluster).diagnostics.empty());
@@ -57,7 +57,7 @@ TEST_F(NewClusterTest, TheAgentLiesAmongTheFilesOfNodes) {
 }
 
 TEST_F(NewClusterTest, AnAgentThatCannotBeReadIsSaidAndNothingWritten) {
-  cluster.agents = {{node::Architecture::kAmd64, folder + "/gone.tar.gz"}};
+  cluster.agents = {{Architecture::kAmd64, folder + "/gone.tar.gz"}};
   Checked<std::vector<std::string>> written = write_cluster(files, cluster);
   ASSERT_TRUE(written.diagnostics.has_errors());
   EXPECT_THAT(written.diagnostics.items()[0].detail, HasSubstr("gone.tar.gz"));

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/nodes/roll.h"
+#include "cluster/nodes/roll_step.h"
 
 namespace terrace::cluster {
 namespace {

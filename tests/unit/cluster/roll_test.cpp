@@ -1,4 +1,4 @@
-#include "cluster/nodes/roll.h"
+#include "cluster/nodes/roll_step.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -5,6 +5,7 @@
 
 #include "node/etcd/documents.h"
 #include "node/runtime/journal.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 namespace {
@@ -44,71 +45,71 @@ class World final : public EtcdCluster,
     cluster.members.erase(cluster.members.begin());
   }
 
-  Task<Result<Cluster, std::string>> members(std::string) override {
-    if (is_silent) co_return Failure{std::string("connection refused")};
+  Task<Result<Cluster>> members(std::string) override {
+    if (is_silent) co_return Failure{"connection refused"};
     co_return cluster;
   }
-  Task<Result<EtcdStatus, std::string>> status(std::string endpoint) override {
+  Task<Result<EtcdStatus>> status(std::string endpoint) override {
     EtcdStatus status;
     status.cluster_id = status.leader = 1;
     for (const Member& each : cluster.members)
       if (client_endpoint(each.address) == endpoint) status.member_id = each.id;
-    if (status.member_id == 0) co_return Failure{std::string("nobody is there")};
+    if (status.member_id == 0) co_return Failure{"nobody is there"};
     co_return status;
   }
-  Task<Result<uint64_t, std::string>> add(std::string, std::string, bool) override {
+  Task<Result<uint64_t>> add(std::string, std::string, bool) override {
     ++added;
     co_return uint64_t{4};
   }
-  Task<Status<std::string>> promote(std::string, uint64_t) override { co_return Status<std::string>(); }
-  Task<Status<std::string>> remove(std::string, uint64_t member) override {
+  Task<Status<>> promote(std::string, uint64_t) override { co_return Status<>(); }
+  Task<Status<>> remove(std::string, uint64_t member) override {
     std::erase_if(cluster.members, [&](const Member& each) { return each.id == member; });
     removed_after = clock_.monotonic() - locked_;
-    co_return Status<std::string>();
+    co_return Status<>();
   }
-  Task<Result<std::optional<uint64_t>, std::string>> lock(std::string, std::string, std::string, int) override {
+  Task<Result<std::optional<uint64_t>>> lock(std::string, std::string, std::string, int) override {
     locked_ = clock_.monotonic();
-    co_return Result<std::optional<uint64_t>, std::string>(std::optional<uint64_t>(7));
+    co_return Result<std::optional<uint64_t>>(std::optional<uint64_t>(7));
   }
-  Task<Status<std::string>> unlock(std::string, uint64_t) override { co_return Status<std::string>(); }
+  Task<Status<>> unlock(std::string, uint64_t) override { co_return Status<>(); }
 
-  Result<bool, std::string> has_data() override { return data; }
-  Result<std::optional<Record>, std::string> record() override { return record_; }
-  Status<std::string> write_record(const Record& record) override {
-    if (disk_full) return Failure{std::string("No space left on device")};
+  Result<bool> has_data() override { return data; }
+  Result<std::optional<Record>> record() override { return record_; }
+  Status<> write_record(const Record& record) override {
+    if (disk_full) return Failure{"No space left on device"};
     record_ = record;
     return {};
   }
-  Task<Status<std::string>> start(EtcdStart) override { co_return Status<std::string>(); }
+  Task<Status<>> start(EtcdStart) override { co_return Status<>(); }
   Task<void> stop() override { co_return; }
   Task<bool> running() override { co_return running_; }
   bool serves_privately() override { return false; }
   bool is_named() override { return true; }
-  Task<Status<std::string>> put_aside() override { co_return Status<std::string>(); }
-  Task<Status<std::string>> restore(Record, std::string) override {
+  Task<Status<>> put_aside() override { co_return Status<>(); }
+  Task<Status<>> restore(Record, std::string) override {
     restored = true;
-    co_return Status<std::string>();
+    co_return Status<>();
   }
 
-  Task<Result<std::optional<StoredObject>, std::string>> get(std::string key) override {
-    if (reports.contains(key) && reports[key].empty()) co_return Failure{std::string("SlowDown")};
-    if (key == kMarkerKey && !has_marker) co_return Result<std::optional<StoredObject>, std::string>(std::nullopt);
+  Task<Result<std::optional<StoredObject>>> get(std::string key, size_t) override {
+    if (reports.contains(key) && reports[key].empty()) co_return Failure{"SlowDown"};
+    if (key == kMarker.key && !has_marker) co_return Result<std::optional<StoredObject>>(std::nullopt);
     const StoredObject object{reports.contains(key) ? reports[key] : to_text(marker), "etag"};
-    co_return Result<std::optional<StoredObject>, std::string>(std::optional<StoredObject>(object));
+    co_return Result<std::optional<StoredObject>>(std::optional<StoredObject>(object));
   }
-  Task<Status<std::string>> put(std::string key, std::string content) override {
-    if (key.starts_with(kReportPrefix)) reports[key] = content;
-    co_return Status<std::string>();
+  Task<Status<>> put(std::string key, std::string content) override {
+    if (key.starts_with(kMemberReport.prefix())) reports[key] = content;
+    co_return Status<>();
   }
-  Task<Result<bool, std::string>> put_if_absent(std::string, std::string) override { co_return true; }
-  Task<Result<bool, std::string>> put_if_match(std::string, std::string, std::string) override { co_return true; }
-  Task<Result<std::vector<std::string>, std::string>> list_keys(std::string) override {
+  Task<Result<bool>> put_if_absent(std::string, std::string) override { co_return true; }
+  Task<Result<bool>> put_if_match(std::string, std::string, std::string) override { co_return true; }
+  Task<Result<std::vector<std::string>>> list_keys(std::string) override {
     std::vector<std::string> keys;
     for (const auto& [key, text] : reports) keys.push_back(key);
     co_return keys;
   }
 
-  Task<Result<std::optional<StoredObject>, std::string>> get_cached(std::string) override {
+  Task<Result<std::optional<StoredObject>>> get_cached(std::string, size_t) override {
     co_return std::optional<StoredObject>(StoredObject{to_text(cached_marker.value_or(marker)), "etag"});
   }
 
@@ -118,16 +119,16 @@ class World final : public EtcdCluster,
     co_return Listed(std::shared_ptr<const GroupListing>(listing));
   }
   Task<std::set<std::string>> terminated(std::set<std::string>) override { co_return std::set<std::string>(); }
-  Task<Result<bool, std::string>> is_announced() override { co_return is_terminating; }
-  Task<Status<std::string>> extend() override {
+  Task<Result<bool>> is_announced() override { co_return is_terminating; }
+  Task<Status<>> extend() override {
     ++extensions;
-    co_return Failure{std::string("AccessDenied")};
+    co_return Failure{"AccessDenied"};
   }
-  Task<Status<std::string>> release() override { co_return Status<std::string>(); }
-  Task<Status<std::string>> take(std::string, std::string) override {
+  Task<Status<>> release() override { co_return Status<>(); }
+  Task<Status<>> take(std::string, std::string) override {
     ++snapshots;
     clock_.advance(snapshot_takes);
-    co_return Status<std::string>();
+    co_return Status<>();
   }
 
   Marker marker;
@@ -272,7 +273,7 @@ TEST_F(EtcdAgentTest, RestoresWhateverOldReportsSay) {
   world_.is_silent = true;
   world_.marker.kind = Marker::Kind::kRestore;
   world_.marker.restore = "r1";
-  world_.reports[report_key("i-0")] = "";
+  world_.reports[kMemberReport.of("i-0").key] = "";
   for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
   EXPECT_TRUE(world_.restored);
 }
@@ -282,10 +283,10 @@ TEST_F(EtcdAgentTest, ReportsAgainWhenItsReportWasRemoved) {
   world_.lose_disk();
   world_.has_marker = false;
   loop_.run(agent_.step());
-  EXPECT_EQ(world_.reports.count(report_key("i-1")), 1U);
+  EXPECT_EQ(world_.reports.count(kMemberReport.of("i-1").key), 1U);
   world_.reports.clear();
   for (int step = 0; step < 2; ++step) loop_.run(agent_.step());
-  EXPECT_EQ(world_.reports.count(report_key("i-1")), 1U);
+  EXPECT_EQ(world_.reports.count(kMemberReport.of("i-1").key), 1U);
 }
 
 TEST_F(EtcdAgentTest, AReportThatCannotBeReadMayTellOfData) {
@@ -293,10 +294,10 @@ TEST_F(EtcdAgentTest, AReportThatCannotBeReadMayTellOfData) {
   world_.has_marker = false;
   world_.group.desired = 1;
   world_.group.instances.resize(1);
-  world_.reports[report_key("i-0")] = "{\"version\": 2}";
+  world_.reports[kMemberReport.of("i-0").key] = "{\"version\": 2}";
   for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
   EXPECT_EQ(agent_.action().kind, Action::Kind::kWait);
-  world_.reports.erase(report_key("i-0"));
+  world_.reports.erase(kMemberReport.of("i-0").key);
   for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
   EXPECT_EQ(agent_.action().kind, Action::Kind::kSeed);
 }

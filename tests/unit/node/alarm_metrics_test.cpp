@@ -32,7 +32,7 @@ TEST(AlarmMetrics, SendsOnlyWhatWasObserved) {
   facts.now += 181;
   Machine machine{"i-1", "10.0.0.1", {}};
   machine.condition = {"v1", {{problem_code::kCertificateDue, "soon"}}, 90};
-  facts.machines = {parse_machine(to_text(machine)).value(), Machine()};
+  facts.machines = {from_text<Machine>(to_text(machine)).value(), Machine()};
   expected = {{"Quorum", 1}, {"BackupAgeMinutes", 63}, {"CertificatesDue", 2}, {"DiskPercent", 90}};
   EXPECT_EQ(sample_for_alarms(facts, {}).metrics, expected);
 
@@ -60,13 +60,13 @@ TEST(AlarmMetrics, NoFailedRunIsDropped) {
     std::mt19937 random(seed);
     AlarmFacts facts = healthy_facts();
     AppsReport& report = facts.apps.value();
-    std::vector<node::Run>& runs = report.applications[0].runs.value();
+    std::vector<records::Run>& runs = report.applications[0].runs.value();
     std::set<std::string> sent;
     int64_t unreported = 0;
     bool is_new_leader = false;
     for (int minute = 0; minute < 40; ++minute, facts.now += 60) {
       report.time = rfc3339(std::chrono::seconds(facts.now));
-      node::Run& run = runs.emplace_back(node::Run{"shop", std::to_string(minute), "report", RunKind::kSchedule});
+      records::Run& run = runs.emplace_back(records::Run{"shop", std::to_string(minute), "report", RunKind::kSchedule});
       run.state = random() % 3 == 0 ? RunState::kFailed : RunState::kSucceeded;
       run.ended = facts.now;
       unreported += run.state == RunState::kFailed ? 1 : 0;

@@ -142,8 +142,8 @@ class WorkerGroupTest : public testing::Test {
   }
   void reconcile_after(Duration later) {
     clock_.advance(later);
-    const Status<std::string> done = loop_.run(workers_.reconcile(world_.docker, {}));
-    EXPECT_TRUE(done.ok()) << done.error();
+    const Status<> done = loop_.run(workers_.reconcile(world_.docker, {}));
+    EXPECT_TRUE(done.ok()) << done.error().message;
   }
 
   VirtualClock clock_{kNow};
@@ -157,7 +157,7 @@ class WorkerGroupTest : public testing::Test {
   Journal log_{clock_, "test"};
   aws::Client client_{loop_, network_, random_, models_, keys_, config_, log_};
   AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
-  Task<Result<NodeVolumes, std::string>> read_volumes() { co_return remembered_; }
+  Task<Result<NodeVolumes>> read_volumes() { co_return remembered_; }
   NodeVolumes remembered_;
   WorkerGroup workers_{client_, groups_, clock_, "harbor-worker", [this] { return read_volumes(); }, log_};
   World world_;

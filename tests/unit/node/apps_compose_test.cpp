@@ -19,7 +19,7 @@ namespace {
 using Json = nlohmann::json;
 using ::testing::HasSubstr;
 
-Result<Json, std::string> read_yaml(const std::string& text) {
+Result<Json> read_yaml(const std::string& text) {
   compose::Budget budget;
   return compose::read_plain_yaml(text, budget);
 }
@@ -64,14 +64,14 @@ TEST(AppsYaml, ReadsFilesAsWindowsSavesThem) {
 }
 
 TEST(AppsYaml, ReportsErrorsWithTheirLocation) {
-  EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error(), HasSubstr("line 2"));
-  EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error(), HasSubstr("with a tab. Use spaces"));
-  EXPECT_THAT(read_yaml("a:\xC2\xA0\n  b: 1\n").error(), HasSubstr("line 1 has a non-breaking space"));
-  EXPECT_THAT(read_yaml("```yaml\na: 1\n```\n").error(), HasSubstr("line 1 is not YAML"));
-  EXPECT_THAT(read_yaml("a: 1\na: 2\n").error(), HasSubstr("\"a\""));
-  EXPECT_THAT(read_yaml("a: caf\xE9\n").error(), HasSubstr("UTF-8"));
-  EXPECT_THAT(read_yaml("a: 1\n---\nb: 1\n").error(), HasSubstr("more than one YAML document"));
-  EXPECT_THAT(read_yaml(std::string(2U << 20U, 'a')).error(), HasSubstr("the limit is"));
+  EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error().message, HasSubstr("line 2"));
+  EXPECT_THAT(read_yaml("a:\n\tb: 1\n").error().message, HasSubstr("with a tab. Use spaces"));
+  EXPECT_THAT(read_yaml("a:\xC2\xA0\n  b: 1\n").error().message, HasSubstr("line 1 has a non-breaking space"));
+  EXPECT_THAT(read_yaml("```yaml\na: 1\n```\n").error().message, HasSubstr("line 1 is not YAML"));
+  EXPECT_THAT(read_yaml("a: 1\na: 2\n").error().message, HasSubstr("\"a\""));
+  EXPECT_THAT(read_yaml("a: caf\xE9\n").error().message, HasSubstr("UTF-8"));
+  EXPECT_THAT(read_yaml("a: 1\n---\nb: 1\n").error().message, HasSubstr("more than one YAML document"));
+  EXPECT_THAT(read_yaml(std::string(2U << 20U, 'a')).error().message, HasSubstr("the limit is"));
 }
 
 TEST(AppsYaml, RejectsUnboundedExpansion) {
@@ -81,17 +81,17 @@ TEST(AppsYaml, RejectsUnboundedExpansion) {
     for (int j = 0; j < 10; ++j) bomb += (j == 0 ? "*a" : ",*a") + std::to_string(i - 1);
     bomb += "]\n";
   }
-  EXPECT_THAT(read_yaml(bomb).error(), HasSubstr("after its aliases are expanded"));
-  EXPECT_THAT(read_yaml(std::string(60, '[') + std::string(60, ']')).error(), HasSubstr("50 levels deep"));
-  EXPECT_THAT(read_yaml(std::string(1000000, '[')).error(), HasSubstr("200000 brackets and commas"));
+  EXPECT_THAT(read_yaml(bomb).error().message, HasSubstr("after its aliases are expanded"));
+  EXPECT_THAT(read_yaml(std::string(60, '[') + std::string(60, ']')).error().message, HasSubstr("50 levels deep"));
+  EXPECT_THAT(read_yaml(std::string(1000000, '[')).error().message, HasSubstr("200000 brackets and commas"));
 }
 
 TEST(AppsVariables, KeepTheirReleasedForms) {
   compose::Budget budget;
   const Variables variables = {{"TAG", "1.27"}, {"EMPTY", ""}};
   const auto text = [&](const std::string& from) {
-    const Result<std::string, std::string> result = with_variables(from, variables, budget);
-    return result.ok() ? *result : "needs " + result.error();
+    const Result<std::string> result = with_variables(from, variables, budget);
+    return result.ok() ? *result : "needs " + result.error().message;
   };
   EXPECT_EQ(text("nginx:$TAG-${TAG}"), "nginx:1.27-1.27");
   EXPECT_EQ(text("$$TAG costs 5$$"), "$TAG costs 5$");
@@ -111,9 +111,9 @@ TEST(AppsVariables, ComeFromEnvFiles) {
   EXPECT_EQ(
       *read_env_file(text, {{"G", "7"}}, budget),
       (Variables{{"A", "1"}, {"B", "two # words\n"}, {"C", "$A"}, {"D", "1-1"}, {"E", "a#b"}, {"F", ""}, {"G", "7"}}));
-  EXPECT_EQ(read_env_file("A=1\nno value\n", {}, budget).error(), "line 2 is not NAME=VALUE");
-  EXPECT_EQ(read_env_file("A='1\n", {}, budget).error(), "the quotes in line 1 are not closed");
-  EXPECT_EQ(read_env_file("A=$NONE\n", {}, budget).error(), "line 1 needs ${NONE}");
+  EXPECT_EQ(read_env_file("A=1\nno value\n", {}, budget).error().message, "line 2 is not NAME=VALUE");
+  EXPECT_EQ(read_env_file("A='1\n", {}, budget).error().message, "the quotes in line 1 are not closed");
+  EXPECT_EQ(read_env_file("A=$NONE\n", {}, budget).error().message, "line 1 needs ${NONE}");
 }
 
 TEST(AppsCompose, ConvertsNumbersAndBooleansByKey) {

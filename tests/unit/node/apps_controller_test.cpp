@@ -13,6 +13,8 @@
 #include "node/apps/registry/ecr_login.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
+#include "records/catalog.h"
+#include "support/damages.h"
 #include "support/memory_file_system.h"
 
 namespace terrace::node {
@@ -46,6 +48,7 @@ class FakeServices final : public Network, public Processes {
   int bucket_writes = 0;
   int64_t token_expires = 0;  // ECR refuses while it is 0
   std::string alarms_request;
+  std::string denied;  // a key that may not be read
   bool has_bucket = true;
   bool has_docker = true;
 
@@ -129,6 +132,7 @@ class FakeServices final : public Network, public Processes {
       return ok("<ListBucketResult>" + listing + "</ListBucketResult>");
     }
     const std::string key = url.substr(url.find("etcd/"));
+    if (key == denied) return HttpResponse{403, {}, "<Error><Code>AccessDenied</Code></Error>"};
     if (request.method == "GET")
       return bucket.contains(key) ? HttpResponse{200, {{"ETag", etag_of(bucket[key])}}, bucket[key]}
                                   : missing("NoSuchKey");
@@ -156,8 +160,8 @@ class AppsController : public testing::Test {
   void request(const std::string& app, const std::string& version) {
     DesiredApp desired;
     desired.request = desired.version = version;
-    fake_.bucket[desired_app_key(app)] = to_text(desired);
-    fake_.bucket[version_key(app, version)] = to_text(AppVersion{{{"compose.yaml", kCompose}}, "me", ""});
+    fake_.bucket[kDesiredApp.of(app).key] = to_text(desired);
+    fake_.bucket[kAppVersion.of(app).of(version).key] = to_text(AppVersion{{{"compose.yaml", kCompose}}, "me", ""});
   }
   void commit(const std::string& app, const std::string& compose) {
     std::filesystem::create_directories(root_ + "/stacks/" + app);
@@ -203,7 +207,7 @@ class AppsController : public testing::Test {
     EXPECT_FALSE(deployer_.is_busy());
   }
   AppRecord stored_record(const std::string& app) {
-    return parse_app_record(fake_.etcd.at(kAppRecords + app).text).value();
+    return from_text<AppRecord>(fake_.etcd.at(kAppRecordKeys + app).text).value();
   }
 
   std::string root_ = testing::TempDir() + "apps-XXXXXX";
@@ -247,14 +251,14 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
   EXPECT_TRUE(refresh_after(seconds(0)));
   request("shop", "v1");
   EXPECT_FALSE(refresh_after(seconds(3)));
-  fake_.bucket[kAppsNotification] = "1";
+  fake_.bucket[kAppsNotification.key] = "1";
   EXPECT_TRUE(refresh_after(seconds(1))) << "after activity, each pass polls the notification";
   EXPECT_EQ(desired_.apps().at("shop").version, "v1");
   request("shop", "v2");
   EXPECT_TRUE(refresh_after(minutes(1)));
   EXPECT_EQ(desired_.apps().at("shop").version, "v2");
   EXPECT_FALSE(refresh_after(minutes(2)));
-  fake_.bucket[kAppsNotification] = "2";
+  fake_.bucket[kAppsNotification.key] = "2";
   EXPECT_FALSE(refresh_after(seconds(2))) << "without activity, it is polled every three seconds";
   EXPECT_TRUE(refresh_after(seconds(1)));
 }
@@ -262,15 +266,15 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
 TEST_F(AppsController, DesiredStateSkipsInvalidRequests) {
   request("shop", "v1");
   request("No_Name", "v1");
-  fake_.bucket[desired_app_key("broken")] = "{";
+  fake_.bucket[kDesiredApp.of("broken").key] = "{";
   refresh_after(seconds(0));
   EXPECT_THAT(desired_.apps(), ElementsAre(testing::Key("shop")));
 }
 
 TEST_F(AppsController, AMissingBucketIsAnErrorAndNotAnEmptyState) {
   fake_.has_bucket = false;
-  EXPECT_FALSE(loop_.run(store_.get(kAppsNotification)).ok());
-  EXPECT_FALSE(loop_.run(store_.list_keys(kDesiredApps)).ok());
+  EXPECT_FALSE(loop_.run(store_.get(kAppsNotification.key, kNoLimit)).ok());
+  EXPECT_FALSE(loop_.run(store_.list_keys(kDesiredApp.prefix())).ok());
   EXPECT_FALSE(loop_.run(desired_.refresh({})).ok());
   EXPECT_FALSE(desired_.is_loaded());
 }
@@ -301,7 +305,7 @@ TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) 
   const auto version_after = [&](Duration later) {
     refresh_after(later);
     EXPECT_TRUE(loop_.run(sync.reconcile()).ok());
-    return parse_desired_app(fake_.bucket.at(desired_app_key("shop")))->version;
+    return from_text<DesiredApp>(fake_.bucket.at(kDesiredApp.of("shop").key))->version;
   };
   commit("shop", kCompose);
   commit("broken", "services: [");
@@ -309,7 +313,7 @@ TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) 
   ASSERT_TRUE(loop_.run(sync.reconcile()).ok());
   EXPECT_THAT(fake_.bucket, IsEmpty()) << "the desired state is not loaded yet";
   const std::string first = version_after(seconds(0));
-  EXPECT_TRUE(fake_.bucket.contains(version_key("shop", first)));
+  EXPECT_TRUE(fake_.bucket.contains(kAppVersion.of("shop").of(first).key));
   EXPECT_THAT(sync.problems(), ElementsAre(HasSubstr("stacks/broken")));
   commit("shop", std::string(kCompose) + "    command: serve\n");
   EXPECT_EQ(version_after(minutes(1)), first);
@@ -357,12 +361,12 @@ TEST_F(AppsController, AVersionOfAnOlderAgentKeepsTheImagesThatRun) {
   fake_.docker["/distribution/" + percent_encode("nginx:latest@sha256:old", true) + "/json"] =
       Json::parse(R"({"Platforms": [{"os": "linux", "architecture": "amd64"}]})");
   const AppTarget target{"v1", {}};
-  fake_.etcd[std::string(kAppRecords) + "shop"].text =
+  fake_.etcd[std::string(kAppRecordKeys) + "shop"].text =
       to_text(AppRecord{"v1", AppPhase::kRunning, target, "d", {"web"}, {}, 0, target, "", ""});
   deploy_pass();
-  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images,
+  EXPECT_EQ(from_text<AppVersion>(fake_.bucket.at(kAppVersion.of("shop").of("v1").key))->images,
             (PinnedImages{{"web", "nginx:latest@sha256:old"}}));
-  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->architectures,
+  EXPECT_EQ(from_text<AppVersion>(fake_.bucket.at(kAppVersion.of("shop").of("v1").key))->architectures,
             (ImageArchitectures{{"web", {"amd64"}}}));
   EXPECT_THAT(fake_.deployed, IsEmpty());
 }
@@ -377,14 +381,14 @@ TEST_F(AppsController, TheSameFilesWithOtherImagesOrSecretsAreAnotherVersion) {
   const std::set<std::string> names = {"v1", add({}, second), add({}, second), add({{"key", "1"}}, {}),
                                        add({{"key", "2"}}, {})};
   EXPECT_EQ(names.size(), 4U);
-  EXPECT_EQ(parse_app_version(fake_.bucket.at(version_key("shop", "v1")))->images, first);
+  EXPECT_EQ(from_text<AppVersion>(fake_.bucket.at(kAppVersion.of("shop").of("v1").key))->images, first);
 }
 
 TEST_F(AppsController, TheDeployFollowsALookUpWithoutAPause) {
   request("shop", "v1");
-  DesiredApp desired = parse_desired_app(fake_.bucket.at(desired_app_key("shop"))).value();
+  DesiredApp desired = from_text<DesiredApp>(fake_.bucket.at(kDesiredApp.of("shop").key)).value();
   desired.looks_up = true;
-  fake_.bucket[desired_app_key("shop")] = to_text(desired);
+  fake_.bucket[kDesiredApp.of("shop").key] = to_text(desired);
   deploy_pass();
   EXPECT_EQ(hurries_, 1);
   deploy_pass();
@@ -405,7 +409,7 @@ TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {
 TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   request("shop", "v1");
   refresh_after(seconds(0));
-  fake_.etcd[std::string(kAppRecords) + "shop"] = {"theirs", 7};
+  fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"theirs", 7};
   EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr)).ok());
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
@@ -414,7 +418,7 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
 
 TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
   request("shop", "v1");
-  fake_.etcd[std::string(kAppRecords) + "shop"] = {"damaged", 7};
+  fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"damaged", 7};
   deploy_pass();
   const AppRecord deployed = stored_record("shop");
   has_old_agents_ = false;
@@ -422,11 +426,11 @@ TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
   AppRecord forged = deployed;
   forged.target = {"v0", {{"web", 0}}};
   for (const std::string& text : {to_text(forged), std::string("damaged"), std::string()}) {
-    fake_.etcd[std::string(kAppRecords) + "shop"].text = text;
+    fake_.etcd[std::string(kAppRecordKeys) + "shop"].text = text;
     if (text.empty()) fake_.etcd.clear();
     observed_.reset();  // as on a new leader
     refresh_after(seconds(2));
-    EXPECT_EQ(observed_.records(), (RecordStore::Records{{"shop", deployed}}));
+    EXPECT_EQ(observed_.records(), (AppRecords{{"shop", deployed}}));
   }
 }
 
@@ -453,7 +457,7 @@ TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
   ASSERT_TRUE(loop_.run(desired_.write("shop", removed)).ok());
   deploy_pass();
   EXPECT_THAT(fake_.etcd, IsEmpty());
-  EXPECT_TRUE(fake_.bucket.contains(version_key("shop", "v1")));
+  EXPECT_TRUE(fake_.bucket.contains(kAppVersion.of("shop").of("v1").key));
 }
 
 TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRarely) {
@@ -559,14 +563,14 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
   fake_.docker["/nodes"][1]["Status"]["State"] = "down";
   EXPECT_EQ(writes_after(seconds(1)), 3);
   // Released commands and agents share these sentences.
-  EXPECT_THAT(parse_apps_report(fake_.bucket.at(kAppsStatus))->problems,
+  EXPECT_THAT(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->problems,
               ElementsAre("The manager i-a is down.", "The node i-b is down."));
 }
 
 TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   LogResponder responder(loop_, store_, docker_, observed_, log_);
-  const std::string requests = kLogRequests;
-  const std::string responses = kLogResponses;
+  const std::string requests = kLogRequest.prefix();
+  const std::string responses = kLogResponse.prefix();
   run_on_one_of_two_nodes();
   refresh_after(seconds(0));
   fake_.docker_logs = "2026-01-01T00:00:00Z a=b started\n";
@@ -574,8 +578,8 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   fake_.bucket[requests + "2.json"] = to_text(LogRequest{"shop", "db", 10, ""});
   responder.start();
   loop_.run(settle());
-  EXPECT_EQ(parse_log_response(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
-  EXPECT_EQ(parse_log_response(fake_.bucket.at(responses + "2.json"))->error, "it has no service db");
+  EXPECT_EQ(from_text<LogResponse>(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
+  EXPECT_EQ(from_text<LogResponse>(fake_.bucket.at(responses + "2.json"))->error, "it has no service db");
   clock_.advance(minutes(60));
   responder.start();
   loop_.run(settle());
@@ -585,7 +589,7 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
 TEST_F(AppsController, AVersionThatBypassedTheCommandIsStillConfined) {
   const auto state_after = [&](const std::string& name, const AppVersion& version) {
     request("shop", name);
-    fake_.bucket[version_key("shop", name)] = to_text(version);
+    fake_.bucket[kAppVersion.of("shop").of(name).key] = to_text(version);
     deploy_pass();
     return stored_record("shop").why;
   };
@@ -664,13 +668,104 @@ TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
   request("shop", "v1");
   loop_.run(applications.reconcile(true));
   loop_.run(settle());
-  EXPECT_EQ(parse_apps_report(fake_.bucket.at(kAppsStatus))->applications.at(0).state, "deploying");
+  EXPECT_EQ(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->applications.at(0).state, "deploying");
   fake_.has_bucket = false;
   fake_.etcd.clear();
   loop_.run(applications.reconcile(true));
   loop_.run(settle());
   EXPECT_THAT(fake_.etcd, IsEmpty());
   EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+}
+
+// A listed application runs v1, after v2 has failed. Something then happens to one record, and a new leader starts.
+class AppsDamage : public AppsController {
+ protected:
+  AppsDamage() {
+    const ListedApp listed{"role", "registry/harbor/shop", "logs", ""};
+    request("shop", "v1");
+    request("shop", "v2");
+    AppRecord record;
+    record.request = record.failed = "v2";
+    record.phase = AppPhase::kRolledBack;
+    record.target.version = record.good.version = "v1";
+    record.deploy = "d";
+    record.services = {"web"};
+    record.listing = revision_of(listed);
+    fake_.bucket[kAppRecords.key] = to_text(AppRecords{{"shop", record}});
+    fake_.bucket[kListedApps.key] = to_text(ListedApps{{"shop", listed}});
+    fake_.bucket[kHttpsSettings.key] = to_text(HttpsSettings{"example.org"});
+    fake_.bucket[kVolumeLedger.key] = to_text(VolumeLedger());
+    fake_.bucket[kRunBook.key] = to_text(RunBook());
+    fake_.bucket[kDatabaseBook.key] = to_text(DatabaseBook());
+    fake_.bucket[kRepairs.key] = to_text(RepairRecord());
+    fake_.bucket[kAppsNotification.key] = to_text(Notification());
+    run_on_one_of_two_nodes();
+    let_tasks_run();
+    fake_.docker["/services"][0]["Spec"]["Labels"][kVersionLabel] = "v1";
+    good_ = fake_.bucket;
+  }
+
+  AppsReport lead() {
+    fake_.etcd.clear();  // its copy would make up for a deleted record
+    fake_.bucket.erase(kAppsReport.key);
+    Applications applications({loop_, clock_, files_, random_, fake_, client_, store_, etcd_, docker_, settings_, root_,
+                               log_, &groups_, &activity_, watch_});
+    for (int pass = 0; pass < 4; ++pass) {
+      loop_.run(applications.reconcile(pass == 0));
+      loop_.run(settle());
+    }
+    return kAppsReport.parse(fake_.bucket[kAppsReport.key]).value();
+  }
+
+  void expect_no_change(const std::string& key, const std::string& damage, bool must_be_named) {
+    SCOPED_TRACE(key + ", " + damage);
+    const AppsReport report = lead();
+    EXPECT_THAT(fake_.deployed, IsEmpty());
+    EXPECT_THAT(fake_.docker_posts, IsEmpty());
+    ASSERT_EQ(report.applications.size(), 1U);
+    EXPECT_EQ(report.applications[0].version, "v1");
+    EXPECT_THAT(report.applications[0].state, testing::AnyOf("running", "rolled back"));
+    if (must_be_named) {
+      EXPECT_THAT(report.problems, testing::Contains(HasSubstr(key)));
+    }
+    fake_.bucket = good_;
+    fake_.denied.clear();
+  }
+
+  std::map<std::string, std::string> good_;
+};
+
+TEST_F(AppsDamage, NothingIsDeployedBecauseOfAnUnusableRecord) {
+  EXPECT_THAT(lead().problems, IsEmpty());
+  fake_.bucket = good_;
+  const std::set<std::string> needed = {kDesiredApp.of("shop").key, kAppRecords.key, kListedApps.key};
+  const std::set<std::string> read = {kHttpsSettings.key, kVolumeLedger.key, kRunBook.key};
+  for (const auto& [key, text] : good_) {
+    const bool is_read = needed.contains(key) || read.contains(key);
+    for (const auto& [damage, damaged] : test::damages_of(catalog_entry_of(key)->kind, text)) {
+      if (damaged.size() > (1U << 20U)) continue;  // too slow for this fake; the catalog's sweep has it
+      fake_.bucket[key] = damaged;
+      expect_no_change(key, damage, is_read);
+    }
+    fake_.denied = key;
+    expect_no_change(key, "denied", is_read);
+    fake_.bucket.erase(key);
+    expect_no_change(key, "deleted", needed.contains(key));
+  }
+}
+
+TEST_F(AppsDamage, AnOperatorConfirmsThatTheListIsGone) {
+  fake_.bucket.erase(kListedApps.key);
+  EXPECT_TRUE(lead().applications.at(0).has_lost_listing);
+  DesiredApp desired;
+  desired.request = desired.version = "v1";
+  fake_.bucket[kDesiredApp.of("shop").key] = to_text(desired);
+  lead();
+  EXPECT_THAT(fake_.deployed, IsEmpty());
+  desired.unlists = true;
+  fake_.bucket[kDesiredApp.of("shop").key] = to_text(desired);
+  EXPECT_FALSE(lead().applications.at(0).has_lost_listing);
+  EXPECT_THAT(fake_.deployed, testing::Contains("shop"));
 }
 
 }  // namespace controller_test

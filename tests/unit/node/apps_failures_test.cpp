@@ -174,7 +174,7 @@ TEST(AppsCrashLoop, IsAWarningAtEveryMomentUntilItIsOver) {
     const auto warns = [&](int time) {
       AppsReport report{"now", {report_of("shop", {}, swarm.record, swarm.services(time))}, {}};
       warn_of_crash_loops(report, seconds(kStart + time));
-      return parse_apps_report(to_text(report))->applications.at(0).has_warnings();
+      return from_text<AppsReport>(to_text(report))->applications.at(0).has_warnings();
     };
     for (int crash = 1; crash <= 5; ++crash) {
       swarm.add_task("web", "failed", crash * period);
@@ -196,7 +196,7 @@ TEST(AppsRollout, IsNotBlamedForAnEarlierFailureOfAServiceThatItLeavesAlone) {
     swarm.record.phase = AppPhase::kRunning;
     swarm.record.fingerprints = {{"db", "1"}, {"web", "1"}};
     swarm.request = "hotfix";
-    swarm.record = parse_app_record(to_text(swarm.step(60).next)).value();
+    swarm.record = from_text<AppRecord>(to_text(swarm.step(60).next)).value();
     Rendering rendering;
     rendering.deploy = "d";
     rendering.services = swarm.record.services;
@@ -295,7 +295,7 @@ TEST(AppsRollout, ANodeIsPreparedWhenTheGlobalServicesThatRunHaveStartedOnIt) {
     if (!state.empty()) swarm.add_task("agent", state, 2);
     AppsReport report;
     report.prepared = prepared_instances(swarm.docker);
-    EXPECT_EQ(parse_apps_report(to_text(report))->prepared.value().contains("i-1"),
+    EXPECT_EQ(from_text<AppsReport>(to_text(report))->prepared.value().contains("i-1"),
               state == "running" || state == "failed");
     spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.instance == i-0"};
     EXPECT_THAT(prepared_instances(swarm.docker).value(), ElementsAre("i-1"));
@@ -311,7 +311,7 @@ TEST(AppsSecrets, AValueThatFailsGivesWayToTheLastGoodOneUntilTheNext) {
   swarm.record.secrets = {{"key", "good"}, {"other", "1"}};
   const auto submit = [&](const AppStep& step, const char* value) {
     EXPECT_EQ(step.move, AppMove::kDeploy);
-    swarm.record = parse_app_record(to_text(step.next)).value();
+    swarm.record = from_text<AppRecord>(to_text(step.next)).value();
     follow_secrets(swarm.record, {{"key", value}, {"other", "1"}}, "");
     swarm.record.deploy = "d";
     return swarm.record.secrets_in_use().at("key");

@@ -8,10 +8,10 @@
 #include "base/age.h"
 #include "compose/cron.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/run_documents.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/versions/migrations.h"
 #include "node/apps/versions/package.h"
+#include "records/runs.h"
 
 namespace terrace::node {
 namespace runs_test {
@@ -86,9 +86,9 @@ class AppsSchedule : public testing::Test {
   RunStep step_at(const std::string& time) {
     view_.now = at("2026-03-04T" + time);
     RunStep step = next_run_step({}, view_, book_);
-    book_ = parse_run_book(to_text(step.book)).value();
+    book_ = from_text<RunBook>(to_text(step.book)).value();
     EXPECT_EQ(book_, step.book);
-    for (const terrace::node::Run& run : step.create) view_.tasks[run.name()] = {RunTask::State::kRunning};
+    for (const records::Run& run : step.create) view_.tasks[run.name()] = {RunTask::State::kRunning};
     return step;
   }
 
@@ -136,7 +136,7 @@ TEST(AppsRuns, ADeployWaitsForItsMigrationAndALaterOneWaitsToo) {
   view.desired = DesiredApp{"r3", "v3", {}, false, "", "", ""};
   view.record = {"r2", AppPhase::kDeploying, {"v2", {}}, "d", {"migrate"},           {},
                  0,    {"v1", {}},           "",         "",  AppStage::kMigrations, {"migrate"}};
-  EXPECT_EQ(parse_app_record(to_text(*view.record)).value(), *view.record);
+  EXPECT_EQ(from_text<AppRecord>(to_text(*view.record)).value(), *view.record);
   EXPECT_EQ(Json::parse(to_text(*view.record))["deploy"], "") << "an older agent would call the part running";
   EXPECT_EQ(next_step(view).move, AppMove::kNothing);
   book.runs[0].state = RunState::kSucceeded;

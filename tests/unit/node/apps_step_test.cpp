@@ -411,13 +411,13 @@ TEST(AppsDocuments, AreReadBack) {
   AppRecord record = step_after_failure(*deploying().record, "it broke", 7).next;
   record.secrets = {{"key", "1"}};
   record.target.scales = {{"web", 2}};
-  EXPECT_EQ(*parse_app_record(to_text(record)), record);
+  EXPECT_EQ(*from_text<AppRecord>(to_text(record)), record);
   const DesiredApp desired{"r", "v", {{"web", 2}}, true, "ada@laptop", "2026-01-01T00:00:00Z", "v"};
-  EXPECT_EQ(*parse_desired_app(to_text(desired)), desired);
+  EXPECT_EQ(*from_text<DesiredApp>(to_text(desired)), desired);
   const AppVersion version{{{"compose.yaml", "a\n"}, {"logo.png", std::string("\x89\0\xFF", 3)}}, "ada", "now"};
-  EXPECT_EQ(parse_app_version(to_text(version))->files, version.files);
+  EXPECT_EQ(from_text<AppVersion>(to_text(version))->files, version.files);
   for (const char* text : {"", "[]", "{}", R"({"request":1})", R"({"request":"r","phase":"?"})"})
-    EXPECT_FALSE(parse_app_record(text).ok()) << text;
+    EXPECT_FALSE(from_text<AppRecord>(text).ok()) << text;
 }
 
 TEST(AppsReport, ReportsTheState) {
@@ -426,7 +426,7 @@ TEST(AppsReport, ReportsTheState) {
   EXPECT_EQ(report.state, "degraded");
   EXPECT_TRUE(report.is_ended);
   const AppsReport all{"2026-01-01T00:00:00Z", {report}, {"The manager i-1 is away."}};
-  const AppsReport read = *parse_apps_report(to_text(all));
+  const AppsReport read = *from_text<AppsReport>(to_text(all));
   EXPECT_EQ(to_text(read), to_text(all));
   EXPECT_EQ(read.applications.at(0).running(), 1U);
   report = report_of("shop", *view.desired, *deploying().record, {});
@@ -505,7 +505,7 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   EXPECT_THAT(lines, ElementsAre(LogLine{"2026-01-01T00:00:00.000000001Z", "web", "\xEF\xBF\xBD"},
                                  LogLine{"2026-01-01T00:00:00.000000002Z", "web.1", "hello  world"}));
   const LogResponse answer{lines, "one is away"};
-  EXPECT_EQ(parse_log_response(to_text(answer))->lines, lines);
+  EXPECT_EQ(from_text<LogResponse>(to_text(answer))->lines, lines);
   EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}).lines,
               ElementsAre(LogLine{"2026-01-01T00:00:00Z", "web", "from a terminal"}));
   EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}).lines, testing::SizeIs(1));

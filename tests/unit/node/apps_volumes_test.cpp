@@ -39,7 +39,7 @@ class AppsVolumes : public testing::Test {
                                {"Spec", task},
                                {"DesiredState", "running"},
                                {"Status", {{"State", node.empty() ? "pending" : "running"}}}});
-    ledger_ = parse_ledger(ledger_text(next_ledger(ledger_, docker_, gone_, {{"shop", request_}})));
+    ledger_ = *from_text<VolumeLedger>(to_text(next_ledger(ledger_, docker_, gone_, {{"shop", request_}})));
   }
   std::vector<std::string> holds(uint64_t replicas = 1, const Json& own = Json::array(), const char* name = "db") {
     return holds_for({"shop", name, {"shop_data"}, replicas, own}, ledger_, docker_.nodes);
@@ -112,11 +112,15 @@ TEST_F(AppsVolumes, HoldsAreAddedOnceAndRemovedWithoutTheOwnConstraints) {
   EXPECT_EQ(spec["TaskTemplate"]["Placement"]["Constraints"], Json::array({"node.labels.zone != c"}));
 }
 
-TEST_F(AppsVolumes, ADamagedLedgerIsFilledAgain) {
-  for (const char* text : {"", "[]", R"({"homes": [1, {"volumes": [2]}]})"}) {
-    ledger_ = parse_ledger(text);
-    run({"a"});
-    EXPECT_THAT(holds(), ElementsAre("node.labels.instance == i-a")) << text;
+TEST_F(AppsVolumes, AMissingLedgerIsRebuiltFromTheHolds) {
+  for (const std::vector<std::string>& nodes : {std::vector<std::string>{"a"}, {"a", "b"}}) {
+    ledger_.clear();
+    run(nodes);
+    const VolumeLedger before = ledger_;
+    EXPECT_THAT(ledger_from_holds(docker_), IsEmpty());
+    docker_.services[0]["Spec"] = held_spec({}, docker_.services[0], ledger_, docker_.nodes).value();
+    docker_.tasks = Json::array();
+    EXPECT_EQ(ledger_from_holds(docker_), before);
   }
 }
 

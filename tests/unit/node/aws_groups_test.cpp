@@ -104,7 +104,7 @@ TEST_F(AwsGroupsTest, AThousandWorkersAreLookedUpOnceAndWithinTheLimitOfFilters)
   answer_with_workers(1000);
   for (int first = 0; first < 1000; first += 200) answer_with_instances(first, 200, "running");
   const ClusterGroups::Listed first = loop_.run(groups_.list(kIdleListingAge));
-  ASSERT_TRUE(first.ok()) << first.error();
+  ASSERT_TRUE(first.ok()) << first.error().message;
   EXPECT_EQ((*first)->find("etcd"), nullptr);
   EXPECT_EQ((*first)->find("worker")->find("i-999")->address, "10.0.0.1");
   for (const HttpRequest& each : network_.requests()) EXPECT_THAT(each.body, testing::Not(HasSubstr("Value.201=")));

@@ -1,5 +1,5 @@
 // What goes between a file and the bucket without passing through memory as a whole.
-#include "node/runtime/bucket_store.h"
+#include "records/bucket_store.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -66,7 +66,7 @@ TEST_F(BucketStoreTest, AnObjectIsWrittenAsItArrivesAndOnceOnly) {
   network_.otherwise([](const HttpRequest&) {
     return HttpResult(HttpResponse{404, {}, "<Error><Code>NoSuchKey</Code><Message>There is none.</Message></Error>"});
   });
-  EXPECT_THAT(loop_.run(store.get_file("a", files_, path)).error(), testing::HasSubstr("NoSuchKey"));
+  EXPECT_THAT(loop_.run(store.get_file("a", files_, path)).error().message, testing::HasSubstr("NoSuchKey"));
 }
 
 }  // namespace

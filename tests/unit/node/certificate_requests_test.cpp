@@ -89,8 +89,8 @@ TEST_F(CertificateSignerTest, NoRequestKeepsTheOthersFromTheirs) {
   ask("i-denied", 500, "STANDARD");
   ask("i-good", 500, "STANDARD");
   refused_ = "i-denied";
-  const Status<std::string> done = loop_.run(signer_.answer_all());
-  EXPECT_TRUE(done.ok()) << done.error();
+  const Status<> done = loop_.run(signer_.answer_all());
+  EXPECT_TRUE(done.ok()) << done.error().message;
   EXPECT_EQ(read_, (std::vector<std::string>{"i-denied", "i-good"})) << "the others are refused unread";
   EXPECT_EQ(written_, std::vector<std::string>{"i-good.pem"});
   EXPECT_EQ(erased_, (std::vector<std::string>{"i-large", "i-cold", "i-good"}));
@@ -134,8 +134,8 @@ class CertificateRequesterTest : public testing::Test {
       const std::string body = request.method == "GET" ? answer : request.method == "POST" ? who : "";
       return HttpResult(HttpResponse{200, {}, body});
     });
-    const Status<std::string> done = loop_.run(requester_.step());
-    EXPECT_TRUE(done.ok()) << done.error();
+    const Status<> done = loop_.run(requester_.step());
+    EXPECT_TRUE(done.ok()) << done.error().message;
     return asked;
   }
 

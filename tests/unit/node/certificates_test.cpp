@@ -116,7 +116,7 @@ TEST_F(Certificates, AnAuthorityMayTrustAnotherWhileItIsReplaced) {
   const std::string old_text = *make_authority("harbor", clock_, random_);
   const std::string new_text = *make_authority("harbor", clock_, random_);
   const std::string old_certificate = parse_authority(old_text)->bundle();
-  const Result<Authority, std::string> both = parse_authority(old_certificate + new_text);
+  const Result<Authority> both = parse_authority(old_certificate + new_text);
   ASSERT_TRUE(both.ok());
   EXPECT_EQ(both->certificates.size(), 2U);
   EXPECT_TRUE(both->certificates.front().public_key == both->key.public_key());
@@ -225,11 +225,11 @@ TEST_F(Certificates, AMemberGetsANewOneWhereItsOwnDoesNotNameItAsOne) {
 TEST_F(Certificates, WhatIsNoAuthorityIsSaidToBeNone) {
   EXPECT_FALSE(parse_authority("").ok());
   const std::string text = *make_authority("harbor", clock_, random_);
-  EXPECT_NE(parse_authority(text.substr(0, text.find("-----BEGIN PRIVATE KEY"))).error().find("key"),
+  EXPECT_NE(parse_authority(text.substr(0, text.find("-----BEGIN PRIVATE KEY"))).error().message.find("key"),
             std::string::npos);
   const std::string other = *make_authority("harbor", clock_, random_);
   const std::string mixed = parse_authority(text)->bundle() + parse_authority(other)->key.pem();
-  EXPECT_EQ(parse_authority(mixed).error(), "the CA's key does not match any of its certificates");
+  EXPECT_EQ(parse_authority(mixed).error().message, "the CA's key does not match any of its certificates");
 }
 
 }  // namespace

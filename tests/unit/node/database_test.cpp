@@ -28,25 +28,25 @@ class FakeWorld final : public DurableStore, public DatabaseEffects, public Log 
   int requests = 0;
   int lookups = 0;  // of the server
 
-  Task<Result<std::optional<StoredObject>, std::string>> get(std::string) override {
+  Task<Result<std::optional<StoredObject>>> get(std::string, size_t) override {
     ++requests;
     co_return book;
   }
-  Task<Result<bool, std::string>> put_if_absent(std::string key, std::string content) override {
+  Task<Result<bool>> put_if_absent(std::string key, std::string content) override {
     return put_if_match(std::move(key), std::move(content), "");
   }
-  Task<Result<bool, std::string>> put_if_match(std::string, std::string content, std::string) override {
+  Task<Result<bool>> put_if_match(std::string, std::string content, std::string) override {
     ++requests;
     book = StoredObject{std::move(content), "etag"};
     co_return true;
   }
-  Task<Status<std::string>> put(std::string, std::string) override { std::abort(); }
-  Task<Result<std::vector<std::string>, std::string>> list_keys(std::string) override { std::abort(); }
-  Task<Result<std::map<std::string, RotationRequest>, std::string>> read_requests(std::set<std::string>) override {
+  Task<Status<>> put(std::string, std::string) override { std::abort(); }
+  Task<Result<std::vector<std::string>>> list_keys(std::string) override { std::abort(); }
+  Task<Result<std::map<std::string, RotationRequest>>> read_requests(std::set<std::string>) override {
     ++requests;
     co_return std::map<std::string, RotationRequest>();
   }
-  Task<Result<std::map<std::string, StoredUrl>, std::string>> read_urls(std::set<std::string>) override {
+  Task<Result<std::map<std::string, StoredUrl>>> read_urls(std::set<std::string>) override {
     ++requests;
     co_return urls;
   }
@@ -54,14 +54,14 @@ class FakeWorld final : public DurableStore, public DatabaseEffects, public Log 
     urls[app] = describe_url(app, std::to_string(++requests), url);
     co_return Status<UrlWriteError>();
   }
-  Task<Result<DatabaseServer, std::string>> find_server() override {
+  Task<Result<DatabaseServer>> find_server() override {
     ++lookups;
-    if (!has_server) co_return Failure{std::string("no server.")};
+    if (!has_server) co_return Failure{"no server."};
     co_return DatabaseServer();
   }
-  Task<Status<std::string>> change_login(DatabaseServer, LoginChange change) override {
+  Task<Status<>> change_login(DatabaseServer, LoginChange change) override {
     passwords[change.login] = change.password;
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   std::string new_password() override { return std::to_string(requests); }
   bool enabled(LogLevel) const override { return false; }

@@ -26,7 +26,7 @@ TEST_F(EtcdClientTest, MembersAreReadAfterAProofOfTheQuorum) {
   network_.answer(200, R"({"header":{"cluster_id":"17237436991929493444"},"members":[
     {"ID":"10276657743932975437","name":"i-1","peerURLs":["https://10.0.0.1:2380"]},
     {"ID":"2","peerURLs":["https://10.0.0.2:2380"],"isLearner":true}]})");
-  const Result<Cluster, std::string> cluster = loop_.run(etcd_.members(kEndpoint));
+  const Result<Cluster> cluster = loop_.run(etcd_.members(kEndpoint));
   ASSERT_TRUE(cluster.ok());
   EXPECT_EQ(cluster->cluster_id, 17237436991929493444U);
   ASSERT_EQ(cluster->members.size(), 2U);
@@ -41,9 +41,9 @@ TEST_F(EtcdClientTest, MembersAreReadAfterAProofOfTheQuorum) {
 
 TEST_F(EtcdClientTest, WithoutAQuorumThereAreNoMembers) {
   network_.answer(503, R"({"error":"etcdserver: request timed out","code":14})");
-  const Result<Cluster, std::string> cluster = loop_.run(etcd_.members(kEndpoint));
+  const Result<Cluster> cluster = loop_.run(etcd_.members(kEndpoint));
   ASSERT_FALSE(cluster.ok());
-  EXPECT_EQ(cluster.error(), "10.0.0.1:2379: etcdserver: request timed out");
+  EXPECT_EQ(cluster.error().message, "10.0.0.1:2379: etcdserver: request timed out");
 }
 
 TEST_F(EtcdClientTest, ALockThatAnotherHoldsGivesItsLeaseBack) {
@@ -78,7 +78,7 @@ TEST_F(EtcdClientTest, AResponseThatIsTooLargeIsAnErrorAndNotAnEmptyList) {
   });
   const auto keys = loop_.run(etcd_.list(kEndpoint, "terrace/nodes/"));
   ASSERT_FALSE(keys.ok());
-  EXPECT_EQ(keys.error(), "10.0.0.1:2379: the response to kv/range exceeds 16 MiB");
+  EXPECT_EQ(keys.error().message, "10.0.0.1:2379: the response to kv/range exceeds 16 MiB");
 }
 
 TEST_F(EtcdClientTest, ASnapshotThatEndsTooEarlyIsNone) {

@@ -4,24 +4,24 @@
 #include "compose/env_file.h"
 #include "node/apps/compat/variables.h"
 #include "node/apps/deploy/render.h"
-#include "node/apps/documents.h"
 #include "node/apps/logs.h"
 #include "node/apps/state/report.h"
 #include "node/apps/versions/package.h"
 #include "node/boot/ignition.h"
-#include "node/etcd/cluster_report.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/etcd_calls.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/swarm/machines.h"
 #include "node/swarm/swarm_documents.h"
+#include "records/apps.h"
+#include "records/etcd.h"
 #include "support/fuzz.h"
 
 namespace terrace::node {
 namespace {
 
 template <typename Document>
-std::string fuzz_document(Result<Document, std::string> (*parse)(const std::string&), const Document& good) {
+std::string fuzz_document(Result<Document> (*parse)(const std::string&), const Document& good) {
   if (!parse(to_text(good))) return "the good one is refused: " + to_text(good);
   return test::fuzz({to_text(good)}, test::round_trip(parse, [](const Document& read) { return to_text(read); }));
 }
@@ -29,37 +29,37 @@ std::string fuzz_document(Result<Document, std::string> (*parse)(const std::stri
 TEST(Fuzz, EtcdDocuments) {
   Marker marker;
   marker.token = "t";
-  EXPECT_EQ(fuzz_document(parse_marker, marker), "");
+  EXPECT_EQ(fuzz_document(from_text<Marker>, marker), "");
   EXPECT_EQ(fuzz_document(parse_record, Record{}), "");
-  EXPECT_EQ(fuzz_document(parse_report, Report{"i-1", "10.0.0.1", true, "t"}), "");
+  EXPECT_EQ(fuzz_document(from_text<Report>, Report{"i-1", "10.0.0.1", true, "t"}), "");
   const ClusterReport report{
       "now", 1, 2, {{Member{2, "i-1", "10.0.0.1", false, true}, {}}}, {"NOSPACE"}, "a.db", BackupAnswer{"r", "", "e"}};
-  EXPECT_EQ(fuzz_document(parse_cluster_report, report), "");
+  EXPECT_EQ(fuzz_document(from_text<ClusterReport>, report), "");
 }
 
 TEST(Fuzz, SwarmDocuments) {
   const Machine machine{"i-1", "10.0.0.1", {{"role", "worker"}}};
-  EXPECT_EQ(fuzz_document(parse_machine, machine), "");
-  EXPECT_EQ(fuzz_document(parse_machines, std::vector<Machine>{machine}), "");
+  EXPECT_EQ(fuzz_document(from_text<Machine>, machine), "");
+  EXPECT_EQ(fuzz_document(from_text<Machines>, std::vector<Machine>{machine}), "");
   SwarmState state;
   state.managers = {{"i-1", "10.0.0.1"}};
   state.orphans = {"i-9"};
-  EXPECT_EQ(fuzz_document(parse_swarm_state, state), "");
-  EXPECT_EQ(fuzz_document(parse_swarm_record, SwarmRecord{"s", 3}), "");
+  EXPECT_EQ(fuzz_document(from_text<SwarmState>, state), "");
+  EXPECT_EQ(fuzz_document(from_text<SwarmRecord>, SwarmRecord{"s", 3}), "");
 }
 
 TEST(Fuzz, AppDocuments) {
   const DesiredApp desired{"r", "v", {{"web", 2}}, true, "ada", "now", "v"};
   const AppRecord record{"r",  AppPhase::kRunning, {"v", {{"web", 2}}}, "d", {"web"}, {{"key", "1"}}, 7, {"u", {}}, "w",
                          "why"};
-  EXPECT_EQ(fuzz_document(parse_desired_app, desired), "");
-  EXPECT_EQ(fuzz_document(parse_app_record, record), "");
-  EXPECT_EQ(fuzz_document(parse_app_version, AppVersion{{{"compose.yaml", "a\n"}}, "ada", "now"}), "");
-  EXPECT_EQ(
-      fuzz_document(parse_apps_report, AppsReport{"now", {report_of("shop", desired, record, {ServiceView{}})}, {"p"}}),
-      "");
-  EXPECT_EQ(fuzz_document(parse_log_request, LogRequest{"shop", "web", 100, ""}), "");
-  EXPECT_EQ(fuzz_document(parse_log_response, LogResponse{{{"now", "web.1", "hello"}}, ""}), "");
+  EXPECT_EQ(fuzz_document(from_text<DesiredApp>, desired), "");
+  EXPECT_EQ(fuzz_document(from_text<AppRecord>, record), "");
+  EXPECT_EQ(fuzz_document(from_text<AppVersion>, AppVersion{{{"compose.yaml", "a\n"}}, "ada", "now"}), "");
+  EXPECT_EQ(fuzz_document(from_text<AppsReport>,
+                          AppsReport{"now", {report_of("shop", desired, record, {ServiceView{}})}, {"p"}}),
+            "");
+  EXPECT_EQ(fuzz_document(from_text<LogRequest>, LogRequest{"shop", "web", 100, ""}), "");
+  EXPECT_EQ(fuzz_document(from_text<LogResponse>, LogResponse{{{"now", "web.1", "hello"}}, ""}), "");
 }
 
 TEST(Fuzz, ShortTexts) {
@@ -69,7 +69,7 @@ TEST(Fuzz, ShortTexts) {
     (void)parse_reboot_window(text);
     (void)parse_reboot_holders(text);
     (void)parse_initial_cluster(text);
-    (void)parse_backup_request(text);
+    (void)from_text<BackupRequest>(text);
     (void)data_of(text);
     compose::Budget budget;
     Variables variables;
@@ -79,7 +79,7 @@ TEST(Fuzz, ShortTexts) {
     return (void)log_lines(text, "web", {}), "";
   };
   EXPECT_EQ(test::fuzz({"Sun 04:00/1h30m", R"([{"instance":"i-1","boot":"b"}])",
-                        "i-1=https://10.0.0.1:2380,i-2=https://10.0.0.2:2380", backup_request("r"),
+                        "i-1=https://10.0.0.1:2380,i-2=https://10.0.0.2:2380", to_text(BackupRequest{"r"}),
                         "data:;base64,aGk=", "data:,a%20b", "export A=\"x ${B:-${C}}\"\nD='y' # z\n", log},
                        read),
             "");

@@ -51,8 +51,8 @@ TEST(WarnOnce, LogsAnErrorAgainOnlyAfterAChangeOrASuccess) {
   warnings.warn("", "no route");
   warnings.warn("disk", "full");
   warnings.warn("disk", "missing");
-  warnings.check("disk", Status<std::string>());
-  warnings.check("disk", Status<std::string>(Failure{std::string("missing")}));
+  warnings.check("disk", Status<>());
+  warnings.check("disk", Status<>(Failure{"missing"}));
   EXPECT_THAT(log.lines, testing::ElementsAre("disk: full", "no route", "disk: missing", "disk: missing"));
 }
 

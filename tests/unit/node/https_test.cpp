@@ -111,7 +111,7 @@ TEST(Https, NamesFromEtcdStayTextInTheConfiguration) {
     const std::string text = std::string("a") + static_cast<char>(byte) + "b";
     for (const Routes& routes : {Routes{{text + ".com", {"shop", {{"web", 80}}}}},
                                  Routes{{"a.com", {text, {{"web", 80}}}}}, Routes{{"a.com", {"shop", {{text, 80}}}}}}) {
-      const Result<Routes, std::string> read = parse_routes(routes_text(routes));
+      const Result<Routes> read = parse_routes(routes_text(routes));
       accepted += read.ok() ? 1 : 0;
       EXPECT_TRUE(!read.ok() || words(*read) == words(plain)) << byte;
     }

@@ -10,6 +10,7 @@
 #include "node/etcd/documents.h"
 #include "node/etcd/lifecycle_hook.h"
 #include "node/leader_duties.h"
+#include "records/catalog.h"
 #include "support/memory_file_system.h"
 
 namespace terrace::node {
@@ -103,12 +104,12 @@ class RunningEtcd final : public EtcdProcess {
  public:
   bool is_stopped = false;
 
-  Result<bool, std::string> has_data() override { return true; }
-  Result<std::optional<Record>, std::string> record() override {
+  Result<bool> has_data() override { return true; }
+  Result<std::optional<Record>> record() override {
     return std::optional<Record>(Record{"i-1", "token", 1, 1, 1, Phase::kMember, ""});
   }
-  Status<std::string> write_record(const Record&) override { return {}; }
-  Task<Status<std::string>> start(EtcdStart) override { co_return Status<std::string>(); }
+  Status<> write_record(const Record&) override { return {}; }
+  Task<Status<>> start(EtcdStart) override { co_return Status<>(); }
   Task<void> stop() override {
     is_stopped = true;
     co_return;
@@ -116,18 +117,18 @@ class RunningEtcd final : public EtcdProcess {
   Task<bool> running() override { co_return true; }
   bool serves_privately() override { return false; }
   bool is_named() override { return true; }
-  Task<Status<std::string>> put_aside() override { co_return Status<std::string>(); }
-  Task<Status<std::string>> restore(Record, std::string) override { co_return Status<std::string>(); }
+  Task<Status<>> put_aside() override { co_return Status<>(); }
+  Task<Status<>> restore(Record, std::string) override { co_return Status<>(); }
 };
 
 class IdleLeader : public testing::Test {
  protected:
   IdleLeader() {
-    fake_.bucket[kMarkerKey] = to_text(Marker{Marker::Kind::kFormed, "token", 1, 1, "i-1", "", "", ""});
+    fake_.bucket[kMarker.key] = to_text(Marker{Marker::Kind::kFormed, "token", 1, 1, "i-1", "", "", ""});
     fake_.bucket["etcd/apply.json"] = "{}";
     for (int i = 0; i < 30; ++i) {
       const std::string app = "app" + std::to_string(i);
-      fake_.bucket[desired_app_key(app)] = to_text(DesiredApp{});
+      fake_.bucket[kDesiredApp.of(app).key] = to_text(DesiredApp{});
       records_[app].secrets["password"] = "1";
     }
     signer_.use(*parse_authority(*make_authority("harbor", clock_, random_)));
@@ -157,7 +158,7 @@ class IdleLeader : public testing::Test {
   Task<void> poll_configuration() {
     const std::string key = "etcd/apply.json";
     while (true) {
-      (void)co_await watch_.get_cached(key);
+      (void)co_await watch_.get_cached(key, kNoLimit);
       co_await pass(seconds(30));
     }
   }
@@ -169,8 +170,8 @@ class IdleLeader : public testing::Test {
   }
   void wake() { fake_.tags[kWakeTag] = random_.uuid(); }
   int seconds_to_deploy() {
-    fake_.bucket[desired_app_key("shop")] = to_text(DesiredApp{});
-    fake_.bucket[kAppsNotification] = "1";
+    fake_.bucket[kDesiredApp.of("shop").key] = to_text(DesiredApp{});
+    fake_.bucket[kAppsNotification.key] = "1";
     return seconds_until([&] { return desired_.apps().contains("shop"); });
   }
   int seconds_to_take(const std::string& key, const std::string& request) {
@@ -178,7 +179,7 @@ class IdleLeader : public testing::Test {
     return seconds_until([&] { return !fake_.bucket.contains(key); });
   }
   int seconds_to_restore() {
-    fake_.bucket[kMarkerKey] = to_text(Marker{Marker::Kind::kRestore, "", 2, 0, "", "snapshot", "request", ""});
+    fake_.bucket[kMarker.key] = to_text(Marker{Marker::Kind::kRestore, "", 2, 0, "", "snapshot", "request", ""});
     return seconds_until([&] { return process_.is_stopped; });
   }
 
@@ -220,7 +221,8 @@ TEST_F(IdleLeader, StaysWithinItsDailyBudgetAndKeepsItsReportsFresh) {
   for (int i = 0; i < 45; ++i) {
     const std::map<std::string, std::string> before = fake_.bucket;
     loop_.run(pass(seconds(80)));
-    for (const char* key : {kStatusObject, kAppsStatus}) ASSERT_NE(fake_.bucket.at(key), before.at(key)) << key;
+    for (const std::string& key : {kEtcdReport.key, kAppsReport.key})
+      ASSERT_NE(fake_.bucket.at(key), before.at(key)) << key;
   }
   // Other loops add 288 events for the CA, 48 for the images, and 820 listings of a repository in S3.
   EXPECT_LE(fake_.management_calls * 24, 3000 - 288 - 48);
@@ -232,7 +234,7 @@ TEST_F(IdleLeader, ActsWithinSecondsAfterAWakeUp) {
   EXPECT_LE(seconds_to_deploy(), 3);
   loop_.run(pass(minutes(3)));
   wake();
-  EXPECT_LE(seconds_to_take(kBackupRequestObject, backup_request("1")), 4);
+  EXPECT_LE(seconds_to_take(kBackupRequest.key, to_text(BackupRequest{"1"})), 4);
   loop_.run(pass(minutes(3)));
   wake();
   EXPECT_LE(seconds_to_restore(), 8);
@@ -240,7 +242,7 @@ TEST_F(IdleLeader, ActsWithinSecondsAfterAWakeUp) {
 
 // A released terrace sends none, and waits for two minutes.
 TEST_F(IdleLeader, ActsWithoutAWakeUp) {
-  EXPECT_LE(seconds_to_take(kBackupRequestObject, backup_request("1")), 50);
+  EXPECT_LE(seconds_to_take(kBackupRequest.key, to_text(BackupRequest{"1"})), 50);
   EXPECT_LE(seconds_to_take("etcd/requests/AROA:i-2", "a request"), 50);
   EXPECT_LE(seconds_to_deploy(), 102);
   loop_.run(pass(minutes(3)));
@@ -252,7 +254,7 @@ TEST_F(IdleLeader, DoesNotSleepIfItCannotBeWoken) {
   loop_.run(pass(seconds(2)));
   fake_.tags.clear();
   loop_.run(pass(minutes(3)));
-  EXPECT_LE(seconds_to_take(kBackupRequestObject, backup_request("1")), 24);
+  EXPECT_LE(seconds_to_take(kBackupRequest.key, to_text(BackupRequest{"1"})), 24);
   EXPECT_LE(seconds_to_deploy(), 4);
 }
 
@@ -266,13 +268,13 @@ TEST_F(IdleLeader, AnswersAJoiningNode) {
 
 TEST_F(IdleLeader, PublishesAChangeAtOnce) {
   fake_.version = "3.6.0";
-  EXPECT_LE(seconds_until([&] { return fake_.bucket.at(kStatusObject).find("3.6.0") != std::string::npos; }), 6);
+  EXPECT_LE(seconds_until([&] { return fake_.bucket.at(kEtcdReport.key).find("3.6.0") != std::string::npos; }), 6);
 }
 
 TEST_F(IdleLeader, DeletesOldSnapshotsAfterARequestedOne) {
   for (int day = 1; day <= 20; ++day)
     fake_.bucket[fmt::format("{}1999-01-{:02}T00-00-00Z.db", kSnapshotPrefix, day)] = "";
-  seconds_to_take(kBackupRequestObject, backup_request("1"));
+  seconds_to_take(kBackupRequest.key, to_text(BackupRequest{"1"}));
   EXPECT_FALSE(fake_.bucket.contains(std::string(kSnapshotPrefix) + "1999-01-01T00-00-00Z.db"));
 }
 

@@ -13,12 +13,12 @@ std::string with(const std::string& rest) {
 }
 
 std::string refusal(const std::string& rest) {
-  const Result<NodeConfiguration, std::string> parsed = parse_ignition(with(rest));
-  return parsed.ok() ? "accepted" : parsed.error();
+  const Result<NodeConfiguration> parsed = parse_ignition(with(rest));
+  return parsed.ok() ? "accepted" : parsed.error().message;
 }
 
 TEST(Ignition, ReadsFilesUnitsAndUsers) {
-  const Result<NodeConfiguration, std::string> parsed = parse_ignition(with(R"(
+  const Result<NodeConfiguration> parsed = parse_ignition(with(R"(
     "storage": {
       "filesystems": [{"device": "/dev/xvdb", "format": "ext4"}],
       "directories": [{"path": "/opt/data", "mode": 493}],
@@ -32,7 +32,7 @@ TEST(Ignition, ReadsFilesUnitsAndUsers) {
       {"name": "docker.service", "dropins": [{"name": "10-disk.conf", "contents": "[Unit]\n"}]}
     ]},
     "passwd": {"users": [{"name": "core", "sshAuthorizedKeys": ["ssh-ed25519 AAAA me"]}]})"));
-  ASSERT_TRUE(parsed.ok()) << parsed.error();
+  ASSERT_TRUE(parsed.ok()) << parsed.error().message;
   ASSERT_EQ(parsed->files.size(), 3u);
   EXPECT_EQ(parsed->files[0].mode, 0600u);
   EXPECT_EQ(*data_of(parsed->files[0].source), "hi");
@@ -59,8 +59,8 @@ TEST(Ignition, NamesThePlaceOfWhatItCannotTakeUp) {
   EXPECT_EQ(refusal(R"("systemd": {"units": [{"name": "../a"}]})"), "systemd.units[0].name: invalid unit name");
   EXPECT_EQ(refusal(R"("passwd": {"users": [{"name": "a b"}]})"), "passwd.users[0].name: invalid user name");
   EXPECT_EQ(refusal(R"("storage": [])"), "storage: it must be an object");
-  EXPECT_EQ(parse_ignition("{}").error(), "ignition.version: \"\" is not 3.x");
-  EXPECT_EQ(parse_ignition("[").error(), "it is not a JSON object");
+  EXPECT_EQ(parse_ignition("{}").error().message, "ignition.version: \"\" is not 3.x");
+  EXPECT_EQ(parse_ignition("[").error().message, "it is not a JSON object");
 }
 
 TEST(Ignition, FindsWhereAFirstStageSends) {

@@ -5,10 +5,10 @@
 
 #include "node/boot/bootstrap.h"
 #include "node/boot/ignition.h"
-#include "node/etcd/cluster_report.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/swarm/machines.h"
+#include "records/etcd.h"
 
 namespace terrace::node {
 namespace {
@@ -54,15 +54,15 @@ TEST(JsonFields, NoValueOfAnotherTypeThrows) {
     "systemd": {"units": [{"name": "a.service", "enabled": true, "contents": "a", "dropins": [{"name": "b", "contents": "c"}]}]},
     "passwd": {"users": [{"name": "core", "sshAuthorizedKeys": ["a"]}]}})";
   const std::pair<std::string, std::function<void(const std::string&)>> readers[] = {
-      {to_text(marker), [](const std::string& text) { (void)parse_marker(text); }},
-      {to_text(restore), [](const std::string& text) { (void)parse_marker(text); }},
+      {to_text(marker), [](const std::string& text) { (void)from_text<Marker>(text); }},
+      {to_text(restore), [](const std::string& text) { (void)from_text<Marker>(text); }},
       {to_text(Record{}), [](const std::string& text) { (void)parse_record(text); }},
       {to_text(Report{"i-1", "10.0.0.1", true, "t", 1, true}),
-       [](const std::string& text) { (void)parse_report(text); }},
-      {to_text(report), [](const std::string& text) { (void)parse_cluster_report(text); }},
-      {backup_request("r"), [](const std::string& text) { (void)parse_backup_request(text); }},
-      {to_text(machine), [](const std::string& text) { (void)parse_machine(text); }},
-      {to_text(std::vector<Machine>{machine}), [](const std::string& text) { (void)parse_machines(text); }},
+       [](const std::string& text) { (void)from_text<Report>(text); }},
+      {to_text(report), [](const std::string& text) { (void)from_text<ClusterReport>(text); }},
+      {to_text(BackupRequest{"r"}), [](const std::string& text) { (void)from_text<BackupRequest>(text); }},
+      {to_text(machine), [](const std::string& text) { (void)from_text<Machine>(text); }},
+      {to_text(std::vector<Machine>{machine}), [](const std::string& text) { (void)from_text<Machines>(text); }},
       {to_text(holders), [](const std::string& text) { (void)parse_reboot_holders(text); }},
       {ignition, [](const std::string& text) { (void)parse_ignition(text); }},
       {ignition, [](const std::string& text) { (void)replacement_of(text); }},
@@ -89,19 +89,20 @@ TEST(JsonFields, AMarkerCountsOnlyWhole) {
   Marker marker;
   marker.token = "t";
   const Json good = Json::parse(to_text(marker));
-  ASSERT_TRUE(parse_marker(good.dump()).ok());
+  ASSERT_TRUE(from_text<Marker>(good.dump()).ok());
   for (const char* key : {"version", "generation", "state", "token", "cluster_id", "seed"}) {
     for (const Json& other : {Json(nullptr), Json(true), Json(-1), Json(1.5), Json::array()}) {
       Json changed = good;
       changed[key] = other;
-      const Result<Marker, std::string> read = parse_marker(changed.dump());
+      const Result<Marker> read = from_text<Marker>(changed.dump());
       ASSERT_FALSE(read.ok()) << changed.dump();
-      EXPECT_NE(read.error().find("etcd/cluster.json cannot be read"), std::string::npos) << read.error();
+      EXPECT_NE(read.error().message.find("etcd/cluster.json cannot be read"), std::string::npos)
+          << read.error().message;
     }
   }
   Json odd = good;
   odd["cluster_id"] = "-1";
-  EXPECT_FALSE(parse_marker(odd.dump()).ok());
+  EXPECT_FALSE(from_text<Marker>(odd.dump()).ok());
 }
 
 TEST(JsonFields, BytesThatAreNoUtf8AreWrittenAllTheSame) {

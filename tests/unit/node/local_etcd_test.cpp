@@ -20,10 +20,10 @@ namespace {
 class Restarting final : public Supervisor {
  public:
   explicit Restarting(std::string data) : data_(std::move(data)) {}
-  Task<Status<std::string>> start() override {
+  Task<Status<>> start() override {
     wanted_ = true;
     begin();
-    co_return Status<std::string>();
+    co_return Status<>();
   }
   Task<void> stop() override {
     wanted_ = false;
@@ -178,7 +178,8 @@ TEST_F(LocalEtcdTest, WhatCannotBeReadIsNotAbsent) {
   EXPECT_FALSE(etcd_.has_data().ok());
   std::ofstream(place + "/terrace.json") << "{";
   ASSERT_FALSE(etcd_.record().ok());
-  EXPECT_NE(etcd_.record().error().find("terrace.json: the record of etcd's data cannot be read"), std::string::npos);
+  EXPECT_NE(etcd_.record().error().message.find("terrace.json: the record of etcd's data cannot be read"),
+            std::string::npos);
 }
 
 }  // namespace

@@ -503,10 +503,10 @@ TEST(Documents, ComeBackAsTheyWere) {
   record.restore = "r";
   EXPECT_EQ(*parse_record(to_text(record)), record);
   const Report report{"i-1", "10.0.0.1", true, "t"};
-  EXPECT_EQ(*parse_report(to_text(report)), report);
-  EXPECT_EQ(to_text(*parse_marker(to_text(formed()))), to_text(formed()));
-  EXPECT_FALSE(parse_marker("{}").ok());
-  EXPECT_FALSE(parse_marker("").ok());
+  EXPECT_EQ(*from_text<Report>(to_text(report)), report);
+  EXPECT_EQ(to_text(*from_text<Marker>(to_text(formed()))), to_text(formed()));
+  EXPECT_FALSE(from_text<Marker>("{}").ok());
+  EXPECT_FALSE(from_text<Marker>("").ok());
   const std::vector<Member> members = parse_initial_cluster("i-1=https://10.0.0.1:2380,i-2=https://10.0.0.2:2380\n");
   ASSERT_EQ(members.size(), 2u);
   EXPECT_EQ(members[1].name, "i-2");

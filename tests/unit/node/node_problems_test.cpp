@@ -4,8 +4,8 @@
 
 #include "node/boot/disks.h"
 #include "node/boot/file_units.h"
-#include "node/runtime/node_condition.h"
 #include "node/swarm/unused_images.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 namespace {

@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "base/stream.h"
-#include "node/etcd/cluster_report.h"
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/report_page.h"
 #include "node/swarm/machines.h"
+#include "records/etcd.h"
 
 namespace terrace::node {
 namespace {
@@ -21,23 +21,23 @@ TEST(Published, TheStateOfTheClusterComesBackAsItWas) {
   report.alarms = {"NOSPACE"};
   report.newest_snapshot = "etcd/snapshots/2026-11-26T16-00-00Z.db";
   report.backup = BackupAnswer{"r1", "", "no space"};
-  const Result<ClusterReport, std::string> back = parse_cluster_report(to_text(report));
+  const Result<ClusterReport> back = from_text<ClusterReport>(to_text(report));
   ASSERT_TRUE(back.ok());
   EXPECT_EQ(to_text(*back), to_text(report));
   EXPECT_EQ(back->members[0].status.index, 99U);
-  EXPECT_EQ(parse_cluster_report("{}").ok(), false);
-  EXPECT_EQ(parse_backup_request(backup_request("r1")), "r1");
-  EXPECT_EQ(parse_backup_request("?"), "");
+  EXPECT_EQ(from_text<ClusterReport>("{}").ok(), false);
+  EXPECT_EQ(from_text<BackupRequest>(to_text(BackupRequest{"r1"}))->id, "r1");
+  EXPECT_FALSE(from_text<BackupRequest>("?").ok());
 }
 
 TEST(Published, MachinesStandByRoleAndId) {
   const Machine worker{"i-1", "10.0.0.1", {{"role", "worker"}}};
   const Machine etcd{"i-2", "10.0.0.2", {{"role", "etcd"}}};
-  const Result<std::vector<Machine>, std::string> back = parse_machines(to_text(std::vector<Machine>{worker, etcd}));
+  const Result<std::vector<Machine>> back = from_text<Machines>(to_text(std::vector<Machine>{worker, etcd}));
   ASSERT_TRUE(back.ok());
   EXPECT_EQ(*back, (std::vector<Machine>{etcd, worker}));
-  EXPECT_EQ(*parse_machine(to_text(worker)), worker);
-  EXPECT_FALSE(parse_machine("[]").ok());
+  EXPECT_EQ(*from_text<Machine>(to_text(worker)), worker);
+  EXPECT_FALSE(from_text<Machine>("[]").ok());
 }
 
 TEST(Published, ARequestCountsForTheInstanceBehindTheColon) {

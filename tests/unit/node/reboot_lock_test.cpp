@@ -46,17 +46,17 @@ TEST(RebootWindow, MayBeOfOneDayOfTheWeek) {
 }
 
 TEST(RebootWindow, SaysWhatIsWrong) {
-  EXPECT_THAT(parse_reboot_window("05:30").error(), HasSubstr("it needs a start and a length"));
-  EXPECT_THAT(parse_reboot_window("Sunday 05:30 3h").error(), HasSubstr("\"Sunday\" is not one of Sun"));
-  EXPECT_THAT(parse_reboot_window("25:00 3h").error(), HasSubstr("not a valid time"));
-  EXPECT_THAT(parse_reboot_window("05:30 3d").error(), HasSubstr("\"3d\" is not a valid duration"));
-  EXPECT_THAT(parse_reboot_window("05:30 25h").error(), HasSubstr("is not a valid duration"));
-  EXPECT_THAT(parse_reboot_window("05:30 0h").error(), HasSubstr("is not a valid duration"));
+  EXPECT_THAT(parse_reboot_window("05:30").error().message, HasSubstr("it needs a start and a length"));
+  EXPECT_THAT(parse_reboot_window("Sunday 05:30 3h").error().message, HasSubstr("\"Sunday\" is not one of Sun"));
+  EXPECT_THAT(parse_reboot_window("25:00 3h").error().message, HasSubstr("not a valid time"));
+  EXPECT_THAT(parse_reboot_window("05:30 3d").error().message, HasSubstr("\"3d\" is not a valid duration"));
+  EXPECT_THAT(parse_reboot_window("05:30 25h").error().message, HasSubstr("is not a valid duration"));
+  EXPECT_THAT(parse_reboot_window("05:30 0h").error().message, HasSubstr("is not a valid duration"));
 }
 
 TEST(RebootHolders, AreReadBack) {
   const std::vector<RebootHolder> holders = {{"i-1", "boot", "2026-01-01T00:00:00Z"}};
-  const Result<std::vector<RebootHolder>, std::string> read = parse_reboot_holders(to_text(holders));
+  const Result<std::vector<RebootHolder>> read = parse_reboot_holders(to_text(holders));
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(read->at(0).instance, "i-1");
   EXPECT_FALSE(parse_reboot_holders("{}").ok());
@@ -195,7 +195,7 @@ TEST_F(RebootLockTest, TasksGoElsewhereBeforeAReboot) {
   EXPECT_TRUE(lock.may_reboot());
 }
 
-Task<Result<bool, std::string>> is_second_gone(std::string instance) {
+Task<Result<bool>> is_second_gone(std::string instance) {
   co_return instance == "i-2";
 }
 

@@ -93,11 +93,11 @@ TEST(RepairRecord, IsReadBackWholeOrNotAtAll) {
   RepairRecord record = decide(RepairPolicy{}, view, {}).record;
   record.pauses["worker2"] = {"ada", "debugging", 5};
   const std::string text = to_text(record);
-  EXPECT_TRUE(*parse_repair_record(text) == record);
+  EXPECT_TRUE(*from_text<RepairRecord>(text) == record);
   for (const char* part : {"version", "pauses", "replacements", "volumes"}) {
     nlohmann::json damaged = nlohmann::json::parse(text);
     damaged[part] = 2;
-    EXPECT_FALSE(parse_repair_record(damaged.dump()).ok()) << part;
+    EXPECT_FALSE(from_text<RepairRecord>(damaged.dump()).ok()) << part;
   }
 }
 

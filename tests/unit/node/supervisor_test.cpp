@@ -79,9 +79,9 @@ TEST_F(SystemdUnitTest, IsForgivenThatItFailedTooOften) {
 
 TEST_F(SystemdUnitTest, SaysThatItCannotBeStarted) {
   systemctl("start) exit 5 ;;\n*) exit 1 ;;");
-  const Status<std::string> started = loop_.run(unit_.start());
+  const Status<> started = loop_.run(unit_.start());
   ASSERT_FALSE(started.ok());
-  EXPECT_EQ(started.error(), "systemctl start a.service failed with status 5; see systemctl status a.service");
+  EXPECT_EQ(started.error().message, "systemctl start a.service failed with status 5; see systemctl status a.service");
 }
 
 TEST_F(SystemdUnitTest, KnowsWhenItStartedAndHowItEnded) {
@@ -105,9 +105,9 @@ TEST(ExitReason, IsTheFatalMessageOrTheLastLines) {
 
 TEST_F(SystemdUnitTest, NeedsSystemctl) {
   setenv("PATH", folder_.c_str(), 1);
-  const Status<std::string> started = loop_.run(unit_.start());
+  const Status<> started = loop_.run(unit_.start());
   ASSERT_FALSE(started.ok());
-  EXPECT_EQ(started.error(), "systemctl cannot be run: No such file or directory");
+  EXPECT_EQ(started.error().message, "systemctl cannot be run: No such file or directory");
   EXPECT_FALSE(loop_.run(unit_.running()));
   loop_.run(unit_.stop());
 }
@@ -116,9 +116,9 @@ TEST(RunToEnd, EndsWhatTakesTooLong) {
   VirtualClock clock;
   VirtualWaiter waiter(clock);
   Loop loop(clock, &waiter);
-  const Result<int, std::string> code = loop.run(run_to_end(loop, {"sleep", "1000"}, std::chrono::minutes(5)));
+  const Result<int> code = loop.run(run_to_end(loop, {"sleep", "1000"}, std::chrono::minutes(5)));
   ASSERT_FALSE(code.ok());
-  EXPECT_EQ(code.error(), "sleep 1000 did not finish within 300 s and was stopped");
+  EXPECT_EQ(code.error().message, "sleep 1000 did not finish within 300 s and was stopped");
 }
 
 }  // namespace

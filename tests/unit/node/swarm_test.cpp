@@ -463,11 +463,11 @@ TEST(SwarmSize, TheWorkersTogetherReadALinearNumberOfEntries) {
 TEST(SwarmDocuments, AreReadAsTheyWereWritten) {
   SwarmState state = *settled().state;
   state.orphans = {"i-9"};
-  EXPECT_EQ(*parse_swarm_state(to_text(state)), state);
-  EXPECT_EQ(*parse_swarm_record(to_text(SwarmRecord{"s", 3})), (SwarmRecord{"s", 3}));
-  EXPECT_FALSE(parse_swarm_state("[]").ok());
-  EXPECT_FALSE(parse_swarm_state(R"({"generation": "many"})").ok());
-  EXPECT_FALSE(parse_swarm_record(R"({"id": "s"})").ok());
+  EXPECT_EQ(*from_text<SwarmState>(to_text(state)), state);
+  EXPECT_EQ(*from_text<SwarmRecord>(to_text(SwarmRecord{"s", 3})), (SwarmRecord{"s", 3}));
+  EXPECT_FALSE(from_text<SwarmState>("[]").ok());
+  EXPECT_FALSE(from_text<SwarmState>(R"({"generation": "many"})").ok());
+  EXPECT_FALSE(from_text<SwarmRecord>(R"({"id": "s"})").ok());
 }
 
 TEST(SwarmDocuments, OnlyListedMachinesArePublishedWithTheirTrueRole) {

@@ -10,9 +10,9 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cli/run/own_process.h"
-#include "cli/run/wake_nodes.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/parameters.h"
+#include "cluster/wake_nodes.h"
 #include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
@@ -23,25 +23,19 @@ constexpr int kMaxAttempts = 5;  // to write the desired state while others chan
 
 }  // namespace
 
-bool AppsAccess::open(bool changes) {
-  if (!cluster_.open(changes)) return false;
-  store_.emplace(cluster_.aws().client(), cluster_.bucket("cloudinit"));
-  return true;
-}
-
 bool AppsAccess::read_settings() {
-  Result<node::StackSettings, std::string> read = context_.loop.run(node::read_stack_settings(*store_));
+  Result<node::StackSettings> read = context_.loop.run(node::read_stack_settings(store()));
   if (read.ok()) settings_ = std::move(*read);
-  return read.ok() || is_denial(read.error()) || refuse("Reading the cluster's settings", read.error());
+  return read.ok() || read.error().code == Error::kDenied || refuse("Reading the cluster's settings", read.error());
 }
 
 Variables AppsAccess::variables(const std::string& app) {
-  const node::ListedApp* entry = listed(app);
+  const ListedApp* entry = listed(app);
   return node::platform_variables(cluster_.values().name, cluster_.aws().account_id, cluster_.values().region,
                                   entry == nullptr ? "" : entry->bucket);
 }
 
-bool AppsAccess::refuse(const std::string& what, const std::string& error) {
+bool AppsAccess::refuse(const std::string& what, const Error& error) {
   fail(what, error);
   return false;
 }
@@ -55,29 +49,41 @@ int64_t AppsAccess::now() const {
   return whole_seconds(context_.clock.wall());
 }
 
-std::optional<node::AppsReport> AppsAccess::report() {
-  const Result<std::optional<node::StoredObject>, std::string> object =
-      context_.loop.run(store_->get(node::kAppsStatus));
-  if (!object.ok()) {
-    fail("Reading the state of the applications", object.error());
-    return std::nullopt;
-  }
-  if (!*object) return node::AppsReport{};
-  Result<node::AppsReport, std::string> report = node::parse_apps_report((*object)->body);
-  if (!report.ok()) {
-    fail("Reading the state of the applications", report.error());
-    return std::nullopt;
-  }
-  return std::move(*report);
+std::optional<AppsReport> AppsAccess::report() {
+  const Result<Stored<AppsReport>> stored = context_.loop.run(kAppsReport.read(store()));
+  if (stored.ok()) return stored->value.value_or(AppsReport());
+  fail("Reading the state of the applications", stored.error());
+  return std::nullopt;
 }
 
-std::optional<node::AppReport> AppsAccess::report_of(const std::string& app) {
-  const std::optional<node::AppsReport> all = report();
+std::optional<AppReport> AppsAccess::report_of(const std::string& app, bool may_wait) {
+  const std::optional<AppsReport> all = report();
   if (!all) return std::nullopt;
-  for (const node::AppReport& each : all->applications) {
+  for (const AppReport& each : all->applications) {
     if (each.name == app) return each;
   }
-  refuse_unknown(app);
+  // A report that lacks it may be old. Only the request tells whether it exists.
+  Result<Stored<DesiredApp>> desired = Stored<DesiredApp>();
+  if (node::check_app_name(app).ok()) desired = context_.loop.run(kDesiredApp.of(app).read(store()));
+  const bool is_damaged = !desired.ok() && desired.error().code == Error::kDamaged;
+  const bool waits = desired.ok() && desired->value && !desired->value->is_removed;
+  if (may_wait && (waits || is_damaged)) {
+    AppReport empty;
+    empty.name = app;
+    return empty;
+  }
+  if (!desired.ok() && desired.error().code != Error::kDenied) {
+    fail("Reading the desired state of " + app, desired.error());
+  } else if (!is_recent(*all) && (waits || !desired.ok())) {
+    has_request_ = waits;
+    fail_unresponsive(*all, 1);
+  } else if (waits) {
+    context_.fail(app + " has not been deployed yet",
+                  fmt::format("Its request is stored. {}",
+                              all->blocked.empty() ? "The swarm leader has not begun it." : all->blocked));
+  } else {
+    refuse_unknown(app);
+  }
   return std::nullopt;
 }
 
@@ -86,11 +92,11 @@ bool AppsAccess::refuse_unknown(const std::string& app) const {
                          "To list the applications, run \"terrace apps\".");
 }
 
-bool AppsAccess::is_recent(const node::AppsReport& report) {
-  return cluster::is_recent_report(report.time, cluster_.aws());
+bool AppsAccess::is_recent(const AppsReport& report) {
+  return cluster::is_recent_report(report.time, aws_time());
 }
 
-int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) const {
+int AppsAccess::fail_unresponsive(const AppsReport& report, int code) const {
   std::string detail = report.time.empty() ? "No manager has reported yet. "
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const std::string& each : report.problems) detail += each + " ";
@@ -99,14 +105,14 @@ int AppsAccess::fail_unresponsive(const node::AppsReport& report, int code) cons
   return code;
 }
 
-bool AppsAccess::follow_report(const std::string& app, node::DesiredApp* desired) {
-  const std::optional<node::AppsReport> all = report();
+bool AppsAccess::follow_report(const std::string& app, DesiredApp* desired) {
+  const std::optional<AppsReport> all = report();
   if (!all) return false;
-  for (const node::AppReport& each : all->applications) {
+  for (const AppReport& each : all->applications) {
     if (each.name != app || each.request != desired->request) continue;
     desired->looks_up = false;
     if (each.is_ended && each.state != "failed") desired->migrates = false;
-    for (const node::ServiceView& service : each.services) {
+    for (const ServiceView& service : each.services) {
       if (service.volume_loss.empty() || has_warned_) continue;  // the next request clears it
       context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(service.volume_loss) + "\n");
     }
@@ -119,53 +125,40 @@ bool AppsAccess::follow_report(const std::string& app, node::DesiredApp* desired
 }
 
 std::optional<std::string> AppsAccess::update_desired(const std::string& app,
-                                                      const std::function<bool(node::DesiredApp&)>& change) {
-  const std::string key = node::desired_app_key(app);
+                                                      const std::function<bool(DesiredApp&)>& change) {
   for (int i = 0; i < kMaxAttempts; ++i) {
-    const Result<std::optional<node::StoredObject>, std::string> before = context_.loop.run(store_->get(key));
-    node::DesiredApp desired;
-    Status<std::string> read;
-    if (!before.ok()) {
-      read = Failure{before.error()};
-    } else if (*before) {
-      Result<node::DesiredApp, std::string> parsed = node::parse_desired_app((*before)->body);
-      if (parsed.ok()) desired = std::move(*parsed);
-    }
-    if (!read.ok()) {
-      fail("Reading the desired state of " + app, read.error());
-      return std::nullopt;
-    }
+    DesiredApp desired;
+    StoredObject before;
+    if (!read_desired(app, &desired, &before)) return std::nullopt;
     if (!follow_report(app, &desired)) return std::nullopt;
     if (desired.is_removed) desired.scales.clear();
+    desired.unlists = false;
     if (!change(desired)) return std::nullopt;
     desired.request = context_.random.uuid();
     desired.who = user_at_host();
     desired.time = rfc3339(context_.clock.wall());
-    const std::string text = to_text(desired);
-    const Result<bool, std::string> written = context_.loop.run(
-        *before ? store_->put_if_match(key, text, (*before)->etag) : store_->put_if_absent(key, text));
-    if (!written.ok()) {
+    const Status<> written = context_.loop.run(kDesiredApp.of(app).update(store(), before, desired));
+    if (!written.ok() && written.error().code != Error::kConflict) {
       fail("Sending the request", written.error());
       return std::nullopt;
     }
-    has_request_ = *written;
-    if (*written) return notify_leader() ? std::optional<std::string>(desired.request) : std::nullopt;
+    has_request_ = written.ok();
+    if (written.ok()) return notify_leader() ? std::optional<std::string>(desired.request) : std::nullopt;
   }
   context_.fail("Failed to send the request", fmt::format("{} is being changed by someone else. Try again.", app));
   return std::nullopt;
 }
 
 bool AppsAccess::notify_leader() {
-  const std::string text = json_text(nlohmann::json{{"id", context_.random.uuid()}});
-  const Status<std::string> written = context_.loop.run(store_->put(node::kAppsNotification, text));
+  const Status<> written = context_.loop.run(kAppsNotification.write(store(), {context_.random.uuid()}));
   if (!written.ok()) return refuse("Sending the request", written.error());
   // Once is enough: each notification keeps the leader awake.
-  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(context_, cluster_.aws().client(), cluster_.values().name);
+  if (!std::exchange(has_woken_, true)) cluster::wake_etcd_nodes(cluster_.opened());
   return true;
 }
 
 std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::string& app) {
-  const std::string prefix = node::kAppVersions + app + "/";
+  const std::string prefix = kAppVersion.of(app).prefix();
   nlohmann::json params = {{"Bucket", cluster_.bucket("cloudinit")}, {"Prefix", prefix}};
   const aws::ApiResult listed =
       context_.loop.run(cluster_.aws().client().call_all("s3", "ListObjectsV2", std::move(params)));
@@ -193,27 +186,46 @@ std::optional<std::vector<AppsAccess::Version>> AppsAccess::versions(const std::
   return versions;
 }
 
-bool AppsAccess::read_desired(const std::string& app, node::DesiredApp* desired) {
-  const Result<std::optional<node::StoredObject>, std::string> object =
-      context_.loop.run(store_->get(node::desired_app_key(app)));
-  if (!object.ok()) return refuse("Reading the desired state of " + app, object.error());
-  Result<node::DesiredApp, std::string> parsed = node::parse_desired_app(*object ? (*object)->body : "");
-  if (parsed.ok()) *desired = std::move(*parsed);
+bool AppsAccess::read_desired(const std::string& app, DesiredApp* desired, StoredObject* object) {
+  const Record<DesiredApp> record = kDesiredApp.of(app);
+  const std::string action = "Reading the desired state of " + app;
+  const Result<Stored<DesiredApp>> stored = context_.loop.run(record.read(store(), IfDamaged::kNoValue));
+  if (!stored.ok()) return refuse(action, stored.error());
+  if (object != nullptr) *object = stored->object;
+  *desired = stored->value.value_or(DesiredApp());
+  if (stored->value) return true;
+
+  const bool is_missing = stored->object.etag.empty();
+  const Error loss = is_missing ? record.lost() : record.parse(stored->object.body).error();
+  const std::optional<AppsReport> all = report();
+  if (!all) return false;
+  const auto running = std::ranges::find(all->applications, app, &AppReport::name);
+  const bool runs = running != all->applications.end();
+  if (is_missing && !runs) return true;
+  if (!is_recent(*all))
+    return refuse(action,
+                  {loss.code, loss.message, "No recent report tells what runs. Restore its previous version in S3."});
+  if (runs) {
+    desired->version = running->version;
+    desired->scales = running->scales;
+  }
+  if (!std::exchange(has_made_up_, true))
+    context_.terminal.print_error(context_.style("[yellow]Warning:[reset] ") + visible(loss.message) +
+                                  ". This command starts from the version and the scales that run.\n");
   return true;
 }
 
 bool AppsAccess::read_version(const std::string& app, const std::string& name,
                               std::optional<node::StoredVersion>* version) {
   if (name.empty()) return true;
-  Result<std::optional<node::StoredVersion>, std::string> read =
-      context_.loop.run(node::read_version(*store_, app, name));
-  if (!read.ok()) return refuse(fmt::format("Reading version {} of {}", name, app), read.error());
+  Result<std::optional<node::StoredVersion>> read = context_.loop.run(node::read_version(store(), app, name));
+  if (!read.ok()) return refuse(fmt::format("Reading version {} of {}", name, app), read.error().message);
   *version = std::move(*read);
   return true;
 }
 
 bool AppsAccess::read_parameter(const std::string& parameter, std::optional<node::SecretValue>* secret) {
-  Result<std::optional<node::SecretValue>, std::string> read =
+  Result<std::optional<node::SecretValue>> read =
       context_.loop.run(node::read_secret(cluster_.aws().client(), parameter));
   if (!read.ok()) return refuse("Reading " + parameter, read.error());
   *secret = std::move(*read);
@@ -221,11 +233,10 @@ bool AppsAccess::read_parameter(const std::string& parameter, std::optional<node
 }
 
 std::optional<std::string> AppsAccess::add_version(const std::string& app, const std::string& name,
-                                                   node::AppVersion version) {
+                                                   AppVersion version) {
   version.who = user_at_host();
   version.time = rfc3339(context_.clock.wall());
-  const Result<std::string, std::string> added =
-      context_.loop.run(node::add_version(*store_, app, name, std::move(version)));
+  const Result<std::string> added = context_.loop.run(node::add_version(store(), app, name, std::move(version)));
   if (added.ok()) return *added;
   fail("Sending the application", added.error());
   return std::nullopt;
@@ -240,10 +251,10 @@ std::optional<std::string> AppsAccess::write_parameter(const std::string& parame
     return std::nullopt;
   }
   // By its number, because somebody else may have written the next one.
-  const Result<std::optional<node::SecretValue>, std::string> written =
+  const Result<std::optional<node::SecretValue>> written =
       context_.loop.run(node::read_secret(cluster_.aws().client(), parameter, std::to_string(*number)));
   if (written.ok() && *written) return (*written)->version;
-  fail("Reading " + parameter, written.ok() ? "it was removed in the meantime" : written.error());
+  fail("Reading " + parameter, written.ok() ? Error("it was removed in the meantime") : written.error().message);
   return std::nullopt;
 }
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_cluster.h"
 #include "cli/commands/apps/apps_folder.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {

@@ -4,14 +4,11 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
+#include "cli/run/cluster/session_check.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/session_check.h"
+#include "cluster/account/listed_applications.h"
 
 namespace terrace::cli {
-
-bool is_denial(const std::string& error) {
-  return error.find("api error AccessDenied") != std::string::npos;
-}
 
 bool check_cluster_flag(Context& context, const std::string& name) {
   static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
@@ -27,8 +24,14 @@ void AppsCluster::add_to(Flags& flags) {
 }
 
 bool AppsCluster::open(bool changes) {
-  return name_ ? open_named() && (!changes || is_free_of_session_lock(context_, aws(), bucket("config")))
-               : open_directory(changes);
+  const bool is_open = name_ ? open_named() && (!changes || is_free_of_session_lock(context_, aws(), bucket("config")))
+                             : open_directory(changes);
+  if (is_open) opened_.emplace(open_cluster(context_, aws(), values_));
+  return is_open;
+}
+
+bool AppsCluster::is_known_as_unlisted(const std::string& app) const {
+  return !name_ && std::ranges::count(cluster::listed_entries(values_), app, &cluster::ListedEntry::name) == 0;
 }
 
 bool AppsCluster::open_directory(bool changes) {
@@ -83,14 +86,14 @@ std::string AppsCluster::limits_of_caller() {
       name, app);
 }
 
-int AppsCluster::fail(const std::string& what, const std::string& error) {
-  const std::string limits = is_denial(error) ? limits_of_caller() : "";
+int AppsCluster::fail(const std::string& what, const Error& error) {
+  const std::string limits = error.code == Error::kDenied ? limits_of_caller() : "";
   if (limits.empty()) return context_.fail_action(what, error);
-  return context_.fail(what + " is not allowed", limits + "\n\n" + error);
+  return context_.fail(what + " is not allowed", limits + "\n\n" + error.message);
 }
 
 int AppsCluster::fail(const std::string& what, const aws::ApiError& error) {
-  if (is_denial(error.describe()) && !limits_of_caller().empty()) return fail(what, error.describe());
+  if (aws::code_of(error) == Error::kDenied && !limits_of_caller().empty()) return fail(what, cluster::advised(error));
   context_.show(request_failure(what, error));
   return 1;
 }

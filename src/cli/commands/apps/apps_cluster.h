@@ -5,12 +5,9 @@
 #include <string>
 
 #include "cli/context.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 
 namespace terrace::cli {
-
-// Returns whether the text of an error says that a policy has denied the request.
-bool is_denial(const std::string& error);
 
 class AppsCluster {
  public:
@@ -27,10 +24,14 @@ class AppsCluster {
   aws::Backend& aws() { return named_ ? *named_ : directory_.aws(); }
   std::string bucket(const std::string& purpose) { return values_.bucket(aws().account_id, purpose); }
 
+  const cluster::Cluster& opened() const { return *opened_; }
+  // Returns whether the cluster directory shows that `app` is not under `applications`.
+  bool is_known_as_unlisted(const std::string& app) const;
+
   // If the caller is a deploy role, returns sentences about its limits. Otherwise returns an empty string.
   std::string limits_of_caller();
   // These print that an action has failed. fail() returns exit code 1, and refuse() false.
-  int fail(const std::string& what, const std::string& error);
+  int fail(const std::string& what, const Error& error);
   int fail(const std::string& what, const aws::ApiError& error);
   bool refuse(const std::string& what, const aws::ApiError& error);
 
@@ -44,6 +45,7 @@ class AppsCluster {
   std::optional<std::string> name_;      // of -cluster
   std::shared_ptr<aws::Backend> named_;  // null without -cluster
   cluster::Values values_;
+  std::optional<cluster::Cluster> opened_;
 };
 
 // Prints the error and returns false if the value of -cluster can't be a cluster's name.

@@ -11,7 +11,7 @@
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
-#include "node/apps/run_documents.h"
+#include "records/runs.h"
 
 namespace terrace::cli {
 
@@ -29,12 +29,12 @@ int list_apps(Context& context, const Arguments& arguments) {
   access.cluster().add_to(flags);
   if (auto code = context.parse(flags, arguments)) return *code;
   if (!access.open(false)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
+  const std::optional<AppsReport> report = access.report();
   if (!report) return 1;
   if (json) context.print(to_text(*report));
   if (!json && !report->applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
-    for (const node::AppReport& each : report->applications)
+    for (const AppReport& each : report->applications)
       rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.desired()), each.who,
                       age_text(each.since, access.now())});
     context.print(table_text(rows, context.terminal.color()));
@@ -45,8 +45,8 @@ int list_apps(Context& context, const Arguments& arguments) {
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
   std::vector<std::string> problems = report->problems;
-  for (const node::AppReport& app : report->applications) {
-    for (const node::ServiceView& service : app.services) {
+  for (const AppReport& app : report->applications) {
+    for (const ServiceView& service : app.services) {
       for (const auto& [code, warning] : service.warnings) problems.push_back(app.name + ": " + warning);
     }
   }
@@ -55,7 +55,7 @@ int list_apps(Context& context, const Arguments& arguments) {
   return 0;
 }
 
-void print_runs(AppsAccess& access, const std::vector<node::Run>& runs) {
+void print_runs(AppsAccess& access, const std::vector<Run>& runs) {
   constexpr size_t kMaxRows = 15;
   std::vector<std::vector<std::string>> rows = {{"RUN", "SERVICE", "KIND", "STATE", "STARTED", "NOTE"}};
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
@@ -66,7 +66,7 @@ void print_runs(AppsAccess& access, const std::vector<node::Run>& runs) {
   if (!runs.empty()) access.context().print("\n" + table_text(rows, access.context().terminal.color()));
 }
 
-void print_status(AppsAccess& access, const node::AppReport& app, const std::vector<AppsAccess::Version>& versions) {
+void print_status(AppsAccess& access, const AppReport& app, const std::vector<AppsAccess::Version>& versions) {
   Context& context = access.context();
   const bool color = context.terminal.color();
   context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, app.state, app.version,
@@ -74,25 +74,25 @@ void print_status(AppsAccess& access, const node::AppReport& app, const std::vec
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
   std::vector<std::string> errors;
-  for (const node::ServiceView& each : app.services) {
+  for (const ServiceView& each : app.services) {
     rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.desired), each.image,
                     fmt::format("{}", fmt::join(each.ports, ", "))});
     errors.insert(errors.end(), each.errors.begin(), each.errors.end());
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
-  for (const node::ServiceView& each : app.services) {
+  for (const ServiceView& each : app.services) {
     for (const std::string& host : each.hosts)
       context.print(visible(fmt::format("{}: https://{}/\n", each.name, host)));
     if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
     if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
     for (const auto& [code, warning] : each.warnings) context.print(visible(warning) + "\n");
-    if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(node::warning_code::kOneNode))
+    if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(warning_code::kOneNode))
       context.print(visible(fmt::format("{}: all tasks are on {}\n", each.name, each.containers.begin()->first)));
   }
   for (const std::string& sentence : overrides_of(app)) context.print(visible(sentence) + "\n");
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
-  print_runs(access, app.runs.value_or(std::vector<node::Run>()));
+  print_runs(access, app.runs.value_or(std::vector<Run>()));
   rows = {{"VERSION", "STORED", "IS"}};
   for (const AppsAccess::Version& each : versions) {
     const std::optional<Duration> stored = aws::parse_timestamp(each.time);
@@ -118,13 +118,13 @@ int status(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps status registry");
   if (!access.open(false)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
-  const std::optional<node::AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
+  const std::optional<AppsReport> report = access.report();
+  const std::optional<AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
   if (!app) return 1;
   const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app->name);
   if (!versions) return 1;
   if (json) {
-    nlohmann::json document = nlohmann::json::parse(to_text(node::AppsReport{"", {*app}, {}}))["applications"][0];
+    nlohmann::json document = json_of(*app);
     for (const AppsAccess::Version& each : *versions) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
       if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;

@@ -12,8 +12,10 @@
 #include "cli/commands/apps/apps_access.h"
 #include "cli/commands/apps/apps_folder.h"
 #include "cli/commands/apps/apps_rotate.h"
+#include "cli/run/cluster/operation.h"
 #include "cli/views/line_diff.h"
 #include "compose/stack.h"
+#include "node/apps/deploy/render.h"
 #include "node/apps/state/parameters.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/versions/changes.h"
@@ -36,19 +38,20 @@ class Deploy {
     if (!app.ok()) return access_.refuse(app.error());
     app_ = std::move(*app);
     print_warnings(context_, app_);
-    return check_desired_state() && check_listing() && check_ports() && check_hosts() && check_against_running() &&
-           check_stored_secrets() && find_changed_secrets();
+    return check_desired_state() && check_listing() && check_ports() && check_lost_listing() && check_hosts() &&
+           check_against_running() && check_stored_secrets() && find_changed_secrets();
   }
 
   int run(const AppsWaitOptions& options) {
-    node::AppVersion version{app_.package.files, "", "", app_.package.sources};
+    AppVersion version{app_.package.files, "", "", app_.package.sources};
     if (!keep_running_secrets() || !store_secrets(&version.secrets)) return 1;
     const std::optional<std::string> name = access_.add_version(app_.name, app_.version, std::move(version));
     if (!name) return 1;
-    const std::optional<std::string> request = access_.update_desired(app_.name, [&](node::DesiredApp& desired) {
+    const std::optional<std::string> request = access_.update_desired(app_.name, [&](DesiredApp& desired) {
       if (!may_deploy(desired)) return false;
       desired.version = *name;
       desired.looks_up = desired.migrates = true;
+      desired.unlists = unlists_;
       desired.is_removed = false;
       return true;
     });
@@ -96,7 +99,7 @@ class Deploy {
                                  stored_secrets_.contains(key) ? "get a new value" : "be stored"));
     context_.print(has_changes ? "Dry run: nothing was changed.\n"
                                : fmt::format("No changes: version {} of {} is the same.\n", running_name_, app_.name));
-    if (running_ && !running_->stored.version.images.value_or(node::PinnedImages()).empty())
+    if (running_ && !running_->stored.version.images.value_or(PinnedImages()).empty())
       context_.print("A deploy also looks up the tags of the images again.\n");
     return 0;
   }
@@ -109,7 +112,7 @@ class Deploy {
 
   const std::string& cluster_name() { return access_.cluster().values().name; }
 
-  bool may_deploy(const node::DesiredApp& desired) {
+  bool may_deploy(const DesiredApp& desired) {
     if (desired.repository.empty() || desired.is_removed) return true;
     return context_.refuse(fmt::format("{} comes from the repository", app_.name), "Change it there.");
   }
@@ -118,7 +121,7 @@ class Deploy {
   bool check_desired_state() {
     if (!access_.read_desired(app_.name, &desired_) || !may_deploy(desired_)) return false;
     if (desired_.is_removed) return true;  // its scales are forgotten
-    node::SecretVersions secret_versions;
+    SecretVersions secret_versions;
     for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
     const Result<node::Rendering, AppProblem> rendering =
         render(app_.name, app_.version, app_.package.composition, desired_.scales, secret_versions);
@@ -137,15 +140,15 @@ class Deploy {
 
   // Checks that no other application has a port that this one publishes on all nodes.
   bool check_ports() {
-    std::optional<node::AppsReport> report = access_.report();
+    std::optional<AppsReport> report = access_.report();
     if (!report) return false;
     report_ = std::move(*report);
     static const RE2 kReported(R"((\d+) -> \d+/(\w+))"), kOnAllNodes(R"((\d+):\d+/?(\w*))");
     std::map<std::string, std::string> owners;  // by PORT/PROTOCOL
     std::string number, protocol;
-    for (const node::AppReport& other : report_.applications) {
+    for (const AppReport& other : report_.applications) {
       if (other.name == app_.name || other.state != "running") continue;
-      for (const node::ServiceView& service : other.services) {
+      for (const ServiceView& service : other.services) {
         for (const std::string& port : service.ports) {
           if (RE2::FullMatch(port, kReported, &number, &protocol)) owners[number + "/" + protocol] = other.name;
         }
@@ -163,13 +166,27 @@ class Deploy {
     return true;
   }
 
+  // Only the cluster directory tells whether the list of applications was deleted on purpose.
+  bool check_lost_listing() {
+    const auto app = std::ranges::find(report_.applications, app_.name, &AppReport::name);
+    if (app == report_.applications.end() || !app->has_lost_listing) return true;
+    if (access_.settings() && !access_.settings()->applications.empty()) return true;  // it is back
+    unlists_ = access_.cluster().is_known_as_unlisted(app_.name);
+    return unlists_ ||
+           context_.refuse(
+               kListedApps.lost().message,
+               fmt::format("{} would lose its role and its confinement. Run \"terrace up applications\". If "
+                           "it is no longer listed, deploy it from the cluster directory.",
+                           app_.name));
+  }
+
   // The swarm leader repeats these checks.
   bool check_hosts() {
     const node::Composition& composition = app_.package.composition;
     if (!report_.time.empty() && !report_.domain && node::has_public_services(composition))
       return access_.refuse_old_agent("the label terrace.https");
     std::map<std::string, std::string> owners;
-    for (const node::AppReport& other : report_.applications) {
+    for (const AppReport& other : report_.applications) {
       for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
     }
     Status<AppProblem> checked = node::check_hosts_are_free(app_.name, composition, owners);
@@ -184,10 +201,11 @@ class Deploy {
     for (const auto& [key, secret] : app_.package.composition.secrets) {
       if (!app_.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
     }
-    const Result<node::SecretVersions, std::string> stored = context_.loop.run(
+    const Result<SecretVersions> stored = context_.loop.run(
         node::read_secret_versions(access_.cluster().aws().client(), cluster_name(), app_.name, keys));
-    if (!stored.ok() && !is_denial(stored.error())) return access_.refuse("Reading the secrets", stored.error());
-    const node::ListedApp* listed = access_.listed(app_.name);
+    if (!stored.ok() && stored.error().code != Error::kDenied)
+      return access_.refuse("Reading the secrets", stored.error());
+    const ListedApp* listed = access_.listed(app_.name);
     if (listed != nullptr && listed->database && keys.erase(node::kDatabaseSecret) > 0)
       awaits_database_ = stored.ok() ? !stored->contains(node::kDatabaseSecret) : running_name_.empty();
     for (const std::string& key : keys) {
@@ -201,7 +219,7 @@ class Deploy {
   // Reads the version that the swarm leader reports, or else the one that was last requested.
   bool check_against_running() {
     running_name_ = desired_.version;
-    for (const node::AppReport& each : report_.applications) {
+    for (const AppReport& each : report_.applications) {
       if (each.name == app_.name && !each.version.empty()) running_name_ = each.version;
     }
     if (desired_.is_removed) running_name_.clear();
@@ -232,11 +250,11 @@ class Deploy {
   std::string parameter_of(const std::string& key) { return node::secret_parameter(cluster_name(), app_.name, key); }
 
   bool find_changed_secrets() {
-    const node::SecretVersions held = running_ ? running_->stored.version.secrets : node::SecretVersions();
+    const SecretVersions held = running_ ? running_->stored.version.secrets : SecretVersions();
     for (const auto& [key, value] : app_.secrets) {
-      Result<std::optional<node::SecretValue>, std::string> read =
+      Result<std::optional<node::SecretValue>> read =
           context_.loop.run(node::read_secret(access_.cluster().aws().client(), parameter_of(key)));
-      if (!read.ok() && is_denial(read.error()))
+      if (!read.ok() && read.error().code == Error::kDenied)
         return context_.refuse(
             "These credentials may not store the secret " + key,
             fmt::format("Its value comes from the application's files. Give it \"external: true\" instead, and have an "
@@ -256,7 +274,7 @@ class Deploy {
   // keep its value when this deploy writes another, also for a rollback.
   bool keep_running_secrets() {
     if (!running_) return true;
-    node::SecretVersions& held = running_->stored.version.secrets;
+    SecretVersions& held = running_->stored.version.secrets;
     const size_t before = held.size();
     for (const auto& [name, secret] : running_->composition.secrets) {
       const std::string& key = secret.parameter;
@@ -264,13 +282,13 @@ class Deploy {
         held.emplace(key, stored_secrets_[key].version);
     }
     if (held.size() == before) return true;
-    const Status<std::string> written =
+    const Status<> written =
         context_.loop.run(node::complete_version(access_.store(), app_.name, running_name_, running_->stored));
     return written.ok() || access_.refuse("Keeping the secrets of the running version", written.error());
   }
 
   // Secrets go to SSM, never to the bucket.
-  bool store_secrets(node::SecretVersions* versions) {
+  bool store_secrets(SecretVersions* versions) {
     for (const auto& [key, value] : app_.secrets) {
       const bool exists = stored_secrets_.contains(key);
       const std::optional<std::string> version =
@@ -287,23 +305,24 @@ class Deploy {
   AppsAccess& access_;
   Variables variables_;
   LocalApp app_;
-  node::AppsReport report_;
-  node::DesiredApp desired_;  // before this deploy
+  AppsReport report_;
+  DesiredApp desired_;        // before this deploy
   std::string running_name_;  // empty if the application is not deployed
   std::optional<RunningVersion> running_;
   std::map<std::string, node::SecretValue> stored_secrets_;  // the current values in SSM, by key
   std::set<std::string> changed_secrets_;
   bool awaits_database_ = false;
+  bool unlists_ = false;
 };
 
 // Returns whether the report still shows that a version has failed.
-bool has_failed(const node::AppReport& app, const std::string& version) {
+bool has_failed(const AppReport& app, const std::string& version) {
   bool has_failed = app.failed == version && app.version != version;
-  std::map<std::string, node::RunState> last;  // of each migration
-  for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
-    if (run.kind == node::RunKind::kMigration && run.version == version) last[run.service] = run.state;
+  std::map<std::string, RunState> last;  // of each migration
+  for (const Run& run : app.runs.value_or(std::vector<Run>())) {
+    if (run.kind == RunKind::kMigration && run.version == version) last[run.service] = run.state;
   }
-  for (const auto& [service, state] : last) has_failed = has_failed || state != node::RunState::kSucceeded;
+  for (const auto& [service, state] : last) has_failed = has_failed || state != RunState::kSucceeded;
   return has_failed;
 }
 
@@ -344,12 +363,12 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
     return context.fail("Which application?", "Usage: terrace apps rollback NAME [VERSION].");
   const std::string& app = rest[0];
   if (!access.open(true)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
+  const std::optional<AppsReport> report = access.report();
   const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app);
   if (!report || !versions) return 1;
   if (versions->empty() && !access.refuse_unknown(app)) return 1;
-  node::AppReport current;
-  for (const node::AppReport& each : report->applications) {
+  AppReport current;
+  for (const AppReport& each : report->applications) {
     if (each.name == app) current = each;
   }
   auto desired = std::find_if(versions->begin(), versions->end(), [&](const AppsAccess::Version& each) {
@@ -367,7 +386,7 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
                                          : fmt::format("{} has no earlier version that has run", app),
                         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
   const std::string version = desired->name;
-  const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& next) {
+  const std::optional<std::string> request = access.update_desired(app, [&](DesiredApp& next) {
     next.version = version;
     next.looks_up = false;
     next.migrates = !is_good(*desired);
@@ -403,18 +422,18 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
     changes[rest[i].substr(0, equals)] = is_number ? std::optional<uint64_t>(count) : std::nullopt;
   }
   if (!access.open(true)) return 1;
-  const std::optional<node::AppReport> app = access.report_of(rest[0]);
+  const std::optional<AppReport> app = access.report_of(rest[0]);
   if (!app) return 1;
   for (const auto& [service, count] : changes) {
-    const auto found = std::ranges::find(app->services, service, &node::ServiceView::name);
-    if (found != app->services.end() && found->phase == node::ServicePhase::kIdle && count)
+    const auto found = std::ranges::find(app->services, service, &ServiceView::name);
+    if (found != app->services.end() && found->phase == ServicePhase::kIdle && count)
       return context.fail(fmt::format("{} of {} can't be scaled", service, app->name),
                           "It is a migration or has a schedule, and each of its runs is one task.");
     if (found == app->services.end())
       return context.fail(fmt::format("{} has no service {}", app->name, service),
                           fmt::format("\"terrace apps status {}\" lists them.", app->name));
   }
-  const std::optional<std::string> request = access.update_desired(app->name, [&](node::DesiredApp& desired) {
+  const std::optional<std::string> request = access.update_desired(app->name, [&](DesiredApp& desired) {
     for (const auto& [service, count] : changes) {
       desired.scales.erase(service);
       if (count) desired.scales[service] = *count;
@@ -438,19 +457,16 @@ int apps_remove_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps remove registry");
   if (!access.open(true)) return 1;
-  const std::optional<node::AppReport> app = access.report_of(rest[0]);
+  const std::optional<AppReport> app = access.report_of(rest[0], true);
   if (!app) return 1;
-  const std::string repeated =
-      app->who == "repository"
-          ? "  It comes from the repository, which deploys it again when its folder changes there.\n"
-          : "";
-  if (!is_approved &&
-      !approve(
-          context, fmt::format("Do you really want to remove {}?", app->name),
-          fmt::format("  Tasks to stop: {}. Volumes stay on the nodes.\n{}  Only 'yes' will be accepted to confirm.",
-                      app->running(), repeated)))
-    return context.fail("Removal cancelled", "Nothing was changed.");
-  const std::optional<std::string> request = access.update_desired(app->name, [](node::DesiredApp& desired) {
+  const cluster::Question question{
+      "Removal", fmt::format("Do you really want to remove {}?", app->name),
+      fmt::format("Tasks to stop: {}. Volumes stay on the nodes.{}", app->running(),
+                  app->who == "repository"
+                      ? " It comes from the repository, which deploys it again when its folder changes there."
+                      : "")};
+  if (!is_approved && !context.check(confirm(context, question))) return 1;
+  const std::optional<std::string> request = access.update_desired(app->name, [](DesiredApp& desired) {
     desired.is_removed = true;
     return true;
   });

@@ -40,10 +40,9 @@ class LogsCommand {
   int run(const std::string& app, const std::string& name) {
     if (!find_app(app)) return 1;
     if (name.empty()) return show_all();
-    if (const auto service = std::ranges::find(app_.services, name, &node::ServiceView::name);
-        service != app_.services.end())
+    if (const auto service = std::ranges::find(app_.services, name, &ServiceView::name); service != app_.services.end())
       return show(reader_of(name, sources_.is_in_group(name), {{name, service->desired}}));
-    for (const node::Run& each : app_.runs.value_or(std::vector<node::Run>())) {
+    for (const Run& each : app_.runs.value_or(std::vector<Run>())) {
       if (each.id != name) continue;
       return show(reader_of("run_" + name, sources_.is_in_group(each.service), {{"run_" + name, 1}}));
     }
@@ -53,9 +52,9 @@ class LogsCommand {
  private:
   // A listed application has logs also when the report does not have it.
   bool find_app(const std::string& app) {
-    const std::optional<node::AppsReport> report = access_.report();
+    const std::optional<AppsReport> report = access_.report();
     if (!report) return false;
-    const auto found = std::ranges::find(report->applications, app, &node::AppReport::name);
+    const auto found = std::ranges::find(report->applications, app, &AppReport::name);
     if (found != report->applications.end()) app_ = *found;
     app_.name = app;
     if (!options_.from_nodes && !find_log_sources(access_, app, app_.version, &sources_)) return false;
@@ -63,7 +62,7 @@ class LogsCommand {
   }
 
   LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
-    node::LogRequest request{app_.name, service, static_cast<uint64_t>(options_.tail), ""};
+    LogRequest request{app_.name, service, static_cast<uint64_t>(options_.tail), ""};
     if (options_.since > Duration{0}) request.since = rfc3339(context_.clock.wall() - options_.since);
     LogReader reader(access_, std::move(request), signals_);
     if (is_in_group) reader.use_group(sources_.group, std::move(services));
@@ -73,7 +72,7 @@ class LogsCommand {
   // Each service is read by itself, so that a busy one does not hide the others.
   int show_all() {
     LogGroupReader::Services services;
-    for (const node::ServiceView& each : app_.services) {
+    for (const ServiceView& each : app_.services) {
       if (sources_.is_in_group(each.name)) services[each.name] = each.desired;
     }
     const bool is_in_group = !sources_.group.empty() && (!services.empty() || app_.services.empty());
@@ -89,7 +88,7 @@ class LogsCommand {
     for (const std::string& service : {name, "run_" + name}) {
       if (sources_.group.empty() || !RE2::FullMatch(name, kServiceName)) break;
       LogReader reader = reader_of(service, true, {{service, 1}});
-      std::optional<node::LogResponse> first = reader.next();
+      std::optional<LogResponse> first = reader.next();
       if (!first || !first->lines.empty()) return show(reader, std::move(first));
     }
     return context_.fail(fmt::format("{} has no service {}", app_.name, name),
@@ -97,7 +96,7 @@ class LogsCommand {
   }
 
   int show(LogReader reader) {
-    std::optional<node::LogResponse> first = reader.next();
+    std::optional<LogResponse> first = reader.next();
     if (first && first->lines.empty() && reader.uses_group() && options_.since == Duration{0})
       note(
           fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
@@ -106,10 +105,10 @@ class LogsCommand {
     return show(reader, std::move(first));
   }
 
-  int show(LogReader& reader, std::optional<node::LogResponse> response) {
+  int show(LogReader& reader, std::optional<LogResponse> response) {
     size_t width = 0;
     for (; response; response = reader.next()) {
-      for (const node::LogLine& line : response->lines) {
+      for (const LogLine& line : response->lines) {
         width = std::max(width, line.task.size());
         context_.print(options_.json
                            ? json_text(nlohmann::json{{"time", line.time}, {"task", line.task}, {"text", line.text}}) +
@@ -131,7 +130,7 @@ class LogsCommand {
   AppsAccess& access_;
   const LogOptions& options_;
   const Signals signals_;
-  node::AppReport app_;
+  AppReport app_;
   LogSources sources_;
 };
 
@@ -139,7 +138,7 @@ class LogsCommand {
 
 bool find_log_sources(AppsAccess& access, const std::string& app, const std::string& version, LogSources* sources) {
   if (!access.read_settings()) return false;
-  const node::ListedApp* listed = access.listed(app);
+  const ListedApp* listed = access.listed(app);
   if (listed == nullptr) return true;
   sources->group = listed->log_group;
   std::optional<node::StoredVersion> stored;
@@ -154,9 +153,9 @@ bool find_log_sources(AppsAccess& access, const std::string& app, const std::str
   return true;
 }
 
-LogReader run_output(AppsAccess& access, const LogSources& sources, const node::Run& run, uint64_t lines,
+LogReader run_output(AppsAccess& access, const LogSources& sources, const Run& run, uint64_t lines,
                      const Signals& signals) {
-  node::LogRequest request{run.app, "run_" + run.id, lines, ""};
+  LogRequest request{run.app, "run_" + run.id, lines, ""};
   if (!sources.is_in_group(run.service)) return {access, request, signals};
   request.since = rfc3339(std::chrono::seconds(run.started) - kClockTolerance);
   LogReader reader(access, request, signals);
@@ -166,8 +165,7 @@ LogReader run_output(AppsAccess& access, const LogSources& sources, const node::
 
 LogReader task_output(AppsAccess& access, const LogSources& sources, const std::string& app, const std::string& task,
                       uint64_t lines, const Signals& signals) {
-  const node::LogRequest request{app, node::service_of_task(task), lines, rfc3339(access.aws_time() - kTaskOutputAge),
-                                 task};
+  const LogRequest request{app, service_of_task(task), lines, rfc3339(access.aws_time() - kTaskOutputAge), task};
   LogReader reader(access, request, signals);
   if (sources.is_in_group(request.service)) reader.use_group(sources.group, {{request.service, 1}});
   return reader;
@@ -183,22 +181,23 @@ void LogReader::use_group(const std::string& group, LogGroupReader::Services ser
   group_.emplace(filter, request_, std::move(services));
 }
 
-std::optional<node::LogResponse> LogReader::last(int64_t ended) {
+std::optional<LogResponse> LogReader::last(int64_t ended) {
   const Duration left = std::chrono::seconds(ended) + kLastLinesDelay - access_.aws_time();
   if (group_) context_.sleep(std::clamp(left, Duration{0}, kLastLinesDelay));
   return read(true);
 }
 
-std::optional<node::LogResponse> LogReader::read(bool is_last) {
+std::optional<LogResponse> LogReader::read(bool is_last) {
   if (!group_) return read_from_leader();
-  Result<std::vector<node::LogLine>, aws::ApiError> lines = group_->next(access_.aws_time(), is_last);
+  Result<std::vector<LogLine>, aws::ApiError> lines = group_->next(access_.aws_time(), is_last);
   if (lines.ok()) {
     has_read_group_ = true;
-    return node::LogResponse{std::move(*lines), ""};
+    return LogResponse{std::move(*lines), ""};
   }
   if (signals_.interrupt.requested) return std::nullopt;
   // The policy of an operator may be older than the log group. A deploy role can't ask the swarm leader.
-  if (!has_read_group_ && is_denial(lines.error().describe()) && access_.cluster().limits_of_caller().empty()) {
+  if (!has_read_group_ && aws::code_of(lines.error()) == Error::kDenied &&
+      access_.cluster().limits_of_caller().empty()) {
     group_.reset();
     return read_from_leader();
   }
@@ -206,46 +205,41 @@ std::optional<node::LogResponse> LogReader::read(bool is_last) {
   return std::nullopt;
 }
 
-std::optional<node::LogResponse> LogReader::read_from_leader() {
-  std::optional<node::LogResponse> response = request_lines();
+std::optional<LogResponse> LogReader::read_from_leader() {
+  std::optional<LogResponse> response = request_lines();
   if (!response) return response;
   // Equal lines of one response are all new.
-  std::erase_if(response->lines, [&](const node::LogLine& each) {
+  std::erase_if(response->lines, [&](const LogLine& each) {
     return returned_.contains({each.time, each.task, each.text});
   });
-  for (const node::LogLine& each : response->lines) returned_.emplace(each.time, each.task, each.text);
+  for (const LogLine& each : response->lines) returned_.emplace(each.time, each.task, each.text);
   if (!returned_.empty()) continue_after(std::get<0>(*returned_.rbegin()));
   return response;
 }
 
-std::optional<node::LogResponse> LogReader::request_lines() {
-  const std::string id = context_.random.uuid() + ".json";
-  const std::string key = node::kLogRequests + id;
-  const std::string response_key = node::kLogResponses + id;
-  const Status<std::string> put = context_.loop.run(access_.store().put(key, to_text(request_)));
-  if (!put.ok() && is_denial(put.error()))
-    return node::LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
+std::optional<LogResponse> LogReader::request_lines() {
+  const std::string id = context_.random.uuid();
+  const Status<> put = context_.loop.run(kLogRequest.of(id).write(access_.store(), request_));
+  if (!put.ok() && put.error().code == Error::kDenied)
+    return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
   if (!put.ok()) access_.fail("Requesting the logs", put.error());
   if (!put.ok() || !access_.notify_leader()) return std::nullopt;
   const Duration end = context_.clock.monotonic() + kResponseTimeout;
   while (context_.clock.monotonic() < end && !signals_.interrupt.requested) {
     context_.sleep(kLogPollInterval);
-    const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(response_key));
-    if (!object.ok()) {
-      access_.fail("Reading the logs", object.error());
+    const Record<LogResponse> record = kLogResponse.of(id);
+    Result<Stored<LogResponse>> response = context_.loop.run(record.read(access_.store()));
+    if (!response.ok()) {
+      access_.fail("Reading the logs", response.error());
       return std::nullopt;
     }
-    if (!*object) continue;
-    (void)context_.loop.run(access_.store().erase(response_key));  // else the leader deletes it within an hour
-    Result<node::LogResponse, std::string> response = node::parse_log_response((*object)->body);
-    if (response.ok()) return std::move(*response);
-    access_.fail("Reading the logs", response.error());
-    return std::nullopt;
+    if (!response->value) continue;
+    (void)context_.loop.run(access_.store().erase(record.key));  // else the leader deletes it within an hour
+    return std::move(response->value);
   }
-  (void)context_.loop.run(access_.store().erase(key));
+  (void)context_.loop.run(access_.store().erase(kLogRequest.of(id).key));
   if (signals_.interrupt.requested) return std::nullopt;
-  if (const std::optional<node::AppsReport> report = access_.report()) access_.fail_unresponsive(*report, 1);
+  if (const std::optional<AppsReport> report = access_.report()) access_.fail_unresponsive(*report, 1);
   return std::nullopt;
 }
 

@@ -27,7 +27,7 @@ bool find_log_sources(AppsAccess& access, const std::string& app, const std::str
 
 class LogReader {
  public:
-  LogReader(AppsAccess& access, node::LogRequest request, const Signals& signals)
+  LogReader(AppsAccess& access, LogRequest request, const Signals& signals)
       : context_(access.context()), access_(access), request_(std::move(request)), signals_(signals) {}
 
   // Reads this log group instead of asking the swarm leader, unless the credentials may not read it.
@@ -35,19 +35,19 @@ class LogReader {
   bool uses_group() const { return group_.has_value(); }
 
   // Returns the lines that no earlier call has returned. Returns nullopt after Ctrl-C, or after printing an error.
-  std::optional<node::LogResponse> next() { return read(false); }
+  std::optional<LogResponse> next() { return read(false); }
   // The same for a task that has ended at that Unix time. Waits for its last lines.
-  std::optional<node::LogResponse> last(int64_t ended);
+  std::optional<LogResponse> last(int64_t ended);
 
  private:
-  std::optional<node::LogResponse> read(bool is_last);
-  std::optional<node::LogResponse> read_from_leader();
-  std::optional<node::LogResponse> request_lines();
+  std::optional<LogResponse> read(bool is_last);
+  std::optional<LogResponse> read_from_leader();
+  std::optional<LogResponse> request_lines();
   void continue_after(const std::string& newest);
 
   Context& context_;
   AppsAccess& access_;
-  node::LogRequest request_;
+  LogRequest request_;
   const Signals& signals_;
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
@@ -55,7 +55,7 @@ class LogReader {
 };
 
 // Returns a reader of the output of a run, which begins with its last `lines` lines.
-LogReader run_output(AppsAccess& access, const LogSources& sources, const node::Run& run, uint64_t lines,
+LogReader run_output(AppsAccess& access, const LogSources& sources, const Run& run, uint64_t lines,
                      const Signals& signals);
 
 // The same for a task that has exited lately. `task` is a name as in ServiceView::failed_task.

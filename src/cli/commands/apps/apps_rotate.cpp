@@ -10,7 +10,7 @@
 #include "cli/run/signals.h"
 #include "node/apps/compat/compose.h"
 #include "node/apps/versions/stack_settings.h"
-#include "node/database/database_documents.h"
+#include "node/database/database_url.h"
 
 namespace terrace::cli {
 
@@ -19,16 +19,15 @@ namespace {
 constexpr Duration kRotationPollInterval = std::chrono::seconds(1);
 
 // Prints the error and returns nullopt on failure.
-std::optional<node::DatabaseRecord> read_database_record(AppsAccess& access, const std::string& app) {
-  Result<node::StoredDatabaseBook, std::string> stored =
-      access.context().loop.run(node::read_database_book(access.store()));
-  if (stored.ok()) return stored->book[app];
+std::optional<DatabaseRecord> read_database_record(AppsAccess& access, const std::string& app) {
+  const Result<Stored<DatabaseBook>> stored = access.context().loop.run(kDatabaseBook.read(access.store()));
+  if (stored.ok()) return stored->value.value_or(DatabaseBook())[app];
   access.fail("Reading the state of the databases", stored.error());
   return std::nullopt;
 }
 
 struct DatabaseSecret {
-  node::DatabaseRecord record;
+  DatabaseRecord record;
   bool is_listed = false;  // the application has `database = true`
   bool is_set_by_hand = false;
 };
@@ -40,18 +39,18 @@ std::optional<DatabaseSecret> read_database_secret(AppsAccess& access, const std
                              &value))
     return std::nullopt;
   // After the secret, because a password is recorded before it is stored.
-  const std::optional<node::DatabaseRecord> record = read_database_record(access, app);
+  const std::optional<DatabaseRecord> record = read_database_record(access, app);
   if (!record || !access.read_settings()) return std::nullopt;
-  const node::ListedApp* listed = access.listed(app);
+  const ListedApp* listed = access.listed(app);
   // The deployment user of a directory that was not upgraded may not read the settings.
-  const bool is_listed = access.settings() ? listed != nullptr && listed->database : *record != node::DatabaseRecord();
+  const bool is_listed = access.settings() ? listed != nullptr && listed->database : *record != DatabaseRecord();
   return DatabaseSecret{*record, is_listed,
                         value && node::describe_url(app, value->version, value->value).is_set_by_hand(*record)};
 }
 
 class RotationWait {
  public:
-  RotationWait(AppsAccess& access, std::string app, node::DatabaseRecord before, const AppsWaitOptions& options)
+  RotationWait(AppsAccess& access, std::string app, DatabaseRecord before, const AppsWaitOptions& options)
       : access_(access),
         context_(access.context()),
         app_(std::move(app)),
@@ -79,8 +78,8 @@ class RotationWait {
 
   // Returns the exit code once waiting is over.
   std::optional<int> check() {
-    const std::optional<node::DatabaseRecord> record = read_database_record(access_, app_);
-    const std::optional<node::AppsReport> report = record ? access_.report() : std::nullopt;
+    const std::optional<DatabaseRecord> record = read_database_record(access_, app_);
+    const std::optional<AppsReport> report = record ? access_.report() : std::nullopt;
     if (!record || !report) return 2;
     // Another operator's request for the same password counts, too.
     if (record->request != before_.request) {
@@ -90,7 +89,7 @@ class RotationWait {
     return std::nullopt;
   }
 
-  std::optional<int> judge(const node::DatabaseRecord& record, const node::AppsReport& report) {
+  std::optional<int> judge(const DatabaseRecord& record, const AppsReport& report) {
     if (!record.error.empty())
       return context_.fail(fmt::format("Failed to rotate the database password of {}", app_),
                            visible(record.error) + ". The old password stays valid, and the cluster tries again.");
@@ -98,7 +97,7 @@ class RotationWait {
     const bool has_old = !record.old_login().empty();
     if (is_stored && !std::exchange(has_shown_login_, true))
       say(fmt::format("  {} has the new password\n", visible(record.current.login)));
-    const auto app = std::ranges::find(report.applications, app_, &node::AppReport::name);
+    const auto app = std::ranges::find(report.applications, app_, &AppReport::name);
     // A failed application is not deployed again by itself.
     if (app != report.applications.end() && app->state == "failed" && !app->services.empty() && (is_stored || has_old))
       return context_.fail(fmt::format("{} does not run with the new password", app_),
@@ -115,7 +114,7 @@ class RotationWait {
   AppsAccess& access_;
   Context& context_;
   std::string app_;
-  node::DatabaseRecord before_;
+  DatabaseRecord before_;
   const AppsWaitOptions& options_;
   Signals signals_;
   bool has_shown_login_ = false;
@@ -168,12 +167,11 @@ int apps_rotate_command(Context& context, const Arguments& arguments) {
   if (!access.open(true)) return 1;
   const std::optional<DatabaseSecret> secret = read_database_secret(access, app);
   if (!secret || !check_rotatable(context, app, *secret)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
+  const std::optional<AppsReport> report = access.report();
   if (!report) return 1;
   if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
-  const node::RotationRequest request{context.random.uuid(), secret->record.current.serial};
-  const Status<std::string> put =
-      context.loop.run(access.store().put(node::rotation_request_key(app), to_text(request)));
+  const RotationRequest request{context.random.uuid(), secret->record.current.serial};
+  const Status<> put = context.loop.run(kRotationRequest.of(app).write(access.store(), request));
   if (!put.ok()) return access.fail("Sending the request", put.error());
   if (!access.notify_leader()) return 1;
   if (!options.detach) return RotationWait(access, app, secret->record, options).wait();

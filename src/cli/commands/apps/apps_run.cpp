@@ -12,9 +12,9 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_logs.h"
 #include "cli/commands/commands.h"
+#include "cli/run/cluster/nodes.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/nodes.h"
-#include "node/apps/run_documents.h"
+#include "records/runs.h"
 
 namespace terrace::cli {
 
@@ -24,8 +24,8 @@ constexpr Duration kRunPollInterval = std::chrono::seconds(1);
 constexpr size_t kMaxCommandBytes = 64U << 10U;
 
 // Prints the error and returns null if the application has no such service.
-const node::ServiceView* find_service(Context& context, const node::AppReport& app, const std::string& name) {
-  const auto found = std::ranges::find(app.services, name, &node::ServiceView::name);
+const ServiceView* find_service(Context& context, const AppReport& app, const std::string& name) {
+  const auto found = std::ranges::find(app.services, name, &ServiceView::name);
   if (found != app.services.end()) return &*found;
   context.fail(fmt::format("{} has no service {}", app.name, name),
                fmt::format("\"terrace apps status {}\" lists them.", app.name));
@@ -39,7 +39,7 @@ Arguments command_in(const Arguments& rest) {
 
 class RunWait {
  public:
-  RunWait(AppsAccess& access, node::Run run, bool json)
+  RunWait(AppsAccess& access, Run run, bool json)
       : access_(access), context_(access.context()), run_(std::move(run)), json_(json), signals_(context_) {}
 
   int wait(const LogSources& sources) {
@@ -47,9 +47,9 @@ class RunWait {
     while (!signals_.interrupt.requested) {
       if (const std::optional<int> code = refresh()) return *code;
       if (!run_.instance.empty() && !json_) {
-        const std::optional<node::LogResponse> output = run_.is_active() ? logs.next() : logs.last(run_.ended);
+        const std::optional<LogResponse> output = run_.is_active() ? logs.next() : logs.last(run_.ended);
         if (!output) break;
-        for (const node::LogLine& line : output->lines) context_.print(visible(line.text) + "\n");
+        for (const LogLine& line : output->lines) context_.print(visible(line.text) + "\n");
         if (!output->error.empty() && run_.exit_code)
           context_.terminal.print_error(visible("Cannot read all of the run's output: " + output->error) + "\n");
       }
@@ -65,13 +65,13 @@ class RunWait {
  private:
   // Returns the exit code if waiting is pointless.
   std::optional<int> refresh() {
-    const std::optional<node::AppsReport> report = access_.report();
+    const std::optional<AppsReport> report = access_.report();
     if (!report) return 2;
     if (!access_.is_recent(*report)) return access_.fail_unresponsive(*report, 2);
-    const auto app = std::ranges::find(report->applications, run_.app, &node::AppReport::name);
+    const auto app = std::ranges::find(report->applications, run_.app, &AppReport::name);
     if (app == report->applications.end())
       return context_.fail(fmt::format("{} was removed", run_.app), "Removing an application stops its runs.");
-    for (const node::Run& each : app->runs.value_or(std::vector<node::Run>())) {
+    for (const Run& each : app->runs.value_or(std::vector<Run>())) {
       if (each.id == run_.id) run_ = each;
     }
     if (!app->is_ended && run_.version.empty() && !std::exchange(has_explained_, true))
@@ -80,18 +80,18 @@ class RunWait {
   }
 
   int ended() {
-    if (json_) context_.print(json_text(node::run_summary(run_), 2) + "\n");
+    if (json_) context_.print(json_text(json_of(run_), 2) + "\n");
     if (!json_ && run_.exit_code.value_or(0) != 0)
       context_.terminal.print_error(visible(fmt::format("The run of {} failed: {}", run_.service, run_.why)) + "\n");
     if (run_.exit_code) return *run_.exit_code;
     return context_.fail(
-        fmt::format("The run of {} {}", run_.service, run_.state == node::RunState::kLost ? "is lost" : "failed"),
+        fmt::format("The run of {} {}", run_.service, run_.state == RunState::kLost ? "is lost" : "failed"),
         visible(run_.why) + ". It is not repeated.");
   }
 
   AppsAccess& access_;
   Context& context_;
-  node::Run run_;
+  Run run_;
   bool json_;
   Signals signals_;
   bool has_explained_ = false;
@@ -113,21 +113,22 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() < 2) return context.fail("Which service?", "Usage: terrace apps run NAME SERVICE [-- COMMAND].");
-  node::Run run{rest[0], context.random.uuid().substr(0, 8), rest[1]};
+  Run run{rest[0], context.random.uuid().substr(0, 8), rest[1]};
   run.command.assign(rest.begin() + 2, rest.end());
   const std::string line = joined(run.command, " ");
   if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
     return context.fail("Invalid command", fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
   if (!access.open(true)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
-  const std::optional<node::AppReport> app = report ? access.report_of(run.app) : std::nullopt;
+  const std::optional<AppsReport> report = access.report();
+  const std::optional<AppReport> app = report ? access.report_of(run.app) : std::nullopt;
   if (!app || find_service(context, *app, run.service) == nullptr) return 1;
   if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
   if (!app->runs && !access.refuse_old_agent("\"terrace apps run\"")) return 1;
   LogSources sources;
   if (!detach && !json && !find_log_sources(access, app->name, app->version, &sources)) return 1;
   run.started = whole_seconds(access.aws_time());
-  const Status<std::string> put = context.loop.run(access.store().put(run_request_key(run), run_request_text(run)));
+  const Status<> put = context.loop.run(
+      kRunRequest.of(run.app).of(run.id).write(access.store(), {run.service, run.command, run.started}));
   if (!put.ok()) return access.fail("Sending the request", put.error());
   if (!access.notify_leader()) return 1;
   if (!detach) return RunWait(access, std::move(run), json).wait(sources);
@@ -158,9 +159,9 @@ int apps_exec_command(Context& context, const Arguments& arguments) {
   if (!is_cluster_directory(context)) return not_a_cluster(context);
   AppsAccess access(context);
   if (!access.open(false)) return 1;
-  const std::optional<node::AppsReport> report = access.report();
-  const std::optional<node::AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
-  const node::ServiceView* service = app ? find_service(context, *app, rest[1]) : nullptr;
+  const std::optional<AppsReport> report = access.report();
+  const std::optional<AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
+  const ServiceView* service = app ? find_service(context, *app, rest[1]) : nullptr;
   if (service == nullptr) return 1;
   if (!app->runs && !access.refuse_old_agent("\"terrace apps exec\"")) return 1;
   const auto task = instance.empty() ? service->containers.begin() : service->containers.find(instance);

@@ -65,7 +65,7 @@ std::optional<std::string> store(AppsAccess& access, const std::string& paramete
   return access.write_parameter(parameter, value, description, known.has_value());
 }
 
-bool uses_secret(AppsAccess& access, const std::string& app, const node::AppVersion& version, const std::string& key) {
+bool uses_secret(AppsAccess& access, const std::string& app, const AppVersion& version, const std::string& key) {
   const Result<node::Composition, AppProblem> composition =
       node::read_composition(app, version.files, access.variables(app));
   return !composition.ok() ||
@@ -77,7 +77,7 @@ bool uses_secret(AppsAccess& access, const std::string& app, const node::AppVers
 int deploy_secret(AppsAccess& access, const std::string& app, const std::string& value_version,
                   const AppsWaitOptions& options) {
   const std::string& key = options.secret;
-  node::DesiredApp before;
+  DesiredApp before;
   if (!access.read_desired(app, &before) || !access.follow_report(app, &before)) return 1;
   std::optional<node::StoredVersion> running;
   if (!before.is_removed && !access.read_version(app, before.version, &running)) return 1;
@@ -93,7 +93,7 @@ int deploy_secret(AppsAccess& access, const std::string& app, const std::string&
     holder = access.add_version(app, before.version, running->version);
     if (!holder) return 1;
   }
-  const std::optional<std::string> request = access.update_desired(app, [&](node::DesiredApp& desired) {
+  const std::optional<std::string> request = access.update_desired(app, [&](DesiredApp& desired) {
     if (desired.is_removed || (holder && desired.request != before.request))
       return access.context().refuse(fmt::format("Somebody else has changed {}", app), "Set the secret again.");
     if (holder) desired.version = *holder;

@@ -31,10 +31,16 @@ class Wait {
 
   int run() {
     while (true) {
-      const std::optional<node::AppsReport> report = access_.report();
+      const std::optional<AppsReport> report = access_.report();
       if (!report) return 1;
       if (const std::optional<int> code = check_report(*report)) return *code;
       const Duration elapsed = context_.clock.monotonic() - started_;
+      if (const std::string why = why_blocked(*report); !why.empty() && elapsed >= kGracePeriod) {
+        clear();
+        context_.fail(fmt::format("The swarm leader can't change {} now", app_),
+                      why + " Your request is saved, and runs after that.");
+        return kStillRunning;
+      }
       if (elapsed >= options_.timeout) return stop_waiting(fmt::format("{} is not done yet", app_));
       show_progress(elapsed);
       context_.sleep(kPollInterval);
@@ -43,9 +49,9 @@ class Wait {
   }
 
  private:
-  std::optional<int> check_report(const node::AppsReport& report) {
+  std::optional<int> check_report(const AppsReport& report) {
     const auto found = std::find_if(report.applications.begin(), report.applications.end(),
-                                    [&](const node::AppReport& each) { return each.name == app_; });
+                                    [&](const AppReport& each) { return each.name == app_; });
     const bool exists = found != report.applications.end();
     if (exists && found->request == request_) {
       show_services(*found);
@@ -54,7 +60,7 @@ class Wait {
       return is_unresponsive(report) ? std::optional<int>(access_.fail_unresponsive(report, kStillRunning))
                                      : std::nullopt;
     }
-    const std::optional<node::DesiredApp> desired = read_desired();
+    const std::optional<DesiredApp> desired = read_desired();
     if (!desired) return 1;
     if (desired->request != request_) {
       clear();
@@ -72,7 +78,13 @@ class Wait {
                                    : std::nullopt;
   }
 
-  bool is_unresponsive(const node::AppsReport& report) {
+  std::string why_blocked(const AppsReport& report) const {
+    const auto app = std::ranges::find(report.applications, app_, &AppReport::name);
+    if (app == report.applications.end() || !app->has_lost_listing) return report.blocked;
+    return kListedApps.lost().message + ". Run \"terrace up applications\".";
+  }
+
+  bool is_unresponsive(const AppsReport& report) {
     // The swarm of a new cluster needs time to form.
     const Duration grace_period = report.time.empty() ? kFirstReportGracePeriod : kGracePeriod;
     const bool is_unresponsive = !access_.is_recent(report) && context_.clock.monotonic() - started_ >= grace_period;
@@ -80,23 +92,19 @@ class Wait {
     return is_unresponsive;
   }
 
-  std::optional<node::DesiredApp> read_desired() {
-    const Result<std::optional<node::StoredObject>, std::string> object =
-        context_.loop.run(access_.store().get(node::desired_app_key(app_)));
-    if (object.ok() && !*object) return node::DesiredApp{};
-    const Result<node::DesiredApp, std::string> desired =
-        object.ok() ? node::parse_desired_app((*object)->body) : Failure{object.error()};
-    if (desired.ok()) return *desired;
+  std::optional<DesiredApp> read_desired() {
+    const Result<Stored<DesiredApp>> desired = context_.loop.run(kDesiredApp.of(app_).read(access_.store()));
+    if (desired.ok()) return desired->value.value_or(DesiredApp());
     access_.fail("Reading the desired state", desired.error());
     return std::nullopt;
   }
 
-  int ended(const node::AppReport& app) {
+  int ended(const AppReport& app) {
     clear();
-    if (options_.json) context_.print(report_json(app));
+    if (options_.json) context_.print(to_text(app));
     const bool runs = app.state == "running" || app.state == "degraded";
     if (runs && !app.rejected_secrets.contains(options_.secret)) return succeeded(app);
-    const node::Run* migration = failed_migration(app);
+    const Run* migration = failed_migration(app);
     if (migration != nullptr && !options_.json) show_output(*migration);
     const std::string why = app.why.empty() ? "" : visible(app.why) + "\n";
     if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && options_.secret.empty())
@@ -109,7 +117,7 @@ class Wait {
         fmt::format("{}{} For details, run \"terrace apps logs {}\".", why, state_after_failure(app), app_));
   }
 
-  int succeeded(const node::AppReport& app) {
+  int succeeded(const AppReport& app) {
     if (!options_.json) {
       context_.print(
           fmt::format("{} runs version {}: {} of {} tasks.\n", app_, app.version, app.running(), app.desired()));
@@ -118,13 +126,13 @@ class Wait {
       for (const std::string& sentence : overrides_of(app)) context_.print(visible(sentence) + "\n");
     }
     std::set<std::string> warnings;
-    for (const node::ServiceView& each : app.services) {
+    for (const ServiceView& each : app.services) {
       if (each.digest == "")
         warnings.insert(
             fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
                         "during the deploy. Each node runs the image that it finds under that tag.",
                         each.image));
-      if (each.phase != node::ServicePhase::kDone && each.running < each.desired)
+      if (each.phase != ServicePhase::kDone && each.running < each.desired)
         warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
                                     each.why.empty() ? "." : ": ", each.why));
     }
@@ -133,7 +141,7 @@ class Wait {
     return 0;
   }
 
-  std::string state_after_failure(const node::AppReport& app) const {
+  std::string state_after_failure(const AppReport& app) const {
     if (app.state != "failed" && app.rejected_secrets.contains(options_.secret))
       return app_ + " runs with the earlier value again.";
     if (app.state == "rolled back") return fmt::format("{} is back at version {}.", app_, app.version);
@@ -143,31 +151,31 @@ class Wait {
   }
 
   // Returns the application's last migration, if the failure of the version came from it.
-  static const node::Run* failed_migration(const node::AppReport& app) {
+  static const Run* failed_migration(const AppReport& app) {
     if (!app.runs) return nullptr;
     const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(),
-                                   [](const node::Run& each) { return each.kind == node::RunKind::kMigration; });
+                                   [](const Run& each) { return each.kind == RunKind::kMigration; });
     const bool is_cause = last != app.runs->rend() && last->version == app.failed && !last->is_active() &&
-                          last->state != node::RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
+                          last->state != RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
     return is_cause ? &*last : nullptr;
   }
 
-  void show_output(const node::Run& run) {
+  void show_output(const Run& run) {
     LogSources sources;
     if (!find_log_sources(access_, app_, run.version, &sources)) return;
     print_output(run.service, run_output(access_, sources, run, kLinesShown, signals_).last(run.ended));
   }
 
   // Does not wait for the end of the rollback, which removes a new service and its output.
-  void show_failed_tasks(const node::AppReport& app) {
+  void show_failed_tasks(const AppReport& app) {
     if (!app.failed.empty()) return show_output_once(app.failed_task, app.failed);
-    for (const node::ServiceView& each : app.services) {
+    for (const ServiceView& each : app.services) {
       if (!app.is_ended && each.errors.size() >= kErrorsOfCrashLoop) show_output_once(each.failed_task, app.version);
     }
   }
 
   void show_output_once(const std::string& task, const std::string& version) {
-    const std::string service = node::service_of_task(task);
+    const std::string service = service_of_task(task);
     if (options_.json || task.empty() || !printed_.insert("output of " + service).second) return;
     clear();
     LogSources sources;
@@ -177,44 +185,37 @@ class Wait {
   }
 
   // Returns whether it has printed anything.
-  bool print_output(const std::string& service, const std::optional<node::LogResponse>& output) {
+  bool print_output(const std::string& service, const std::optional<LogResponse>& output) {
     if (!output || (output->lines.empty() && output->error.empty())) return false;
     context_.print(output->lines.empty()
                        ? fmt::format("\nThe last lines of {} can't be read: {}.\n", service, visible(output->error))
                        : fmt::format("\nThe last lines of {}:\n", service));
-    for (const node::LogLine& line : output->lines) context_.print("  " + visible(line.text) + "\n");
+    for (const LogLine& line : output->lines) context_.print("  " + visible(line.text) + "\n");
     return true;
   }
 
-  static std::string report_json(const node::AppReport& app) {
-    node::AppsReport alone;
-    alone.applications.push_back(app);
-    return json_text(nlohmann::json::parse(to_text(alone))["applications"][0], 2) + "\n";
-  }
-
   // Prints a line for each service that became ready and for each task that failed.
-  void show_services(const node::AppReport& app) {
+  void show_services(const AppReport& app) {
     waiting_.clear();
     if (app.state == "removing") return;
     if (app.state == "deploying" && !app.failed.empty())
       print_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
-    for (const node::Run& run : app.runs.value_or(std::vector<node::Run>())) {
-      if (run.kind != node::RunKind::kMigration || run.version != app.version) continue;
+    for (const Run& run : app.runs.value_or(std::vector<Run>())) {
+      if (run.kind != RunKind::kMigration || run.version != app.version) continue;
       if (run.is_active()) print_once(run.id, "Running the migration " + run.service);
       if (run.is_active()) waiting_ = run.service;
-      if (run.state == node::RunState::kSucceeded && app.failed.empty())
+      if (run.state == RunState::kSucceeded && app.failed.empty())
         print_once(run.id + " done", run.service + " is done");
     }
     if (!waiting_.empty()) return;
-    for (const node::ServiceView& each : app.services) {
-      if (each.phase == node::ServicePhase::kIdle) continue;
-      const bool is_ready = each.version == app.version &&
-                            (each.phase == node::ServicePhase::kRunning || each.phase == node::ServicePhase::kDone);
+    for (const ServiceView& each : app.services) {
+      if (each.phase == ServicePhase::kIdle) continue;
+      const bool is_ready =
+          each.version == app.version && (each.phase == ServicePhase::kRunning || each.phase == ServicePhase::kDone);
       const std::string count = fmt::format("{} of {} tasks", each.running, each.desired);
       if (is_ready) {
-        print_once(each.name + app.version, each.phase == node::ServicePhase::kDone
-                                                ? each.name + " is done"
-                                                : each.name + " is running, " + count);
+        print_once(each.name + app.version,
+                   each.phase == ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
       } else {
         waiting_ += (waiting_.empty() ? "" : ", ") + fmt::format("{} ({})", each.name, count);
         if (!each.why.empty()) print_once(each.name + each.why, each.name + ": " + each.why);
@@ -266,10 +267,10 @@ class Wait {
 
 }  // namespace
 
-std::vector<std::string> overrides_of(const node::AppReport& app) {
+std::vector<std::string> overrides_of(const AppReport& app) {
   std::vector<std::string> sentences;
   for (const auto& [service, count] : app.scales) {
-    if (std::ranges::count(app.services, service, &node::ServiceView::name) == 0) continue;
+    if (std::ranges::count(app.services, service, &ServiceView::name) == 0) continue;
     sentences.push_back(fmt::format(
         "{0} is scaled to {1}, whatever its file says. To undo that, run \"terrace apps scale {2} {0}=file\".", service,
         count, app.name));

@@ -41,19 +41,19 @@ std::string task_of_stream(const std::string& stream) {
 
 }  // namespace
 
-LogGroupReader::LogGroupReader(Filter filter, node::LogRequest request, Services services)
+LogGroupReader::LogGroupReader(Filter filter, LogRequest request, Services services)
     : filter_(std::move(filter)),
       request_(std::move(request)),
       services_(std::move(services)),
       since_(in_milliseconds(aws::parse_timestamp(request_.since).value_or(Duration{0}))) {}
 
-Result<std::vector<node::LogLine>, aws::ApiError> LogGroupReader::next(Duration now, bool is_last) {
+Result<std::vector<LogLine>, aws::ApiError> LogGroupReader::next(Duration now, bool is_last) {
   const int64_t time = in_milliseconds(now);
   Events events = polled_ == 0 ? read_tail(time) : read_new(time, is_last);
   if (!events.ok()) return Failure{events.error()};
   polled_ = time;
   std::erase_if(seen_, [&](const auto& each) { return each.second < swept_ - kVeryLateMs; });
-  std::vector<node::LogLine> lines;
+  std::vector<LogLine> lines;
   for (Event& each : *events) {
     while (each.text.ends_with('\r')) each.text.pop_back();
     lines.push_back({log_time(each.time), task_of_stream(each.stream), std::move(each.text)});

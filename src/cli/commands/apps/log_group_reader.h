@@ -20,11 +20,11 @@ class LogGroupReader {
   using Services = std::map<std::string, uint64_t>;
 
   // Of each of `services`, the first read takes the newest `request.tail` lines times its number of tasks.
-  LogGroupReader(Filter filter, node::LogRequest request, Services services);
+  LogGroupReader(Filter filter, LogRequest request, Services services);
 
   // The first call returns the newest lines, and later calls those that have arrived since. `now` is AWS's time. Lines
   // that arrive very late are looked for once a minute, and if `is_last`.
-  Result<std::vector<node::LogLine>, aws::ApiError> next(Duration now, bool is_last);
+  Result<std::vector<LogLine>, aws::ApiError> next(Duration now, bool is_last);
 
  private:
   // Times are milliseconds since 1970.
@@ -44,7 +44,7 @@ class LogGroupReader {
   bool is_before_tail(const Event& event) const;
 
   Filter filter_;
-  node::LogRequest request_;
+  LogRequest request_;
   Services services_;
   int64_t since_;
   int64_t polled_ = 0;                        // when the last read began

@@ -7,7 +7,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/views/table.h"
 #include "cluster/account/alarms.h"
 

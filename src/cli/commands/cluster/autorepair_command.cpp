@@ -5,26 +5,25 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "aws/objects.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/nodes.h"
+#include "cli/run/cluster/nodes.h"
+#include "cli/run/cluster/operation.h"
 #include "cli/run/own_process.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "cluster/etcd/etcd_data.h"
 #include "cluster/health/health_nodes.h"
+#include "cluster/nodes/roll_effects.h"
 
 namespace terrace::cli {
 
 namespace {
 
-using ReplacementState = node::NodeReplacement::State;
+using ReplacementState = NodeReplacement::State;
 
-constexpr int kRecordAttempts = 5;
 constexpr size_t kMaxPauseReasonBytes = 200;
 
 // The record of auto-repair, and the nodes that it is about. Each method prints its error.
@@ -59,30 +58,14 @@ class RepairAccess {
   }
 
   // Applies `edit` to the newest record. etcd's leader may write it at the same time.
-  bool change(const std::function<void(node::RepairRecord&)>& edit) {
-    for (int attempt = 0; attempt < kRecordAttempts; ++attempt) {
-      node::RepairRecord record = *facts.repairs;
-      edit(record);
-      if (record == *facts.repairs) return true;
-      nlohmann::json condition = etag_.empty() ? aws::if_absent() : nlohmann::json{{"IfMatch", etag_}};
-      const Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(aws::write_object(
-          access_.aws(), access_.bucket("cloudinit"), node::kRepairsObject, to_text(record), std::move(condition)));
-      if (!written && written.error().code != "ConditionalRequestConflict")
-        return access_.refuse("Writing the record of auto-repair", written.error());
-      if (written && written->has_value()) {
-        facts.repairs = std::move(record);
-        return true;
-      }
-      if (!read()) return false;
-    }
-    return context_.refuse("Another process keeps changing the record of auto-repair", "Run the same command again.");
+  bool change(const std::function<void(RepairRecord&)>& edit) {
+    const Result<RepairRecord> changed = access_.cluster().update(kRepairs, edit);
+    if (changed.ok()) facts.repairs = *changed;
+    return context_.check(changed);
   }
 
   bool terminate(const std::string& id) {
-    nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", false}};
-    const aws::ApiResult ended = context_.loop.run(
-        access_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params)));
-    return ended.ok() || access_.refuse("Terminating " + id, ended.error());
+    return context_.check(cluster::terminate_node(access_.cluster(), id, false));
   }
 
   // Returns whether etcd's recent report shows a quorum.
@@ -95,49 +78,35 @@ class RepairAccess {
 
   // Returns whether an etcd node is known to have no data, or nullopt after an error.
   std::optional<bool> has_no_data(const std::string& id) {
-    const Result<cluster::EtcdData, aws::ApiError> data =
-        context_.loop.run(cluster::read_etcd_data(access_.aws(), access_.bucket("cloudinit"), facts));
-    if (data) return data->empty_nodes.contains(id);
-    access_.fail("Reading the reports of the etcd nodes", data.error());
-    return std::nullopt;
+    const Result<cluster::EtcdData> data = cluster::read_etcd_data(access_.cluster(), facts);
+    return context_.check(data) ? std::optional(data->empty_nodes.contains(id)) : std::nullopt;
   }
 
   cluster::HealthFacts facts;  // `repairs` is set after open()
 
  private:
   bool read() {
-    const std::string bucket = access_.bucket("cloudinit");
-    const Result<std::optional<aws::StoredObject>, aws::ApiError> object =
-        context_.loop.run(aws::read_object(access_.aws(), bucket, node::kRepairsObject));
-    if (!object) return access_.refuse("Reading the record of auto-repair", object.error());
-    Result<node::RepairRecord, std::string> record = node::RepairRecord();
-    if (object->has_value()) record = node::parse_repair_record((*object)->body);
-    if (!record)
-      return context_.refuse(
-          "The record of auto-repair is damaged",
-          fmt::format(
-              "s3://{}/{}. No node is replaced until it is repaired. Restore the object's previous version in S3.",
-              bucket, visible(record.error())));
-    facts.repairs = std::move(*record);
-    etag_ = object->has_value() ? (*object)->etag : "";
-    return true;
+    Result<Stored<RepairRecord>> stored = cluster::unless_no_bucket(access_.cluster().read(kRepairs));
+    if (stored.ok()) facts.repairs = stored->value.value_or(RepairRecord());
+    if (!stored.ok() && stored.error().code == Error::kDamaged)
+      stored.error().message = "The record of auto-repair is damaged";
+    return context_.check(stored);
   }
 
   Context& context_;
   ClusterAccess access_;
-  std::string etag_;
 };
 
 void print_repairs_json(const Context& context, const RepairAccess& access, const cluster::Verdict& verdict) {
   using Json = nlohmann::ordered_json;
-  const node::RepairRecord& record = *access.facts.repairs;
+  const RepairRecord& record = *access.facts.repairs;
   const auto time = [](int64_t seconds) { return rfc3339(std::chrono::seconds(seconds)); };
   Json pauses = Json::array(), replacements = Json::array();
   for (const auto& [target, each] : record.pauses) {
-    if (target == node::kAllNodes || access.find(target) != nullptr)
+    if (target == kAllNodes || access.find(target) != nullptr)
       pauses.push_back({{"node", target}, {"who", each.who}, {"why", each.why}, {"time", time(each.time_s)}});
   }
-  for (const node::NodeReplacement& each : record.replacements)
+  for (const NodeReplacement& each : record.replacements)
     replacements.push_back({{"node", each.instance},
                             {"role", each.role},
                             {"time", time(each.time_s)},
@@ -167,14 +136,14 @@ int repair_status_command(Context& context, const Arguments& arguments) {
     print_repairs_json(context, access, verdict);
     return 0;
   }
-  const node::RepairRecord& record = *access.facts.repairs;
+  const RepairRecord& record = *access.facts.repairs;
   const bool color = context.terminal.color();
-  context.print(record.pauses.contains(node::kAllNodes) ? "Auto-repair is paused.\n"
-                : etcd_works                            ? "Auto-repair is not paused.\n"
+  context.print(record.pauses.contains(kAllNodes) ? "Auto-repair is paused.\n"
+                : etcd_works                      ? "Auto-repair is not paused.\n"
                              : "Auto-repair is not paused, but needs a leader of etcd. Run \"terrace status\".\n");
   context.print(problems_text(verdict, color));
   std::vector<std::vector<std::string>> rows = {{"REPLACED", "ROLE", "AGE", "STATE", "SUCCESSOR", "REASON"}};
-  for (const node::NodeReplacement& each : record.replacements)
+  for (const NodeReplacement& each : record.replacements)
     rows.push_back({each.instance, each.role, age_text(each.time_s, access.facts.now_s), to_string(each.state),
                     each.successor.empty() ? "-" : each.successor, each.reason});
   context.print(rows.size() == 1 ? "\nNo node has been replaced.\n" : "\n" + table_text(rows, color));
@@ -194,17 +163,16 @@ int repair_pause_command(Context& context, const Arguments& arguments) {
     return context.fail("Invalid value for -why", fmt::format("The limit is {} bytes.", kMaxPauseReasonBytes));
   RepairAccess access(context);
   if (!access.open(true)) return 1;
-  const std::string target = rest.empty() ? node::kAllNodes : rest[0];
-  const bool is_for_all = target == node::kAllNodes;
+  const std::string target = rest.empty() ? kAllNodes : rest[0];
+  const bool is_for_all = target == kAllNodes;
   if (!is_for_all && access.find(target) == nullptr) return access.no_such_node(target);
-  const bool changed = access.change([&](node::RepairRecord& record) {
-    std::erase_if(record.pauses, [&](const auto& each) {
-      return each.first != node::kAllNodes && access.find(each.first) == nullptr;
-    });
+  const bool changed = access.change([&](RepairRecord& record) {
+    std::erase_if(record.pauses,
+                  [&](const auto& each) { return each.first != kAllNodes && access.find(each.first) == nullptr; });
     record.pauses[target] = {user_at_host(), why, access.facts.now_s};
   });
   if (!changed) return 1;
-  for (const node::NodeReplacement& each : access.facts.repairs->replacements) {
+  for (const NodeReplacement& each : access.facts.repairs->replacements) {
     if (each.state != ReplacementState::kPending || access.find(each.instance) == nullptr) continue;
     if (each.instance == target)
       return context.fail("The replacement of " + target + " has already begun",
@@ -225,17 +193,17 @@ int repair_resume_command(Context& context, const Arguments& arguments) {
   if (rest.size() > 1) return context.fail("Too many command line arguments", "Give one instance ID, or none for all.");
   RepairAccess access(context);
   if (!access.open(true)) return 1;
-  const std::string target = rest.empty() ? node::kAllNodes : rest[0];
-  const bool is_for_all = target == node::kAllNodes;
+  const std::string target = rest.empty() ? kAllNodes : rest[0];
+  const bool is_for_all = target == kAllNodes;
   const auto& pauses = access.facts.repairs->pauses;
   if (!is_for_all && !pauses.contains(target) && access.find(target) == nullptr) return access.no_such_node(target);
-  if (!is_for_all && pauses.contains(node::kAllNodes))
+  if (!is_for_all && pauses.contains(kAllNodes))
     return context.fail(
         "Auto-repair is paused for all nodes",
         "It cannot be resumed for a single node. To resume it for all, run \"terrace autorepair resume\".");
-  const bool changed = access.change([&](node::RepairRecord& record) {
+  const bool changed = access.change([&](RepairRecord& record) {
     if (is_for_all) {
-      node::resume_repairs(record);
+      resume_repairs(record);
     } else {
       record.pauses.erase(target);
     }
@@ -272,7 +240,7 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
     if (!access.etcd_works())
       return context.refuse("etcd may need the data of " + id,
                             "No recent report shows a quorum. Nothing was changed. Run \"terrace etcd status\".");
-    const bool votes = std::ranges::any_of(access.facts.etcd->members, [&](const node::MemberReport& each) {
+    const bool votes = std::ranges::any_of(access.facts.etcd->members, [&](const MemberReport& each) {
       return each.member.name == id && each.member.healthy && !each.member.learner;
     });
     return !votes || context.refuse(id + " is a healthy member of etcd",
@@ -285,11 +253,8 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
                                : fmt::format("Its disks are deleted, with the data in {}.",
                                              visible(joined({volumes->second.begin(), volumes->second.end()})));
   if (!approved) {
-    if (!approve(context, fmt::format("Do you want to terminate the {} node {}?", access.find(id)->role, id),
-                 "  " + loss + " Only 'yes' will be accepted to approve.")) {
-      context.print("Replacement cancelled. Nothing was changed.\n");
-      return 1;
-    }
+    const std::string question = fmt::format("Do you want to terminate the {} node {}?", access.find(id)->role, id);
+    if (!context.check(confirm(context, {"Replacement", question, loss}))) return 1;
     if (!may_replace()) return 1;  // the question may have been open for long
   }
   if (!access.terminate(id)) return 1;

@@ -10,9 +10,10 @@
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/state_migration.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/local_files.h"
-#include "cli/run/moved_states.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/local_files.h"
+#include "cli/run/cluster/moved_states.h"
+#include "cli/run/cluster/operation.h"
 #include "cli/run/own_process.h"
 #include "cluster/states/state_bucket.h"
 #include "stacks/state_places.h"
@@ -51,11 +52,7 @@ class StatesMover {
       return 0;
     }
     show();
-    if (!auto_approve &&
-        !approve(context_, "Do you want to move the states?", "  Only 'yes' will be accepted to approve.")) {
-      context_.print("Cancelled. Nothing was changed.\n");
-      return 1;
-    }
+    if (!auto_approve && !context_.check(confirm(context_, {"Move", "Do you want to move the states?"}))) return 1;
     const bool moved = move();
     Diagnostics diagnostics;
     for (Stack& stack : stacks_) {

@@ -8,7 +8,8 @@
 #include "aws/objects.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/operation.h"
 #include "cli/views/table.h"
 #include "cluster/parameters.h"
 #include "cluster/secrets/certificates.h"
@@ -387,6 +388,11 @@ int Certs::show() {
     print_table();
     context_.show(cluster::warnings_about(*certificates_));
   }
+  if (stored_) {
+    const auto exists = context_.loop.run(cluster::has_stored_version(access_.aws(), bucket(), *stored_));
+    if (!exists) return access_.fail("Reading the stored certificates", exists.error());
+    if (!*exists) return context_.fail(cluster::lost_version(bucket(), *stored_));
+  }
   return needs_care() ? 1 : 0;
 }
 
@@ -408,16 +414,14 @@ int Certs::remove(bool approved) {
     context_.print("This cluster has no certificates.\n");
     return 0;
   }
-  if (!approved &&
-      !approve(context_, "Do you really want to delete the cluster's certificates?",
-               fmt::format("  This deletes {} files in certs/, including the CA keys, their copy in the config "
-                           "bucket,\n  and the SSM parameter {}.\n  "
-                           "Running nodes keep their certificates for up to two days, then switch to another CA. etcd "
-                           "is unavailable\n  during the switch.\n  Only 'yes' will be accepted to confirm.",
-                           files.size(), parameter()))) {
-    context_.print("Cancelled. Nothing was deleted.\n");
-    return 1;
-  }
+  const cluster::Question question{
+      "Deletion", "Do you really want to delete the cluster's certificates?",
+      fmt::format(
+          "This deletes {} files in certs/, including the CA keys, their copy in the config bucket, and the SSM "
+          "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
+          "etcd is unavailable during the switch.",
+          files.size(), parameter())};
+  if (!approved && !context_.check(confirm(context_, question))) return 1;
   Result<bool, aws::ApiError> removed = context_.loop.run(cluster::remove_parameter(access_.aws(), parameter()));
   if (!removed) return access_.fail("Deleting the published etcd CA", removed.error());
   for (const std::string& key : objects) {

@@ -7,7 +7,7 @@
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/run_flags.h"
 #include "cluster/state_values.h"

@@ -9,12 +9,12 @@
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/cluster_run.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
-#include "cli/run/wake_nodes.h"
+#include "cli/run/stacks/cluster_run.h"
 #include "cli/views/line_diff.h"
+#include "cluster/wake_nodes.h"
 #include "node/boot/bootstrap.h"
 
 namespace terrace::cli {
@@ -205,13 +205,9 @@ int take_up_now(Context& context, const std::string& role) {
     return context.fail("The configuration does not exist",
                         config.url() + " is missing. To create it, run \"terrace config push\" without -now.");
   const std::string version = node::node_configuration_version((*object)->body);
-  std::string bucket = config.access().bucket("cloudinit");
-  std::string key = node::apply_marker_key(key_of(role));
-  std::string text = node::apply_marker(version);
-  const Result<std::optional<std::string>, aws::ApiError> written = context.loop.run(
-      aws::write_object(config.access().aws(), bucket, key, text, {{"ContentType", "application/json"}}));
-  if (!written) return config.access().fail("Writing " + key, written.error());
-  if (role == "etcd") wake_etcd_nodes(context, config.access());
+  const cluster::Cluster& opened = config.access().cluster();
+  if (!context.check(opened.write(kApplyRequest.of(role), {version}))) return 1;
+  if (role == "etcd") cluster::wake_etcd_nodes(opened);
   context.print(fmt::format("The nodes of {} will apply configuration {} within a minute.\n", role, version));
   return 0;
 }
@@ -221,13 +217,12 @@ int check_same_architecture(Context& context, RoleConfig& config, const std::str
   const std::string type = config.access().values().text(role + "_instance_type");
   const auto object = config.stored();
   if (!object) return config.fail(object.error());
-  const Result<node::NodeConfiguration, std::string> stored =
-      node::parse_ignition(object->has_value() ? (*object)->body : "");
-  if (type.empty() || !stored.ok() || stored->architecture == node::architecture_of_type(type)) return 0;
+  const Result<node::NodeConfiguration> stored = node::parse_ignition(object->has_value() ? (*object)->body : "");
+  if (type.empty() || !stored.ok() || stored->architecture == architecture_of_type(type)) return 0;
   return context.fail("A push cannot change the architecture of " + role,
                       fmt::format("Its nodes are {1}, and {0}_instance_type is now {2}. Nothing was changed. Run "
                                   "\"terrace up -roll {0}\".",
-                                  role, node::to_string(stored->architecture), type));
+                                  role, to_string(stored->architecture), type));
 }
 
 int push(Context& context, const Arguments& arguments) {

@@ -63,10 +63,10 @@ class Dashboard {
     for (int i = 0; i < (port == 0 ? kPortAttempts : 1); ++i) {
       const int tried = port != 0 ? port : kFirstPort + static_cast<int>(context_.random.next_u64() % kPorts);
       const std::string socket = fmt::format("127.0.0.1:{}", tried);
-      const Status<std::string> listening = server_.listen(socket);
+      const Status<> listening = server_.listen(socket);
       address_ = "http://" + socket + path_;
       if (listening) return true;
-      why = listening.error();
+      why = listening.error().message;
     }
     return context_.refuse("Cannot start the dashboard", why + ".");
   }

@@ -7,12 +7,12 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
+#include "cli/run/cluster/local_files.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/cluster_run.h"
-#include "cli/run/folderless_states.h"
-#include "cli/run/local_files.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
+#include "cli/run/stacks/cluster_run.h"
+#include "cli/run/stacks/folderless_states.h"
 #include "cluster/edits/protections.h"
 #include "state/session.h"
 

@@ -7,8 +7,9 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/nodes.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/nodes.h"
+#include "cli/run/cluster/operation.h"
 #include "cluster/secrets/stored_key.h"
 #include "pki/openssh.h"
 
@@ -206,14 +207,12 @@ int Keys::remove(bool approved) {
     context_.print("This cluster has no SSH key.\n");
     return 0;
   }
-  if (!approved &&
-      !approve(context_, "Do you really want to delete the cluster's SSH key?",
-               fmt::format("  This deletes {}, the key pair in EC2 and the copy in the config bucket. Running nodes "
-                           "still accept the key.\n  Only 'yes' will be accepted to confirm.",
-                           key_path(name_)))) {
-    context_.print("Cancelled. Nothing was deleted.\n");
-    return 1;
-  }
+  const cluster::Question question{
+      "Deletion", "Do you really want to delete the cluster's SSH key?",
+      fmt::format("This deletes {}, the key pair in EC2 and the copy in the config bucket. Running nodes still accept "
+                  "the key.",
+                  key_path(name_))};
+  if (!approved && !context_.check(confirm(context_, question))) return 1;
   if (places_.local && has_agent()) {
     aws::SystemProcessRunner processes;
     (void)processes.run("ssh-add -q -d \"" + key_path(name_) + "\"");  // it may not have been there

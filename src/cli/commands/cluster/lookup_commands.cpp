@@ -7,8 +7,8 @@
 
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/nodes.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/nodes.h"
 #include "cli/views/table.h"
 #include "cluster/images.h"
 #include "cluster/state_values.h"
@@ -192,9 +192,9 @@ int image_command(Context& context, const Arguments& arguments) {
                                                        channel, fmt::join(system->channels, ", ")));
   std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
   if (!groups) return 1;
-  std::map<node::Architecture, cluster::Image> images;
+  std::map<Architecture, cluster::Image> images;
   for (const cluster::Group& group : *groups) images[group.architecture()];
-  if (images.empty()) images[node::architecture_of_type(access.values().text("worker_instance_type"))];
+  if (images.empty()) images[architecture_of_type(access.values().text("worker_instance_type"))];
   for (auto& [architecture, image] : images) {
     Result<std::optional<cluster::Image>, aws::ApiError> newest =
         context.loop.run(cluster::newest_image(access.aws(), *system, channel, architecture));
@@ -202,7 +202,7 @@ int image_command(Context& context, const Arguments& arguments) {
     if (!newest->has_value())
       return context.fail("No image found",
                           fmt::format("{} has no image of the channel \"{}\" in {} for {}.", system->name, channel,
-                                      access.values().region, node::to_string(architecture)));
+                                      access.values().region, to_string(architecture)));
     image = std::move(**newest);
   }
   auto running = [](const cluster::Group& group) {

@@ -2,16 +2,14 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "aws/objects.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
-#include "cli/run/nodes.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/nodes.h"
 #include "cli/views/table.h"
 #include "cluster/health/health_facts.h"
-#include "node/swarm/machines.h"
 
 namespace terrace::cli {
 
@@ -19,14 +17,14 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string metadata_text(const node::Machine& machine) {
+std::string metadata_text(const Machine& machine) {
   std::string text;
   for (const auto& [key, value] : machine.metadata) text += fmt::format("{}{}={}", text.empty() ? "" : ",", key, value);
   return text;
 }
 
 // What the node of etcd says of itself, as far as its group knows it.
-node::Machine machine_of(const cluster::Node& node, const std::string& cluster, const std::string& region) {
+Machine machine_of(const cluster::Node& node, const std::string& cluster, const std::string& region) {
   return {node.id,
           node.private_address,
           {{"env", cluster},
@@ -37,22 +35,18 @@ node::Machine machine_of(const cluster::Node& node, const std::string& cluster, 
            {"zone", node.zone}}};
 }
 
-using Conditions = std::map<std::string, node::NodeCondition>;
+using Conditions = std::map<std::string, NodeCondition>;
 
 // Returns the conditions of the nodes that have problems. A member whose etcd is down has no registry entry, but
 // stores its problems in the bucket. Returns nullopt after printing an error.
-std::optional<Conditions> conditions_of(Context& context, ClusterAccess& access,
-                                        const std::vector<node::Machine>& machines) {
+std::optional<Conditions> conditions_of(Context& context, ClusterAccess& access, const std::vector<Machine>& machines) {
   Conditions conditions;
-  for (const node::Machine& machine : machines) {
+  for (const Machine& machine : machines) {
     if (!machine.condition.problems.empty()) conditions[machine.id] = machine.condition;
   }
-  const Result<Conditions, aws::ApiError> stored =
-      context.loop.run(cluster::read_member_conditions(access.aws(), access.bucket("cloudinit")));
-  if (!stored) {
-    access.fail("Reading the problems of etcd's nodes", stored.error());
-    return std::nullopt;
-  }
+  const Result<Conditions> stored =
+      cluster::unless_no_bucket(context.loop.run(cluster::read_member_conditions(*access.cluster().bucket)));
+  if (!context.check(in_step("Reading the problems of etcd's nodes", stored))) return std::nullopt;
   if (stored->empty()) return conditions;
   const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "etcd");
   if (!groups) return std::nullopt;
@@ -76,21 +70,10 @@ int machines_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (!access.connect()) return 1;
-  std::string bucket = access.bucket("cloudinit");
-  std::string key = node::kMachinesObject;
-  Result<std::optional<aws::StoredObject>, aws::ApiError> object =
-      context.loop.run(aws::read_object(access.aws(), bucket, key));
-  if (!object) return access.fail("Reading the registry of machines", object.error());
-
-  std::vector<node::Machine> machines;
-  if (object->has_value()) {
-    Result<std::vector<node::Machine>, std::string> parsed = node::parse_machines((*object)->body);
-    if (!parsed.ok())
-      return context.fail("Cannot read the registry of machines",
-                          fmt::format("s3://{}/{}: {}. The leader of etcd writes a new one after the next change.",
-                                      bucket, key, parsed.error()));
-    machines = std::move(*parsed);
-  } else {
+  const Result<Stored<Machines>> registry = cluster::unless_no_bucket(access.cluster().read(kMachines));
+  if (!context.check(registry)) return 1;
+  Machines machines = registry->value.value_or(Machines());
+  if (!registry->value) {
     std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
     if (!groups) return 1;
     for (const cluster::Group& group : *groups) {
@@ -104,18 +87,18 @@ int machines_command(Context& context, const Arguments& arguments) {
   if (!conditions) return 1;
   if (json) {
     Json list = Json::array();
-    for (const node::Machine& machine : machines)
+    for (const Machine& machine : machines)
       list.push_back({{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}});
-    Json whole = {{"source", object->has_value() ? "etcd" : "groups"}, {"machines", std::move(list)}};
+    Json whole = {{"source", registry->value ? "etcd" : "groups"}, {"machines", std::move(list)}};
     for (const auto& [id, condition] : *conditions) {
-      for (const node::NodeProblem& each : condition.problems)
+      for (const NodeProblem& each : condition.problems)
         whole["problems"].push_back({{"id", id}, {"code", each.code}, {"message", each.message}});
     }
     context.print(json_text(whole, 2) + "\n");
     return 0;
   }
-  if (object->has_value()) {
-    const std::optional<Duration> published = aws::parse_timestamp((*object)->modified);
+  if (registry->value) {
+    const std::optional<Duration> published = aws::parse_timestamp(registry->object.modified);
     context.print(
         fmt::format("Machines registered in etcd, reported {} ago:\n\n",
                     age_text(published ? whole_seconds(*published) : 0, whole_seconds(context.clock.wall()))));
@@ -123,11 +106,11 @@ int machines_command(Context& context, const Arguments& arguments) {
     context.print("No machines are registered in etcd yet. Instances of the node groups:\n\n");
   }
   std::vector<std::vector<std::string>> rows = {{"MACHINE", "IP", "METADATA"}};
-  for (const node::Machine& machine : machines) rows.push_back({machine.id, machine.address, metadata_text(machine)});
+  for (const Machine& machine : machines) rows.push_back({machine.id, machine.address, metadata_text(machine)});
   context.print(table_text(rows, context.terminal.color()));
   rows = {{"MACHINE", "PROBLEM", "MESSAGE"}};
   for (const auto& [id, condition] : *conditions) {
-    for (const node::NodeProblem& each : condition.problems) rows.push_back({id, each.code, each.message});
+    for (const NodeProblem& each : condition.problems) rows.push_back({id, each.code, each.message});
   }
   if (rows.size() > 1) context.print("\n" + table_text(rows, context.terminal.color()));
   return 0;

@@ -14,7 +14,7 @@
 #include "cli/commands/cluster/menu_model.h"
 #include "cli/commands/commands.h"
 #include "cli/run/child.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 
 namespace terrace::cli {

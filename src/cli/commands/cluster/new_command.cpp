@@ -19,7 +19,7 @@ cluster::AgentArchives agent_archives(FileSystem& files) {
   cluster::AgentArchives found;
   const std::string own = directory_of(program);
   for (const std::string& folder : {own, join_path(directory_of(own), "share/terrace")}) {
-    for (const node::Architecture architecture : cluster::kArchitectures) {
+    for (const Architecture architecture : cluster::kArchitectures) {
       const std::string path = join_path(folder, cluster::agent_file_name(architecture));
       if (files.exists(path)) found.emplace(architecture, path);
     }
@@ -136,7 +136,7 @@ int new_command(Context& context, const Arguments& arguments) {
                     "cluster.tfvars.\n\n",
                     fmt::join(cidrs, ", ")));
   }
-  if (!agents.contains(node::Architecture::kAmd64)) {
+  if (!agents.contains(Architecture::kAmd64)) {
     context.print(
         "terraced.tar.gz, the agent for the nodes, was not found. Without it, etcd can't start. Build it with "
         "\"./terrace-dev build\" and copy it to nodes/ before you run \"terrace up\".\n\n");

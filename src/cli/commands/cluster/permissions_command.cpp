@@ -4,7 +4,7 @@
 #include "aws/endpoint.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cluster/account/operator_policy.h"
 
 namespace terrace::cli {

@@ -335,7 +335,7 @@ CheckResult SelftestChecks::two_workers() {
 CheckResult SelftestChecks::proxy() {
   const Json settings = {{"domain", cluster::kSelftestDomain}};
   const Result<std::optional<std::string>, aws::ApiError> written = context_.loop.run(
-      aws::write_object(cluster_.aws(), cluster_.bucket(), node::kHttpsSettings, json_text(settings), Json::object()));
+      aws::write_object(cluster_.aws(), cluster_.bucket(), kHttpsSettings.key, json_text(settings), Json::object()));
   if (!written) return failed(written.error());
   app_.is_public = true;
   if (auto failure = deploy()) return *failure;

@@ -12,7 +12,7 @@
 #include "cli/activity.h"
 #include "cli/commands/cluster/new_command.h"
 #include "cli/run/child.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/signals.h"
 #include "cluster/console.h"
 #include "cluster/directory/new_cluster.h"
@@ -113,7 +113,7 @@ bool SelftestCluster::write_record() {
 bool SelftestCluster::create_folder(cluster::Values values) {
   values_ = std::move(values);
   const cluster::AgentArchives agents = agent_archives(context_.files);
-  if (!agents.contains(node::Architecture::kAmd64))
+  if (!agents.contains(Architecture::kAmd64))
     return context_.refuse("The agent for the nodes is missing",
                            "terraced.tar.gz was not found next to terrace. Install terrace from its package.");
   if (!connect()) return false;

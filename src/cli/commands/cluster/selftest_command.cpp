@@ -12,7 +12,7 @@
 #include "cli/commands/cluster/new_command.h"
 #include "cli/commands/cluster/selftest_checks.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/own_process.h"
 #include "cli/run/signals.h"

@@ -4,7 +4,7 @@
 
 #include "aws/objects.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/own_process.h"
 #include "cluster/session_lock.h"
 

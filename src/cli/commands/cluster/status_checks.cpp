@@ -6,9 +6,9 @@
 
 #include "base/age.h"
 #include "cli/commands/cluster/status_report.h"
-#include "cli/run/folderless_states.h"
-#include "cli/run/moved_states.h"
+#include "cli/run/cluster/moved_states.h"
 #include "cli/run/signals.h"
+#include "cli/run/stacks/folderless_states.h"
 
 namespace terrace::cli {
 

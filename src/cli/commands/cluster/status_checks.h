@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/context.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cluster/health/health_facts.h"
 
 namespace terrace::cli {

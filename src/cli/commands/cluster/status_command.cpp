@@ -13,7 +13,7 @@
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
 #include "cli/error_causes.h"
-#include "cli/run/nodes.h"
+#include "cli/run/cluster/nodes.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"

@@ -145,11 +145,11 @@ std::string ago(const std::string& moment, int64_t now) {
   return then ? age_text(whole_seconds(*then), now) + " ago" : "-";
 }
 
-std::string etcd_part(const node::ClusterReport& etcd, int64_t now) {
+std::string etcd_part(const ClusterReport& etcd, int64_t now) {
   Rows rows = {{"Member", "Address", "Role", "State", "Version"}};
   std::size_t healthy = 0;
-  for (const node::MemberReport& each : etcd.members) {
-    const node::Member& member = each.member;
+  for (const MemberReport& each : etcd.members) {
+    const Member& member = each.member;
     healthy += member.healthy ? 1 : 0;
     rows.push_back({member.name.empty() ? "(not started)" : member.name, member.address,
                     member.id == etcd.leader ? "leader"
@@ -165,9 +165,9 @@ std::string etcd_part(const node::ClusterReport& etcd, int64_t now) {
   return section("etcd", text + table(rows));
 }
 
-std::string applications_part(const node::AppsReport& report, int64_t now) {
+std::string applications_part(const AppsReport& report, int64_t now) {
   Rows rows = {{"Application", "Version", "State", "Tasks", "Since", "Problem"}};
-  for (const node::AppReport& each : report.applications)
+  for (const AppReport& each : report.applications)
     rows.push_back({each.name, each.version, each.state, fmt::format("{} of {}", each.running(), each.desired()),
                     age_text(each.since, now), each.why});
   const std::string text = "<p>Reported " + html_text(ago(report.time, now)) + ".</p>\n";
@@ -178,7 +178,7 @@ std::string https_part(const cluster::HealthFacts& facts) {
   if (!facts.https_targets) return {};
   Rows hosts = {{"Address", "Application"}};
   if (facts.swarm) {
-    for (const node::AppReport& app : facts.swarm->applications) {
+    for (const AppReport& app : facts.swarm->applications) {
       for (const std::string& host : app.hosts()) hosts.push_back({"https://" + host + "/", app.name});
     }
   }

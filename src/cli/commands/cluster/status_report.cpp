@@ -10,12 +10,13 @@
 #include "base/text.h"
 #include "cli/activity.h"
 #include "cli/commands/cluster/status_checks.h"
-#include "cli/run/cluster_run.h"
-#include "cli/run/local_files.h"
+#include "cli/run/cluster/erased_states.h"
+#include "cli/run/cluster/local_files.h"
+#include "cli/run/stacks/cluster_run.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/table.h"
 #include "cluster/edits/node_changes.h"
-#include "cluster/nodes/roll.h"
+#include "cluster/nodes/roll_step.h"
 #include "node/boot/bootstrap.h"
 
 namespace terrace::cli {
@@ -83,8 +84,9 @@ class StatusReader {
     for (StackStatus& each : stacks_) finish(each);
     run_.close();
     const Doing doing(context_, "Reading the cluster's health");
-    if (!read_health() || !read_certificates() || !read_buckets()) return false;
+    if (!read_health() || !add_certificate_facts(context_, access_, status.facts) || !read_buckets()) return false;
     find_lost_states();
+    find_erased_states();
     std::vector<std::string> created;
     for (const StackStatus& each : stacks_) {
       if (each.objects > 0) created.push_back(each.name);
@@ -150,10 +152,15 @@ class StatusReader {
     }
   }
 
-  bool read_certificates() {
-    std::optional<std::vector<cluster::CertificateReport>> reports = cluster_certificates(context_, access_);
-    if (reports) status.facts.certificates = std::move(*reports);
-    return reports.has_value();
+  void find_erased_states() {
+    for (StackStatus& each : stacks_) {
+      if (each.condition != Condition::kNeverCreated) continue;
+      const Result<bool> is_erased = has_erased_state(context_, access_, each.name);
+      if (is_erased.ok() && *is_erased) each.condition = Condition::kNoState;
+      if (is_erased.ok()) continue;
+      status.facts.unread_states.push_back({is_erased.error().message, is_erased.error().detail});
+      return;
+    }
   }
 
   // Reads the health facts. Fails if the groups or their images cannot be read, because the tables need them.

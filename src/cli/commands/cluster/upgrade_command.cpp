@@ -10,7 +10,8 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/moved_blocks.h"
 #include "cli/commands/text_merge.h"
-#include "cli/run/cluster_access.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/operation.h"
 #include "cli/run/cluster_directory.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/directory/platform_record.h"
@@ -247,7 +248,7 @@ class Upgrade {
 
   bool compare_agents() {
     const cluster::AgentArchives installed = agent_archives(context_.files);
-    for (const node::Architecture architecture : cluster::kArchitectures) {
+    for (const Architecture architecture : cluster::kArchitectures) {
       const std::string path = cluster::agent_path(architecture);
       const Result<std::string, FileError> own = context_.files.read(path);
       if (!installed.contains(architecture)) {
@@ -295,12 +296,10 @@ int upgrade_command(Context& context, const Arguments& arguments) {
     print_upgrade_differences(context, upgrade.changes());
     return 0;
   }
-  if (!auto_approve && !approve(context, "Do you want to write these changes?",
-                                "  Only files in this directory change. \"terrace upgrade -dry-run\" shows each line.\n"
-                                "  Only 'yes' will be accepted to approve.")) {
-    context.print("Upgrade cancelled. Nothing was changed.\n");
-    return 1;
-  }
+  const cluster::Question question{
+      "Upgrade", "Do you want to write these changes?",
+      "Only files in this directory change. \"terrace upgrade -dry-run\" shows each line."};
+  if (!auto_approve && !context.check(confirm(context, question))) return 1;
   if (!upgrade.write()) return 1;
   const std::vector<std::string> conflicts = upgrade.conflicts();
   if (conflicts.empty()) {

@@ -104,8 +104,8 @@ bool LabBoot::run_on_host(std::vector<std::string> arguments, const std::string&
   options.output = options.errors = output.get();
   options.parent_death_signal = SIGKILL;
   options.own_process_group = true;
-  Result<Subprocess, std::string> child = Subprocess::spawn(options);
-  if (!child.ok()) return context_.refuse("Cannot run unshare", child.error());
+  Result<Subprocess> child = Subprocess::spawn(options);
+  if (!child.ok()) return context_.refuse("Cannot run unshare", child.error().message);
   while (!interrupts_.noted()) {
     if (const std::optional<ExitStatus> status = child->poll()) return status->success();
     context_.sleep(std::chrono::milliseconds(100));
@@ -155,12 +155,12 @@ bool LabBoot::kvm_works() {
 
 bool LabBoot::push_images(const std::vector<std::string>& archives) {
   for (const auto& [version, folder] : etcd_folders_) {
-    const Result<int, std::string> code =
+    const Result<int> code =
         lab_.run({lab::scripts_folder(lab_.directory()) + "/push-etcd", folder}, {}, lab_.directory());
     if (interrupts_.noted()) return false;
     if (!code.ok() || *code != 0)
       return context_.refuse("Cannot push the image of etcd " + version,
-                             code.ok() ? "See the message above." : code.error());
+                             code.ok() ? "See the message above." : code.error().message);
   }
   return std::ranges::all_of(archives, [&](const std::string& each) { return push_to_lab(context_, lab_, each); });
 }
@@ -176,10 +176,11 @@ bool are_image_archives(Context& context, const std::vector<std::string>& paths)
 }
 
 bool push_to_lab(Context& context, Lab& lab, const std::string& archive) {
-  const Result<int, std::string> code = lab.run(
-      {lab::scripts_folder(lab.directory()) + "/push", std::filesystem::absolute(archive)}, {}, lab.directory());
+  const Result<int> code = lab.run({lab::scripts_folder(lab.directory()) + "/push", std::filesystem::absolute(archive)},
+                                   {}, lab.directory());
   if (code.ok() && *code == 0) return true;
-  return context.refuse("Cannot push the images in " + archive, code.ok() ? "See the message above." : code.error());
+  return context.refuse("Cannot push the images in " + archive,
+                        code.ok() ? "See the message above." : code.error().message);
 }
 
 std::string end_of_log(Context& context, const std::string& path, size_t lines) {

@@ -106,8 +106,8 @@ int act(Context& context, const Arguments& arguments, const std::string& verb, c
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   const std::string path = fmt::format("/{}?nodes={}{}", verb, fmt::join(rest, ","), details.query());
-  const Result<Json, std::string> done = lab.control("POST", path);
-  if (!done.ok()) return context.fail("The lab could not carry out the command", done.error());
+  const Result<Json> done = lab.control("POST", path);
+  if (!done.ok()) return context.fail("The lab could not carry out the command", done.error().message);
   for (const Json& name : (*done)["nodes"]) context.print(verb + " " + name.get<std::string>() + "\n");
   return 0;
 }
@@ -187,8 +187,8 @@ bool enter_own_cluster(Context& context, Lab& lab) {
 // Runs terrace inside the lab, in the cluster directory.
 int inner(Context& context, Lab& lab, std::vector<std::string> words) {
   words.insert(words.begin(), own_program());
-  const Result<int, std::string> code = lab.run(words);
-  return code.ok() ? *code : context.fail("Running terrace in the lab", code.error());
+  const Result<int> code = lab.run(words);
+  return code.ok() ? *code : context.fail("Running terrace in the lab", code.error().message);
 }
 
 int scale_subcommand(Context& context, const Arguments& arguments) {
@@ -238,10 +238,10 @@ int roll_subcommand(Context& context, const Arguments& arguments) {
 
 // Returns the status of the one node that `word` means. Prints the error if there is none.
 std::optional<Json> one_lab_node(Context& context, Lab& lab, const std::string& word) {
-  const Result<Json, std::string> selected = lab.control("POST", "/select?nodes=" + percent_encode(word));
-  const Result<Json, std::string> status = lab.control("GET", "/status");
+  const Result<Json> selected = lab.control("POST", "/select?nodes=" + percent_encode(word));
+  const Result<Json> status = lab.control("GET", "/status");
   if (!status.ok()) {
-    context.fail("The lab is not responding", status.error());
+    context.fail("The lab is not responding", status.error().message);
     return std::nullopt;
   }
   const Json names = selected.ok() ? (*selected)["nodes"] : Json::array();
@@ -332,8 +332,8 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
     }
   }
   if (rest[0] == "terrace") rest[0] = own_program();
-  const Result<int, std::string> code = lab.run(rest, network, {}, docker);
-  return code.ok() ? *code : context.fail("Running " + rest[0] + " in the lab", code.error());
+  const Result<int> code = lab.run(rest, network, {}, docker);
+  return code.ok() ? *code : context.fail("Running " + rest[0] + " in the lab", code.error().message);
 }
 
 constexpr Command kLabSubcommands[] = {

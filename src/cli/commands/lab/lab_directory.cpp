@@ -132,12 +132,12 @@ bool Lab::enter() {
                                                       "directory, add -dir=DIR.");
     return false;
   }
-  const Status<std::string> joined = lab::join_network(pid);
-  if (!joined.ok()) context_.fail("Cannot enter the lab's namespaces", joined.error());
+  const Status<> joined = lab::join_network(pid);
+  if (!joined.ok()) context_.fail("Cannot enter the lab's namespaces", joined.error().message);
   return joined.ok();
 }
 
-Result<Json, std::string> Lab::control(const std::string& method, const std::string& path) {
+Result<Json> Lab::control(const std::string& method, const std::string& path) {
   HttpRequest request;
   request.method = method;
   request.url = std::string("http://") + lab::kControlAddress + path;
@@ -149,8 +149,8 @@ Result<Json, std::string> Lab::control(const std::string& method, const std::str
   return checked_json(response->body);
 }
 
-Result<int, std::string> Lab::run(const std::vector<std::string>& arguments, const std::string& network,
-                                  std::string directory, const std::string& docker) {
+Result<int> Lab::run(const std::vector<std::string>& arguments, const std::string& network, std::string directory,
+                     const std::string& docker) {
   std::error_code error;
   if (directory.empty()) directory = has_cluster() ? cluster() : std::filesystem::current_path(error).string();
   if (error) return Failure{"the current directory: " + error.message()};

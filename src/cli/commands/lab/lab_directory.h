@@ -37,11 +37,11 @@ class Lab {
   // Joins the lab's network, from which the controller is reachable. Prints the error and returns false on failure.
   bool enter();
   // Sends a request to the lab controller. The error explains why it was rejected.
-  Result<nlohmann::json, std::string> control(const std::string& method, const std::string& path);
+  Result<nlohmann::json> control(const std::string& method, const std::string& path);
   // Runs a program inside the lab. `directory` defaults to the cluster directory, or to the working directory in an
   // empty lab. `docker` sets DOCKER_HOST.
-  Result<int, std::string> run(const std::vector<std::string>& arguments, const std::string& network = {},
-                               std::string directory = {}, const std::string& docker = {});
+  Result<int> run(const std::vector<std::string>& arguments, const std::string& network = {},
+                  std::string directory = {}, const std::string& docker = {});
   // Kills the lab controller, and with it every process in the lab. Then removes the directory.
   bool clear();
 

@@ -67,9 +67,9 @@ int watch(Context& context, Lab& lab) {
   timeout(1000);
   std::string problem;
   while (!interrupts.noted() && problem.empty()) {
-    const Result<Json, std::string> status = lab.control("GET", "/status");
+    const Result<Json> status = lab.control("GET", "/status");
     if (!status.ok()) {
-      problem = status.error();
+      problem = status.error().message;
       break;
     }
     erase();
@@ -125,8 +125,9 @@ int lab_status_command(Context& context, const Arguments& arguments) {
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   if (watching) return watch(context, lab);
-  const Result<Json, std::string> status = lab.control("GET", "/status");
-  if (!status.ok()) return context.fail("The lab is not responding", status.error() + "\nIts log: " + lab.log());
+  const Result<Json> status = lab.control("GET", "/status");
+  if (!status.ok())
+    return context.fail("The lab is not responding", status.error().message + "\nIts log: " + lab.log());
   context.print(json ? json_text(*status, 2) + "\n" : lab_status_text(*status, context.terminal.color()));
   return 0;
 }

@@ -301,8 +301,8 @@ class Up {
     hub.environment = lab_environment(context_);
     hub.directory = lab_.directory();
     hub.log = lab_.log();
-    const Result<pid_t, std::string> started = lab::start_contained(hub);
-    if (!started.ok()) return context_.refuse("The lab cannot be started", started.error());
+    const Result<pid_t> started = lab::start_contained(hub);
+    if (!started.ok()) return context_.refuse("The lab cannot be started", started.error().message);
     const Json record = {{"pid", *started}, {"start", lab::start_of(*started)}};
     const Status<FileError> written =
         context_.files.write_atomic(lab::record_path(lab_.directory()), json_text(record) + "\n", 0600);
@@ -311,9 +311,8 @@ class Up {
       return context_.refuse("The lab cannot be started", written.error().message);
     }
     if (options_.nodes.systemd) {
-      const Status<std::string> watched =
-          lab::after_end_of(*started, [&] { lab::forget_all_containers(lab_.directory()); });
-      if (!watched.ok()) return context_.refuse("The lab cannot be started", watched.error());
+      const Status<> watched = lab::after_end_of(*started, [&] { lab::forget_all_containers(lab_.directory()); });
+      if (!watched.ok()) return context_.refuse("The lab cannot be started", watched.error().message);
     }
     const Duration end = context_.clock.monotonic() + kStartTimeout;
     bool joined = false;
@@ -337,8 +336,8 @@ class Up {
     if (interrupts_.noted()) return false;
     std::vector<std::string> words = {own_program()};
     words.insert(words.end(), arguments.begin(), arguments.end());
-    const Result<int, std::string> code = lab_.run(words, {}, directory);
-    if (!code.ok()) return context_.refuse("Running terrace in the lab", code.error());
+    const Result<int> code = lab_.run(words, {}, directory);
+    if (!code.ok()) return context_.refuse("Running terrace in the lab", code.error().message);
     return *code == 0;
   }
 
@@ -365,7 +364,7 @@ class Up {
   }
 
   void show_events() {
-    const Result<Json, std::string> events = lab_.control("GET", fmt::format("/events?since={}", shown_));
+    const Result<Json> events = lab_.control("GET", fmt::format("/events?since={}", shown_));
     if (!events.ok()) return;
     for (const Json& event : *events) {
       shown_ = event["number"];
@@ -380,8 +379,8 @@ class Up {
     const Duration end = context_.clock.monotonic() + std::chrono::minutes(minutes);
     while (!interrupts_.noted()) {
       show_events();
-      const Result<Json, std::string> status = lab_.control("GET", "/status");
-      if (!status.ok()) return context_.fail("The lab is not responding", status.error());
+      const Result<Json> status = lab_.control("GET", "/status");
+      if (!status.ok()) return context_.fail("The lab is not responding", status.error().message);
       if (const Json& broken = (*status)["broken"]; !broken.empty()) {
         keep_ = false;
         return context_.fail("Cannot create a node", broken.front());

@@ -33,10 +33,9 @@ bool is_one_of(const std::string& word, const std::array<const char*, N>& words)
 
 void put_in_variables(const std::string& app, Json& value, const ServiceReading& reading) {
   if (value.is_string()) {
-    const Result<std::string, std::string> text =
-        with_variables(value.get<std::string>(), reading.variables, reading.budget);
+    const Result<std::string> text = with_variables(value.get<std::string>(), reading.variables, reading.budget);
     if (!text.ok())
-      throw AppProblem{fmt::format("{} needs {}", app, text.error()),
+      throw AppProblem{fmt::format("{} needs {}", app, text.error().message),
                        "Variables get their values from the file .env next to the Compose file."};
     value = *text;
   } else if (value.is_structured()) {
@@ -168,12 +167,12 @@ Composition composition_of(const std::string& app, const FileReader& read, Varia
   const std::string path = compose_file(read);
   if (path.empty()) throw AppProblem{fmt::format("No application in {}", app), "It needs a compose.yaml."};
   if (const std::optional<std::string> text = read(".env")) {
-    Result<Variables, std::string> own = read_env_file(*text, variables, budget);
-    if (!own.ok()) throw AppProblem{".env can't be read", own.error() + "."};
+    Result<Variables> own = read_env_file(*text, variables, budget);
+    if (!own.ok()) throw AppProblem{".env can't be read", own.error().message + "."};
     variables.merge(*own);
   }
-  const Result<Json, std::string> parsed = compose::read_plain_yaml(*read(path), budget);
-  if (!parsed.ok()) throw AppProblem{fmt::format("{} can't be read", path), parsed.error() + "."};
+  const Result<Json> parsed = compose::read_plain_yaml(*read(path), budget);
+  if (!parsed.ok()) throw AppProblem{fmt::format("{} can't be read", path), parsed.error().message + "."};
   if (object_at(*parsed, "services").empty())
     throw AppProblem{fmt::format("{} has no services", path), "Add each container under \"services\", with its image."};
   Composition composition;

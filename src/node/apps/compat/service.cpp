@@ -93,8 +93,8 @@ void merge_environment(const std::string& name, Json& service, const ServiceRead
     if (!text)
       throw AppProblem{fmt::format("{} names {}, which is not in its folder", name, path),
                        "All files of an application must be in its folder."};
-    const Result<Variables, std::string> read = read_env_file(*text, reading.variables, reading.budget);
-    if (!read.ok()) throw AppProblem{fmt::format("{} can't be read", path), read.error() + "."};
+    const Result<Variables> read = read_env_file(*text, reading.variables, reading.budget);
+    if (!read.ok()) throw AppProblem{fmt::format("{} can't be read", path), read.error().message + "."};
     for (const auto& [variable, value] : *read) environment[variable] = value;
   }
   Json own = as_mapping(take(service, "environment"));

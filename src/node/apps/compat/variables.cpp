@@ -31,12 +31,10 @@ size_t closing(const std::string& text, size_t at) {
   return std::string::npos;
 }
 
-Result<std::string, std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget,
-                                        int depth);
+Result<std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget, int depth);
 
 // Evaluates the expression inside ${...}.
-Result<std::string, std::string> value_of(const std::string& inner, const Variables& variables, compose::Budget& budget,
-                                          int depth) {
+Result<std::string> value_of(const std::string& inner, const Variables& variables, compose::Budget& budget, int depth) {
   const size_t end = name_end(inner, 0);
   const std::string name = inner.substr(0, end);
   std::string rest = inner.substr(end);
@@ -55,9 +53,8 @@ Result<std::string, std::string> value_of(const std::string& inner, const Variab
   return Failure{fmt::format("${{{}}}", name)};
 }
 
-Result<std::string, std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget,
-                                        int depth) {
-  if (depth > kMaxDefaultDepth) return Failure{std::string("fewer nested defaults")};
+Result<std::string> expand(const std::string& text, const Variables& variables, compose::Budget& budget, int depth) {
+  if (depth > kMaxDefaultDepth) return Failure{"fewer nested defaults"};
   std::string result;
   size_t at = 0;
   while (at < text.size()) {
@@ -73,16 +70,16 @@ Result<std::string, std::string> expand(const std::string& text, const Variables
     std::string inner;
     if (at < text.size() && text[at] == '{') {
       const size_t end = closing(text, at + 1);
-      if (end == std::string::npos) return Failure{std::string("a closing brace after ${")};
+      if (end == std::string::npos) return Failure{"a closing brace after ${"};
       inner = text.substr(at + 1, end - at - 1);
       at = end + 1;
     } else {
       const size_t end = name_end(text, at);
-      if (end == at) return Failure{std::string("$$ in place of a single $")};
+      if (end == at) return Failure{"$$ in place of a single $"};
       inner = text.substr(at, end - at);
       at = end;
     }
-    const Result<std::string, std::string> value = value_of(inner, variables, budget, depth);
+    const Result<std::string> value = value_of(inner, variables, budget, depth);
     if (!value.ok()) return value;
     budget.spend(value->size());
     result += *value;
@@ -108,12 +105,11 @@ std::optional<std::string> between_quotes(const std::string& line) {
 
 }  // namespace
 
-Result<std::string, std::string> with_variables(const std::string& text, const Variables& variables,
-                                                compose::Budget& budget) {
+Result<std::string> with_variables(const std::string& text, const Variables& variables, compose::Budget& budget) {
   return expand(text, variables, budget, 0);
 }
 
-Result<Variables, std::string> read_env_file(const std::string& text, const Variables& known, compose::Budget& budget) {
+Result<Variables> read_env_file(const std::string& text, const Variables& known, compose::Budget& budget) {
   budget.spend(text.size());
   for (const auto& [name, value] : known) budget.spend(name.size() + value.size());
   Variables all = known;
@@ -144,8 +140,8 @@ Result<Variables, std::string> read_env_file(const std::string& text, const Vari
       if (comment != std::string::npos) value = std::string(trim(value.substr(0, comment)));
     }
     if (!is_literal) {
-      const Result<std::string, std::string> expanded = with_variables(value, all, budget);
-      if (!expanded.ok()) return Failure{fmt::format("line {} needs {}", number, expanded.error())};
+      const Result<std::string> expanded = with_variables(value, all, budget);
+      if (!expanded.ok()) return Failure{fmt::format("line {} needs {}", number, expanded.error().message)};
       value = *expanded;
     }
     all[name] = found[name] = value;

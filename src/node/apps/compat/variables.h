@@ -12,11 +12,10 @@ namespace terrace::node {
 
 // Parses the NAME=VALUE lines of an env file, with quotes, comments and "export". A value may use `known`
 // variables and those of earlier lines. The error names the line.
-Result<Variables, std::string> read_env_file(const std::string& text, const Variables& known, compose::Budget& budget);
+Result<Variables> read_env_file(const std::string& text, const Variables& known, compose::Budget& budget);
 
 // Substitutes the variables in `text`: $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:+other},
 // ${NAME+other}, ${NAME:?message}, ${NAME?message}; $$ stands for $. The error names the unset variable: "${TAG}".
-Result<std::string, std::string> with_variables(const std::string& text, const Variables& variables,
-                                                compose::Budget& budget);
+Result<std::string> with_variables(const std::string& text, const Variables& variables, compose::Budget& budget);
 
 }  // namespace terrace::node

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
-#include "node/apps/documents.h"
 #include "node/apps/state/observed_state.h"
-#include "node/runtime/api_error.h"
+#include "records/apps.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -27,14 +28,14 @@ void add_used_objects(const Json& service, std::set<std::string>& used) {
 
 }  // namespace
 
-Task<Status<std::string>> remove_stack(DockerEngine& docker, std::string app) {
+Task<Status<>> remove_stack(DockerEngine& docker, std::string app) {
   std::vector<std::string> arguments = {"stack", "rm", app};
   const Result<std::string, DockerError> ran = co_await docker.run(std::move(arguments), kRemoveTimeout);
   if (!ran.ok()) co_return Failure{ran.error().last_line()};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept) {
+Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept) {
   std::string path = stack_path("/services", app);
   const DockerEngine::Response services = co_await docker.get(path);
   if (!services.ok()) co_return Failure{services.error().message};
@@ -63,27 +64,27 @@ Task<Status<std::string>> prune_stack(DockerEngine& docker, std::string app, std
       if (!removed.ok() && removed.error().kind != DockerError::kRejected) co_return Failure{removed.error().message};
     }
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> prune_versions(aws::Client& client, BucketStore& store, std::string app,
-                                         std::set<std::string> kept) {
-  Json params{{"Bucket", store.bucket()}, {"Prefix", kAppVersions + app + "/"}};
+Task<Status<>> prune_versions(aws::Client& client, BucketStore& store, std::string app, std::set<std::string> kept) {
+  Json params{{"Bucket", store.bucket()}, {"Prefix", kAppVersion.of(app).prefix()}};
   const std::string service = "s3";
   const std::string operation = "ListObjectsV2";
   const aws::ApiResult listed = co_await client.call_all(service, operation, std::move(params));
-  if (!listed.ok()) co_return Failure{error_message(listed.error())};
+  if (!listed.ok()) co_return Failure{aws::to_error(listed.error())};
   std::vector<std::pair<std::string, std::string>> versions;  // by time
   for (const Json& each : list_at(*listed, "Contents"))
     versions.emplace_back(text_at(each, "LastModified"), text_at(each, "Key"));
   std::sort(versions.rbegin(), versions.rend());
   for (size_t i = kVersionsKept; i < versions.size(); ++i) {
     const std::string key = versions[i].second;
-    if (std::ranges::any_of(kept, [&](const std::string& name) { return key == version_key(app, name); })) continue;
-    const Status<std::string> removed = co_await store.erase(key);
+    if (std::ranges::any_of(kept, [&](const std::string& name) { return key == kAppVersion.of(app).of(name).key; }))
+      continue;
+    const Status<> removed = co_await store.erase(key);
     if (!removed.ok()) co_return removed;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

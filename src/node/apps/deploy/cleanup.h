@@ -6,19 +6,18 @@
 #include <vector>
 
 #include "aws/client.h"
-#include "node/runtime/bucket_store.h"
 #include "node/swarm/docker_engine.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
 // Removes the application's services and networks.
-Task<Status<std::string>> remove_stack(DockerEngine& docker, std::string app);
+Task<Status<>> remove_stack(DockerEngine& docker, std::string app);
 
 // Removes the services that are not among `kept`. Then removes the networks, configs and secrets that no service uses.
-Task<Status<std::string>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept);
+Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept);
 
 // Deletes versions from the bucket, except the last ten and `kept`.
-Task<Status<std::string>> prune_versions(aws::Client& client, BucketStore& store, std::string app,
-                                         std::set<std::string> kept);
+Task<Status<>> prune_versions(aws::Client& client, BucketStore& store, std::string app, std::set<std::string> kept);
 
 }  // namespace terrace::node

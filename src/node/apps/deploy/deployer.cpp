@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
+#include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/deploy/cleanup.h"
-#include "node/runtime/api_error.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -19,7 +19,50 @@ int64_t Deployer::now() const {
 
 std::string Deployer::listing_of(const std::string& app) const {
   const ListedApp* listed = stacks_.find(app);
-  return listed == nullptr ? "" : listed->revision();
+  return listed == nullptr ? "" : revision_of(*listed);
+}
+
+// The stack deletes the list with its last entry, but so may an accident. Then the application would lose its role and
+// its confinement.
+bool Deployer::has_lost_listing(const std::string& app) const {
+  const AppRecord* record = observed_.record(app);
+  const DesiredApp& desired = desired_.apps().at(app);
+  return record != nullptr && !record->listing.empty() && stacks_.applications.empty() && !desired.is_removed &&
+         !desired.unlists;
+}
+
+// Without its record, an old request for another version may be one that has failed.
+bool Deployer::has_lost_record(const std::string& app) const {
+  const DesiredApp& desired = desired_.apps().at(app);
+  const auto first = unrecorded_.find(app);
+  return first != unrecorded_.end() && first->second == desired.request && !desired.is_removed &&
+         std::ranges::count(observed_.services(app), desired.version, &ServiceView::version) == 0;
+}
+
+void Deployer::note_missing_record(const std::string& app) {
+  const DesiredApp& desired = desired_.apps().at(app);
+  if (observed_.record(app) != nullptr || observed_.services(app).empty()) {
+    unrecorded_.erase(app);
+  } else {
+    unrecorded_.try_emplace(app, desired.looks_up ? "" : desired.request);  // no leader has begun a look-up's request
+  }
+}
+
+void Deployer::add_to(AppsReport& report) const {
+  for (AppReport& app : report.applications) {
+    if (!desired_.apps().contains(app.name)) continue;
+    app.has_lost_listing = has_lost_listing(app.name);
+    if (app.has_lost_listing)
+      report.problems.push_back(
+          fmt::format("{0} is left as it is, because {1} has been deleted. If {0} is still listed, run \"terrace up "
+                      "applications\". "
+                      "Otherwise deploy it from the cluster directory.",
+                      app.name, kListedApps.key));
+    if (has_lost_record(app.name))
+      report.problems.push_back(fmt::format(
+          "{0} is left as it is, because {1} has no record of it. Restore that object, or deploy {0} again.", app.name,
+          kAppRecords.key));
+  }
 }
 
 // Returns an alarm of the application's services that has fired since the rollout began, or an empty string.
@@ -38,7 +81,7 @@ Task<std::string> Deployer::firing_alarm(std::string app) {
   const std::string operation = "DescribeAlarms";
   const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
   if (!response.ok()) {
-    warnings_.warn("alarms", error_message(response.error()));
+    warnings_.warn("alarms", aws::to_error(response.error()).message);
     co_return std::string();
   }
   warnings_.reset("alarms");
@@ -57,24 +100,26 @@ Task<void> Deployer::keep_running_images(std::string app) {
   const std::string version = record->target.version;
   if (pinned_[app] == version || std::ranges::count(observed_.services(app), version, &ServiceView::version) == 0)
     co_return;
-  const Status<std::string> kept = co_await deployment_.keep_running_images(app, version);
+  const Status<> kept = co_await deployment_.keep_running_images(app, version);
   warnings_.check("recording the images of " + app, kept);
   if (kept.ok()) pinned_[app] = version;
 }
 
 Task<void> Deployer::record_good_version(std::string app, std::string version) {
   if (version.empty() || marked_[app] == version) co_return;
-  const Status<std::string> marked = co_await mark_as_run(store_, app, version);
+  const Status<> marked = co_await mark_as_run(store_, app, version);
   warnings_.check("recording the good version of " + app, marked);
   if (marked.ok()) marked_[app] = version;
 }
 
-Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
-  if (is_busy_) co_return Status<std::string>();
+Task<Status<>> Deployer::reconcile(const RunBook* runs) {
+  if (is_busy_) co_return Status<>();
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
   for (const std::string& app : names) {
+    note_missing_record(app);
+    if (has_lost_listing(app) || has_lost_record(app)) continue;
     co_await keep_running_images(app);
     AppView view;
     view.name = app;
@@ -97,21 +142,21 @@ Task<Status<std::string>> Deployer::reconcile(const RunBook* runs) {
     co_await record_good_version(app, good);
     if (step.move != AppMove::kNothing) co_return co_await start(app, std::move(step));
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // Writes the record before it changes Docker, so that a new leader can resume the step.
-Task<Status<std::string>> Deployer::start(std::string app, AppStep step) {
+Task<Status<>> Deployer::start(std::string app, AppStep step) {
   const AppRecord record = step.next;
   const AppRecord* previous = observed_.record(app);
   if (step.move != AppMove::kLookUp && (previous == nullptr || *previous != record)) {
     const std::string reason = record.why.empty() ? "" : ": " + record.why;
     log_.write(LogLevel::kInfo,
                fmt::format("{} {}: {}{}", app, record.target.version, to_string(record.phase), reason));
-    const Status<std::string> written = co_await observed_.write_record(app, record);
+    const Status<> written = co_await observed_.write_record(app, record);
     if (!written.ok()) co_return written;
   }
-  if (step.move == AppMove::kWriteRecord) co_return Status<std::string>();
+  if (step.move == AppMove::kWriteRecord) co_return Status<>();
   is_busy_ = true;
   last_app_ = app;
   Task<void> work;
@@ -121,7 +166,7 @@ Task<Status<std::string>> Deployer::start(std::string app, AppStep step) {
   if (step.move == AppMove::kRemove) work = remove(app);
   if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
   loop_.spawn(run_in_background(std::move(work)));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 Task<void> Deployer::run_in_background(Task<void> work) {
@@ -137,7 +182,7 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
     co_return;
   }
   const std::string version = found.ok() ? *found : desired.version;
-  const Status<std::string> written = co_await desired_.set_version(app, desired.request, version);
+  const Status<> written = co_await desired_.set_version(app, desired.request, version);
   warnings_.check("deploying " + app, written);
   if (written.ok()) hurry_();
 }
@@ -154,30 +199,30 @@ Task<void> Deployer::deploy(std::string app, AppRecord record) {
   if (!deployed.ok()) record.excused.clear();  // Docker may have changed some services
   const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;
   if (deployed.ok()) desired_.set_secret_versions(app, next.secrets);
-  const Status<std::string> written = co_await observed_.write_record(app, next);
+  const Status<> written = co_await observed_.write_record(app, next);
   warnings_.check("deploying " + app, written);
 }
 
 Task<void> Deployer::prune(std::string app, AppRecord record) {
-  const Status<std::string> objects = co_await prune_stack(docker_, app, record.services);
+  const Status<> objects = co_await prune_stack(docker_, app, record.services);
   warnings_.check("removing the Docker objects that " + app + " no longer uses", objects);
   std::set<std::string> kept = {record.target.version, record.good.version};
   if (desired_.apps().contains(app)) kept.insert(desired_.apps().at(app).version);
-  const Status<std::string> versions = co_await prune_versions(client_, store_, app, std::move(kept));
+  const Status<> versions = co_await prune_versions(client_, store_, app, std::move(kept));
   warnings_.check("removing old versions of " + app, versions);
 }
 
 Task<void> Deployer::remove(std::string app) {
-  const Status<std::string> removed = co_await remove_stack(docker_, app);
+  const Status<> removed = co_await remove_stack(docker_, app);
   warnings_.check("removing " + app, removed);
 }
 
 // Removes the networks and the record, once the services are gone. The versions stay in the bucket for a rollback.
 Task<void> Deployer::finish_removal(std::string app) {
-  const Status<std::string> networks = co_await remove_stack(docker_, app);
+  const Status<> networks = co_await remove_stack(docker_, app);
   warnings_.check("removing " + app, networks);
   if (!networks.ok()) co_return;
-  const Status<std::string> deleted = co_await observed_.delete_record(app);
+  const Status<> deleted = co_await observed_.delete_record(app);
   warnings_.check("removing " + app, deleted);
 }
 

@@ -11,6 +11,7 @@
 #include "node/apps/deploy/step.h"
 #include "node/apps/state/desired_state.h"
 #include "node/apps/state/observed_state.h"
+#include "records/apps_report.h"
 
 namespace terrace::node {
 
@@ -32,12 +33,14 @@ class Deployer {
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
   // `runs` is null while the runs are unknown.
-  Task<Status<std::string>> reconcile(const RunBook* runs);
+  Task<Status<>> reconcile(const RunBook* runs);
   bool is_busy() const { return is_busy_; }
+  // Adds why applications are left as they are.
+  void add_to(AppsReport& report) const;
 
  private:
   Task<std::string> firing_alarm(std::string app);
-  Task<Status<std::string>> start(std::string app, AppStep step);
+  Task<Status<>> start(std::string app, AppStep step);
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);
   Task<void> record_good_version(std::string app, std::string version);
@@ -47,6 +50,9 @@ class Deployer {
   Task<void> remove(std::string app);
   Task<void> finish_removal(std::string app);
   int64_t now() const;
+  bool has_lost_listing(const std::string& app) const;
+  bool has_lost_record(const std::string& app) const;
+  void note_missing_record(const std::string& app);
   std::string listing_of(const std::string& app) const;
 
   Loop& loop_;
@@ -63,7 +69,9 @@ class Deployer {
   std::map<std::string, std::string> errors_;  // of the attempts that are repeated, by application
   std::map<std::string, std::string> pinned_;  // the version that is known to have its images, by application
   std::map<std::string, std::string> marked_;  // the version that is known to be marked as run, by application
-  std::string last_app_;                       // applications take turns: the next pass starts after this one
+  // The request that was there when services without a record were first seen, by application.
+  std::map<std::string, std::string> unrecorded_;
+  std::string last_app_;  // applications take turns: the next pass starts after this one
   bool is_busy_ = false;
 };
 

@@ -92,8 +92,8 @@ Variables platform_variables(const Settings& settings, const ListedApp* listed) 
 }
 
 Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
-  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
-  if (!stored.ok()) co_return Failure{retryable(stored.error())};
+  Result<std::optional<StoredVersion>> stored = co_await read_version(parts_.store, app, version);
+  if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   if (!*stored) co_return Failure{DeploymentError{"version " + version + " is missing or damaged in the bucket"}};
   const ListedApp* listed = parts_.stacks.find(app);
   Result<Composition, AppProblem> composition =
@@ -116,14 +116,13 @@ Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::st
   const Status<AppProblem> checked = check_listed(app, pinned, listed);
   if (!checked.ok()) co_return Failure{permanent(checked.error())};
   std::set<std::string> registries = registries_of(loaded->composition);
-  Result<Logins, std::string> logins =
-      co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
-  if (!logins.ok()) co_return Failure{retryable(logins.error())};
+  Result<Logins> logins = co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
+  if (!logins.ok()) co_return Failure{retryable(logins.error().message)};
   loaded->logins = std::move(*logins);
   const auto is_own = [&](const Json& service) { return listed->is_in_cluster_registry(text_at(service, "image")); };
   if (listed == nullptr || std::ranges::none_of(pinned.document["services"], is_own)) co_return loaded;
-  Result<Login, std::string> token = co_await read_ecr_login(parts_.client);
-  if (!token.ok()) co_return Failure{retryable(token.error())};
+  Result<Login> token = co_await read_ecr_login(parts_.client);
+  if (!token.ok()) co_return Failure{retryable(token.error().message)};
   loaded->logins[registry_of(listed->repository)] = std::move(*token);
   co_return loaded;
 }
@@ -159,15 +158,15 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   version = co_await look_up_images(parts_.docker, version, loaded->composition, loaded->logins, parts_.log);
   version.who = desired.who;
   version.time = desired.time;
-  Result<std::string, std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
-  if (!name.ok()) co_return Failure{retryable(name.error())};
+  Result<std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
+  if (!name.ok()) co_return Failure{retryable(name.error().message)};
   co_return std::move(*name);
 }
 
-Task<Status<std::string>> AppDeployment::keep_running_images(std::string app, std::string version) {
-  Result<std::optional<StoredVersion>, std::string> stored = co_await read_version(parts_.store, app, version);
+Task<Status<>> AppDeployment::keep_running_images(std::string app, std::string version) {
+  Result<std::optional<StoredVersion>> stored = co_await read_version(parts_.store, app, version);
   if (!stored.ok()) co_return Failure{stored.error()};
-  if (!*stored || (*stored)->version.architectures) co_return Status<std::string>();
+  if (!*stored || (*stored)->version.architectures) co_return Status<>();
   AppVersion& kept = (*stored)->version;
   if (!kept.images) kept.images = images_in_use(parts_.observed.docker().services, app, version);
   const Result<Loaded, DeploymentError> loaded = co_await load(app, version);
@@ -200,9 +199,8 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
   for (const NewSecret& each : secrets) {
     if (names.contains(each.name)) continue;
     const std::string parameter = secret_parameter(parts_.settings.cluster, app, each.parameter);
-    const Result<std::optional<SecretValue>, std::string> secret =
-        co_await read_secret(parts_.client, parameter, each.version);
-    if (!secret.ok()) co_return Failure{retryable(secret.error())};
+    const Result<std::optional<SecretValue>> secret = co_await read_secret(parts_.client, parameter, each.version);
+    if (!secret.ok()) co_return Failure{retryable(secret.error().message)};
     if (!*secret || (*secret)->version != each.version)
       co_return Failure{DeploymentError{"this version's value of the secret " + each.parameter + " was removed"}};
     Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode((*secret)->value)}};
@@ -406,8 +404,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   AppVersion& version = loaded->stored.version;
   if (!version.architectures) {  // an older program has stored it
     version = co_await look_up_images(parts_.docker, version, composition, loaded->logins, parts_.log);
-    const Status<std::string> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
-    if (!stored.ok()) co_return Failure{retryable(stored.error())};
+    const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
+    if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }
   const Json& nodes = parts_.observed.docker().nodes;
   const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
@@ -418,9 +416,9 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
     if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
   }
   const bool needs_database = loaded->listed && loaded->listed->database && keys.contains(kDatabaseSecret);
-  Result<SecretVersions, std::string> current =
+  Result<SecretVersions> current =
       co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
-  if (!current.ok()) co_return Failure{retryable(current.error())};
+  if (!current.ok()) co_return Failure{retryable(current.error().message)};
   if (needs_database && !current->contains(kDatabaseSecret)) co_return Failure{retryable("its database is not ready")};
   follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
   SecretVersions secrets = version.secrets;

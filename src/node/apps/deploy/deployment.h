@@ -8,14 +8,15 @@
 
 #include "aws/client.h"
 #include "base/file_system.h"
+#include "node/apps/deploy/render.h"
 #include "node/apps/deploy/shared_folders.h"
 #include "node/apps/registry/logins.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/versions/stack_settings.h"
 #include "node/apps/versions/versions.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/settings.h"
+#include "records/bucket_store.h"
 
 namespace terrace::node {
 
@@ -41,7 +42,7 @@ class AppDeployment {
   // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
   // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
-  Task<Status<std::string>> keep_running_images(std::string app, std::string version);
+  Task<Status<>> keep_running_images(std::string app, std::string version);
   // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
   // with the rendering. The services of other versions stay, unless a new service needs their port or volume.
   Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);

@@ -9,14 +9,9 @@
 
 #include "node/apps/compat/compose.h"
 #include "node/apps/tasks/service_labels.h"
+#include "records/apps.h"
 
 namespace terrace::node {
-
-// Replica counts by service. They override the Compose file.
-using Scales = std::map<std::string, uint64_t>;
-
-// Secret versions by parameter. A version changes with the value, but reveals nothing about it.
-using SecretVersions = std::map<std::string, std::string>;
 
 struct NewSecret {
   std::string name;  // in Docker

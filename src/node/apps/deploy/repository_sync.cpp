@@ -21,12 +21,12 @@ void RepositorySync::reset() {
   synced_.reset();
 }
 
-Task<Status<std::string>> RepositorySync::reconcile() {
+Task<Status<>> RepositorySync::reconcile() {
   const Duration now = clock_.monotonic();
   std::error_code no_link;
   const std::string release = std::filesystem::read_symlink(checkout_, no_link).string();
   const bool is_due = !synced_ || now - *synced_ >= kSyncInterval || release != release_;
-  if (!desired_.is_loaded() || !is_due) co_return Status<std::string>();
+  if (!desired_.is_loaded() || !is_due) co_return Status<>();
   synced_ = now;
   release_ = release;
   const RepositoryView view = read_repository(
@@ -35,19 +35,19 @@ Task<Status<std::string>> RepositorySync::reconcile() {
   const std::vector<RepositoryChange> changes =
       changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);
   for (const RepositoryChange& each : changes) {
+    if (desired_.unreadable().contains(each.name)) continue;
     DesiredApp app = each.desired;
     app.time = rfc3339(clock_.wall());
     if (!each.files.empty()) {
       AppVersion version{each.files, app.who, app.time};
-      const Result<std::string, std::string> name =
-          co_await add_version(store_, each.name, app.version, std::move(version));
+      const Result<std::string> name = co_await add_version(store_, each.name, app.version, std::move(version));
       if (!name.ok()) co_return Failure{name.error()};
       app.version = *name;
     }
-    const Status<std::string> written = co_await desired_.write(each.name, std::move(app));
+    const Status<> written = co_await desired_.write(each.name, std::move(app));
     if (!written.ok()) co_return written;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

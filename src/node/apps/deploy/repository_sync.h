@@ -26,7 +26,7 @@ class RepositorySync {
         stacks_(stacks) {}
 
   // Stores new versions and their desired state, when the checkout has changed and once a minute.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   // Starts a new term as the leader. In its first two minutes, only new applications are added.
   void reset();
   // Returns sentences about the parts of the repository that are not deployed.

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -24,7 +24,7 @@ Task<Result<std::string, DeploymentError>> SharedFolders::find_file_system() {
   const std::string service = "efs";
   const std::string operation = "DescribeFileSystems";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{DeploymentError{error_message(response.error()), true}};
+  if (!response.ok()) co_return Failure{DeploymentError{aws::to_error(response.error()).message, true}};
   for (const nlohmann::json& each : list_at(*response, "FileSystems")) {
     if (text_at(each, "LifeCycleState").starts_with("delet")) continue;
     co_return fmt::format("{}.efs.{}.{}", text_at(each, "FileSystemId"), settings_.region,
@@ -40,9 +40,9 @@ Task<Status<DeploymentError>> SharedFolders::create_in(std::string file_system, 
   command.timeout = kMountTimeout;
   std::string output;
   std::function<void(std::string_view)> collect = [&output](std::string_view piece) { output += piece; };
-  const Status<std::string> ran = co_await processes_.run(std::move(command), std::move(collect));
+  const Status<> ran = co_await processes_.run(std::move(command), std::move(collect));
   if (ran.ok()) co_return Status<DeploymentError>();
-  const std::string cause = trim(output).empty() ? ran.error() : std::string(trim(output));
+  const std::string cause = trim(output).empty() ? ran.error().message : std::string(trim(output));
   co_return Failure{DeploymentError{fmt::format("mounting {} failed: {}", file_system, cause), true}};
 }
 

@@ -7,9 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/documents.h"
+#include "node/apps/deploy/render.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/tasks/tasks.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 

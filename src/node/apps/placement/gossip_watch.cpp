@@ -15,19 +15,19 @@ constexpr Duration kGossipReportDelay = std::chrono::seconds(15);  // a restarte
 
 }  // namespace
 
-Task<Status<std::string>> GossipWatch::observe() {
+Task<Status<>> GossipWatch::observe() {
   const std::string path = "/networks/ingress";  // the one network that every node joins
   const DockerEngine::Response network = co_await docker_.get(path);
   if (!network.ok()) co_return Failure{network.error().message};
   std::set<std::string> heard;
   for (const nlohmann::json& peer : list_at(*network, "Peers")) heard.insert(text_at(peer, "IP"));
-  if (heard.empty()) co_return Failure{std::string("Docker lists no peers of the network ingress")};
+  if (heard.empty()) co_return Failure{"Docker lists no peers of the network ingress"};
   std::set<std::string> silent;
   for (const nlohmann::json& node : observed_.docker().nodes) {
     if (!heard.contains(text_at(object_at(node, "Status"), "Addr"))) silent.insert(instance_of_node(node));
   }
   silent_.observe(silent, clock_.monotonic());
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 void GossipWatch::add_to(AppsReport& report) const {

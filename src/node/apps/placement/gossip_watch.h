@@ -16,7 +16,7 @@ class GossipWatch {
       : docker_(docker), observed_(observed), clock_(clock) {}
 
   // Call it after each refresh of the observed state. After an error the previous state stays.
-  Task<Status<std::string>> observe();
+  Task<Status<>> observe();
   void add_to(AppsReport& report) const;
 
  private:

@@ -18,13 +18,13 @@ Task<std::set<std::string>> Handover::reconcile(std::map<std::string, Leaving> l
     if (now - since_.try_emplace(entry, now).first->second < timeout) entries.insert(entry);
   }
   if (entries.empty()) co_return entries;
-  Result<std::set<std::string>, std::string> paused = co_await catch_exceptions(move_services(entries));
+  Result<std::set<std::string>> paused = co_await catch_exceptions(move_services(entries));
   warnings_.check("moving public services", paused);
   co_return paused.ok() ? std::move(*paused) : entries;
 }
 
-Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::set<std::string> leaving) {
-  const Result<DockerView, std::string> docker = co_await read_docker_view(docker_);
+Task<Result<std::set<std::string>>> Handover::move_services(std::set<std::string> leaving) {
+  const Result<DockerView> docker = co_await read_docker_view(docker_);
   if (!docker.ok()) co_return Failure{docker.error()};
   HandoverStep step = next_handover_step(*docker, leaving, clock_.wall());
   for (const nlohmann::json& service : step.moved) {
@@ -32,7 +32,7 @@ Task<Result<std::set<std::string>, std::string>> Handover::move_services(std::se
     force_update(spec);
     log_.write(LogLevel::kInfo,
                text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
-    const Status<std::string> updated = co_await update_service(docker_, service, std::move(spec));
+    const Status<> updated = co_await update_service(docker_, service, std::move(spec));
     if (!updated.ok()) co_return Failure{updated.error()};
   }
   co_return std::move(step.paused);

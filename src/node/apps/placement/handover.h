@@ -20,7 +20,7 @@ class Handover {
   Task<std::set<std::string>> reconcile(std::map<std::string, Leaving> leaving);
 
  private:
-  Task<Result<std::set<std::string>, std::string>> move_services(std::set<std::string> leaving);
+  Task<Result<std::set<std::string>>> move_services(std::set<std::string> leaving);
 
   DockerEngine& docker_;
   const Clock& clock_;

@@ -49,12 +49,12 @@ void Rebalancer::observe() {
   std::erase_if(retries_, [&](const auto& each) { return !open.contains(each.first); });
 }
 
-Task<Status<std::string>> Rebalancer::reconcile() {
+Task<Status<>> Rebalancer::reconcile() {
   const DockerView& docker = observed_.docker();
   for (const nlohmann::json& service : docker.services) {
     if (!is_moving(service)) continue;
     std::optional<nlohmann::json> spec = end_move(service, docker.tasks, clock_.wall());
-    if (!spec) co_return Status<std::string>();
+    if (!spec) co_return Status<>();
     co_return co_await update_service(docker_, service, std::move(*spec));
   }
   const std::vector<Imbalance> found = imbalances(docker);
@@ -71,12 +71,12 @@ Task<Status<std::string>> Rebalancer::reconcile() {
     if ((record != nullptr && !has_ended(record->phase)) || clock_.monotonic() < retry.at) continue;
     if (!schedulable_.has_lasted(imbalance.node, kNodeSettleTime, clock_.monotonic())) continue;
     log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
-    const Status<std::string> begun = co_await update_service(docker_, service, begin_move(service));
+    const Status<> begun = co_await update_service(docker_, service, begin_move(service));
     const Duration delay = std::clamp(2 * retry.delay, kFirstMoveRetry, kLastMoveRetry);
     if (begun.ok()) retries_[attempt] = {delay, clock_.monotonic() + delay};
     co_return begun;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 void Rebalancer::add_to(AppsReport& report) const {

@@ -22,7 +22,7 @@ class Rebalancer {
   // observed state.
   void observe();
   // Ends a move, or begins one for an application that has no rollout. Only one task moves at a time.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   void add_to(AppsReport& report) const;
 
  private:

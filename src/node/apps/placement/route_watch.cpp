@@ -42,7 +42,7 @@ void RouteWatch::observe() {
   gaps_ = std::move(gaps);
 }
 
-Task<Status<std::string>> RouteWatch::reconcile() {
+Task<Status<>> RouteWatch::reconcile() {
   const std::vector<const nlohmann::json*> services = observed_.updatable_services();
   for (const nlohmann::json* service : services) {
     nlohmann::json spec = object_at(*service, "Spec");
@@ -53,7 +53,7 @@ Task<Status<std::string>> RouteWatch::reconcile() {
     force_update(spec);
     co_return co_await update_service(docker_, *service, std::move(spec));
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 void RouteWatch::add_to(AppsReport& report) const {

@@ -19,7 +19,7 @@ class RouteWatch {
   // Call it after each refresh of the observed state.
   void observe();
   // Replaces the tasks of at most one service that a proxy has lacked for long, if that loses no request.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   void add_to(AppsReport& report) const;
 
  private:

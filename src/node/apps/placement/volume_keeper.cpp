@@ -15,26 +15,25 @@ Task<std::set<std::string>> VolumeKeeper::gone_instances() {
   co_return gone_.observe(policy_, ledger_, **listing, std::move(terminated));
 }
 
-Task<Status<std::string>> VolumeKeeper::observe() {
-  const std::string key = kVolumeLedgerObject;
-  if (!stored_) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-    if (!object.ok()) co_return Failure{object.error()};
-    stored_ = ledger_ = parse_ledger(*object ? (*object)->body : "");
+Task<Status<>> VolumeKeeper::observe() {
+  if (!stored_.is_loaded()) {
+    const Status<> loaded = co_await stored_.load();
+    if (!loaded.ok() && loaded.error().code == Error::kDamaged) is_loaded_ = false;
+    if (!loaded.ok()) co_return loaded;
+    // After a failed write, this node knows more than the bucket.
+    if (!std::exchange(is_loaded_, true))
+      ledger_ = stored_.has_existed() ? stored_.value() : ledger_from_holds(observed_.docker());
   }
   const std::set<std::string> gone = co_await gone_instances();
   std::map<std::string, std::string> requests;
   for (const auto& [app, record] : observed_.records()) requests[app] = record.request;
   ledger_ = next_ledger(ledger_, observed_.docker(), gone, requests);
-  if (ledger_ == stored_) co_return Status<std::string>();
-  const std::string text = ledger_text(ledger_);
-  const Status<std::string> written = co_await store_.put(key, text);
-  if (written.ok()) stored_ = ledger_;
-  co_return written;
+  if (ledger_ == stored_.value()) co_return Status<>();
+  co_return co_await stored_.update(ledger_);
 }
 
-Task<Status<std::string>> VolumeKeeper::reconcile() {
-  if (ledger_.empty()) co_return Status<std::string>();
+Task<Status<>> VolumeKeeper::reconcile() {
+  if (ledger_.empty()) co_return Status<>();
   const std::vector<const nlohmann::json*> services = observed_.updatable_services();
   for (const nlohmann::json* service : services) {
     std::optional<nlohmann::json> spec = held_spec(policy_, *service, ledger_, observed_.docker().nodes);
@@ -42,21 +41,18 @@ Task<Status<std::string>> VolumeKeeper::reconcile() {
     const bool is_held = number_at(object_at(*spec, "Labels"), kHeldLabel) > 0;
     log_.write(LogLevel::kInfo, text_at(*spec, "Name") + (is_held ? " is pinned to the nodes that have its volumes"
                                                                   : " may start on another node"));
-    const Status<std::string> updated = co_await update_service(docker_, *service, std::move(*spec));
+    const Status<> updated = co_await update_service(docker_, *service, std::move(*spec));
     if (!updated.ok()) co_return updated;
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Result<NodeVolumes, std::string>> VolumeKeeper::read_all_volumes() {
-  const std::string key = kRepairsObject;
-  const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
+Task<Result<NodeVolumes>> VolumeKeeper::read_all_volumes() {
+  Result<Stored<RepairRecord>> repairs = co_await kRepairs.read(store_);
+  if (!repairs.ok()) co_return Failure{repairs.error()};
   NodeVolumes volumes = volumes_by_instance(ledger_, observed_.docker());
-  if (!*object) co_return volumes;
-  Result<RepairRecord, std::string> record = parse_repair_record((*object)->body);
-  if (!record.ok()) co_return Failure{record.error()};
-  for (auto& [instance, names] : record->volumes) volumes[instance].merge(names);
+  if (!repairs->value) co_return volumes;
+  for (auto& [instance, names] : repairs->value->volumes) volumes[instance].merge(names);
   co_return volumes;
 }
 

@@ -7,10 +7,9 @@
 
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/volumes.h"
+#include "records/cached_record.h"
 
 namespace terrace::node {
-
-inline constexpr const char* kVolumeLedgerObject = "etcd/apps/volumes.json";
 
 class VolumeKeeper {
  public:
@@ -19,20 +18,22 @@ class VolumeKeeper {
       : store_(store), groups_(groups), docker_(docker), observed_(observed), log_(log) {}
 
   // Brings the ledger up to date with the observed state.
-  Task<Status<std::string>> observe();
+  Task<Status<>> observe();
   // Holds and releases services.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   // Discards the cache.
   void reset() {
     stored_.reset();
+    is_loaded_ = false;
     gone_ = GoneInstances();
   }
 
   // Nothing may be deployed until the ledger is loaded.
-  bool is_loaded() const { return stored_.has_value(); }
+  bool is_loaded() const { return is_loaded_; }
+  bool has_stored_ledger() const { return stored_.has_existed(); }
   const VolumeLedger& ledger() const { return ledger_; }
   // Returns the volumes of each instance, also those that only auto-repair remembers.
-  Task<Result<NodeVolumes, std::string>> read_all_volumes();
+  Task<Result<NodeVolumes>> read_all_volumes();
 
  private:
   Task<std::set<std::string>> gone_instances();
@@ -45,7 +46,8 @@ class VolumeKeeper {
   VolumePolicy policy_;
   GoneInstances gone_;
   VolumeLedger ledger_;
-  std::optional<VolumeLedger> stored_;
+  CachedRecord<VolumeLedger> stored_{store_, kVolumeLedger};
+  bool is_loaded_ = false;
 };
 
 }  // namespace terrace::node

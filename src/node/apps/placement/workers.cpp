@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "node/runtime/api_error.h"
+#include "aws/to_error.h"
 
 namespace terrace::node {
 
@@ -20,7 +20,7 @@ constexpr Duration kChangeShownFor = std::chrono::hours(1);
 
 }  // namespace
 
-Task<Result<WorkerGroup::Group, std::string>> WorkerGroup::read(Duration max_age) {
+Task<Result<WorkerGroup::Group>> WorkerGroup::read(Duration max_age) {
   const ClusterGroups::Listed listing = co_await groups_.list(max_age);
   if (!listing.ok()) co_return Failure{listing.error()};
   const GroupView* group = (*listing)->find("worker");
@@ -40,38 +40,38 @@ std::string WorkerGroup::last_change() const {
   return changed_ && clock_.monotonic() - *changed_ < kChangeShownFor ? last_change_ : "";
 }
 
-Task<Status<std::string>> WorkerGroup::grow(Group group, WorkerShortage shortage) {
+Task<Status<>> WorkerGroup::grow(Group group, WorkerShortage shortage) {
   const uint64_t size = std::min(group.max, group.desired + shortage.workers);
-  if (size <= group.desired) co_return Status<std::string>();
+  if (size <= group.desired) co_return Status<>();
   Json params{{"AutoScalingGroupName", name_}, {"DesiredCapacity", size}, {"HonorCooldown", false}};
   const std::string service = "autoscaling";
   const std::string operation = "SetDesiredCapacity";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   changed(fmt::format("Scaling the workers from {} to {}: {}.", group.desired, size, shortage.why));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // The group's lifecycle hook delays the termination until the node is drained.
-Task<Status<std::string>> WorkerGroup::shrink(Group group, std::string instance) {
-  if (group.desired <= group.min) co_return Status<std::string>();
-  Result<NodeVolumes, std::string> volumes = co_await read_volumes_();
+Task<Status<>> WorkerGroup::shrink(Group group, std::string instance) {
+  if (group.desired <= group.min) co_return Status<>();
+  Result<NodeVolumes> volumes = co_await read_volumes_();
   if (!volumes.ok()) co_return Failure{volumes.error()};
   read_ = std::move(*volumes);
-  if (read_.contains(instance)) co_return Status<std::string>();
+  if (read_.contains(instance)) co_return Status<>();
   Json params{{"InstanceId", instance}, {"ShouldDecrementDesiredCapacity", true}};
   const std::string service = "autoscaling";
   const std::string operation = "TerminateInstanceInAutoScalingGroup";
   const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   changed(fmt::format("Scaling the workers from {} to {}: the other workers have room for the tasks of {}.",
                       group.desired, group.desired - 1, instance));
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> WorkerGroup::reconcile(const DockerView& docker, const VolumeLedger& ledger) {
+Task<Status<>> WorkerGroup::reconcile(const DockerView& docker, const VolumeLedger& ledger) {
   const Duration now = clock_.monotonic();
-  if (polled_ && now - *polled_ < kGroupPollInterval) co_return Status<std::string>();
+  if (polled_ && now - *polled_ < kGroupPollInterval) co_return Status<>();
   polled_ = now;
   WorkerShortage shortage = missing_workers(docker, clock_.wall());
   NodeVolumes volumes = volumes_by_instance(ledger, docker);
@@ -83,14 +83,14 @@ Task<Status<std::string>> WorkerGroup::reconcile(const DockerView& docker, const
   }
   const bool is_spare = !spare.empty() && now - spare_since_ >= kSpareFor;
   const bool may_change = !changed_ || now - *changed_ >= kCooldown;
-  if (!may_change || (shortage.workers == 0 && !is_spare)) co_return Status<std::string>();
+  if (!may_change || (shortage.workers == 0 && !is_spare)) co_return Status<>();
   // A spare worker or a shortage can last for days. Only a group that can change is worth a new listing.
-  Result<Group, std::string> group = co_await read(kIdleListingAge);
+  Result<Group> group = co_await read(kIdleListingAge);
   if (group.ok() && group->is_automatic &&
       (shortage.workers > 0 ? group->desired < group->max : group->desired > group->min))
     group = co_await read(Duration{0});
   if (!group.ok()) co_return Failure{group.error()};
-  if (!group->is_automatic) co_return Status<std::string>();
+  if (!group->is_automatic) co_return Status<>();
   Group known = *group;
   if (shortage.workers > 0) co_return co_await grow(known, std::move(shortage));
   co_return co_await shrink(known, std::move(spare));

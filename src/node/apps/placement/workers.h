@@ -17,7 +17,7 @@ namespace terrace::node {
 class WorkerGroup {
  public:
   // Reads all volumes that are known of, from the bucket.
-  using VolumeReader = std::function<Task<Result<NodeVolumes, std::string>>()>;
+  using VolumeReader = std::function<Task<Result<NodeVolumes>>()>;
   WorkerGroup(aws::Client& client, ClusterGroups& groups, const Clock& clock, std::string name,
               VolumeReader read_volumes, Log& log)
       : client_(client),
@@ -28,7 +28,7 @@ class WorkerGroup {
         log_(log) {}
 
   // Runs one reconcile pass. Changes the group at most once in five minutes. Never terminates a worker with volumes.
-  Task<Status<std::string>> reconcile(const DockerView& docker, const VolumeLedger& ledger);
+  Task<Status<>> reconcile(const DockerView& docker, const VolumeLedger& ledger);
   // Returns a sentence about the last change and its reason, or an empty string after an hour.
   std::string last_change() const;
 
@@ -39,9 +39,9 @@ class WorkerGroup {
     uint64_t max = 0;
     uint64_t desired = 0;
   };
-  Task<Result<Group, std::string>> read(Duration max_age);
-  Task<Status<std::string>> grow(Group group, WorkerShortage shortage);
-  Task<Status<std::string>> shrink(Group group, std::string instance);
+  Task<Result<Group>> read(Duration max_age);
+  Task<Status<>> grow(Group group, WorkerShortage shortage);
+  Task<Status<>> shrink(Group group, std::string instance);
   void changed(std::string message);
 
   aws::Client& client_;

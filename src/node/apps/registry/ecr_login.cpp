@@ -4,10 +4,10 @@
 #include <re2/re2.h>
 
 #include "aws/timestamp.h"
+#include "aws/to_error.h"
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -25,12 +25,12 @@ TokenAge token_age(const std::string& login_id, int64_t now) {
   return now - issued >= third ? TokenAge::kDue : TokenAge::kFresh;
 }
 
-Task<Result<Login, std::string>> read_ecr_login(aws::Client& client) {
+Task<Result<Login>> read_ecr_login(aws::Client& client) {
   const std::string service = "ecr";
   const std::string operation = "GetAuthorizationToken";
   nlohmann::json params = nlohmann::json::object();
   const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
-  if (!response.ok()) co_return Failure{error_message(response.error())};
+  if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   const int64_t now = whole_seconds(client.loop().clock().wall());
   for (const nlohmann::json& token : list_at(*response, "authorizationData")) {
     // By this node's clock.
@@ -38,7 +38,7 @@ Task<Result<Login, std::string>> read_ecr_login(aws::Client& client) {
     Login login{ecr_login_id(now, expires), base64_decode(text_at(token, "authorizationToken")).value_or("")};
     if (!login.credentials.empty() && token_age(login.id, now) == TokenAge::kFresh) co_return login;
   }
-  co_return Failure{std::string("ECR returned no valid token")};
+  co_return Failure{"ECR returned no valid token"};
 }
 
 }  // namespace terrace::node

@@ -20,6 +20,6 @@ enum class TokenAge : uint8_t {
 std::string ecr_login_id(int64_t issued, int64_t expires);
 TokenAge token_age(const std::string& login_id, int64_t now);
 
-Task<Result<Login, std::string>> read_ecr_login(aws::Client& client);
+Task<Result<Login>> read_ecr_login(aws::Client& client);
 
 }  // namespace terrace::node

@@ -3,7 +3,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/tasks/tasks.h"
-#include "node/runtime/node_condition.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 

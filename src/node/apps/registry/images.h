@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
-#include "node/apps/documents.h"
 #include "node/apps/registry/logins.h"
 #include "node/swarm/docker_engine.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 

@@ -24,7 +24,7 @@ bool LoginUpdater::uses_ecr(const nlohmann::json& service) const {
   return listed != nullptr && listed->is_in_cluster_registry(image_of(service));
 }
 
-Task<Result<Login, std::string>> LoginUpdater::current_login(nlohmann::json service) {
+Task<Result<Login>> LoginUpdater::current_login(nlohmann::json service) {
   if (uses_ecr(service)) {
     const Duration time = client_.loop().clock().monotonic();
     if (token_.ok() ? token_age(token_->id, now()) != TokenAge::kFresh : time >= retry_at_) {
@@ -36,7 +36,7 @@ Task<Result<Login, std::string>> LoginUpdater::current_login(nlohmann::json serv
   if (!registries_.contains(registry_of(image_of(service)))) {
     std::set<std::string> registries = {registry_of(image_of(service))};
     for (const nlohmann::json& each : observed_.docker().services) registries.insert(registry_of(image_of(each)));
-    Result<Logins, std::string> read = co_await read_logins(client_, cluster_, registries);
+    Result<Logins> read = co_await read_logins(client_, cluster_, registries);
     if (!read.ok()) co_return Failure{read.error()};
     logins_ = std::move(*read);
     registries_ = std::move(registries);
@@ -44,18 +44,18 @@ Task<Result<Login, std::string>> LoginUpdater::current_login(nlohmann::json serv
   co_return login_for(logins_, image_of(service));
 }
 
-Task<Result<std::string, std::string>> LoginUpdater::auth_for(nlohmann::json service) {
-  const Result<Login, std::string> login = co_await current_login(service);
+Task<Result<std::string>> LoginUpdater::auth_for(nlohmann::json service) {
+  const Result<Login> login = co_await current_login(service);
   if (!login.ok()) co_return Failure{login.error()};
   co_return registry_auth({{registry_of(image_of(service)), *login}}, image_of(service));
 }
 
-Task<Status<std::string>> LoginUpdater::update(nlohmann::json service) {
+Task<Status<>> LoginUpdater::update(nlohmann::json service) {
   const std::string id = text_at(spec_labels(service), kLoginLabel);
-  if (uses_ecr(service) && token_age(id, now()) == TokenAge::kFresh) co_return Status<std::string>();
-  const Result<Login, std::string> login = co_await current_login(service);
+  if (uses_ecr(service) && token_age(id, now()) == TokenAge::kFresh) co_return Status<>();
+  const Result<Login> login = co_await current_login(service);
   if (!login.ok()) co_return Failure{login.error()};
-  if (login->id == id) co_return Status<std::string>();
+  if (login->id == id) co_return Status<>();
   nlohmann::json spec = object_at(service, "Spec");
   spec["Labels"][kLoginLabel] = login->id;
   log_.write(LogLevel::kInfo, text_at(spec, "Name") + " gets the current login of its registry");
@@ -63,7 +63,7 @@ Task<Status<std::string>> LoginUpdater::update(nlohmann::json service) {
   const std::string auth = registry_auth({{registry_of(image_of(service)), *login}}, image_of(service));
   const DockerEngine::Response updated = co_await docker_.post(path, std::move(spec), auth);
   if (!updated.ok()) co_return Failure{updated.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 // A task that is held on its node finds its image there, so its service can wait for the login until the next task.
@@ -74,13 +74,13 @@ std::vector<const nlohmann::json*> LoginUpdater::renewable_services() const {
   return services;
 }
 
-Task<Status<std::string>> LoginUpdater::reconcile() {
-  Status<std::string> done;
+Task<Status<>> LoginUpdater::reconcile() {
+  Status<> done;
   const std::vector<const nlohmann::json*> services = renewable_services();
   for (const nlohmann::json* service : services) {
     // After an error, only tokens are tried: their retries are spaced.
     if (!done.ok() && !uses_ecr(*service)) continue;
-    const Status<std::string> updated = co_await update(*service);
+    const Status<> updated = co_await update(*service);
     if (!updated.ok()) done = updated;
   }
   co_return done;
@@ -96,7 +96,8 @@ void LoginUpdater::add_to(AppsReport& report) const {
     const auto view = std::ranges::find(app->services, name_in_stack(*service), &ServiceView::name);
     if (view == app->services.end()) continue;
     if (app->state != to_string(AppPhase::kFailed)) app->state = "degraded";
-    if (view->why.empty()) view->why = "its token for ECR was not renewed" + (token_.ok() ? "" : ": " + token_.error());
+    if (view->why.empty())
+      view->why = "its token for ECR was not renewed" + (token_.ok() ? "" : ": " + token_.error().message);
   }
 }
 

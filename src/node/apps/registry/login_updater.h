@@ -24,9 +24,9 @@ class LoginUpdater {
         log_(log) {}
 
   // Updates all services that it can, and returns the last error.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   // Returns the value of X-Registry-Auth for a service's image.
-  Task<Result<std::string, std::string>> auth_for(nlohmann::json service);
+  Task<Result<std::string>> auth_for(nlohmann::json service);
   // Makes the next pass read the logins again.
   void reset() { registries_.clear(); }
   // Marks the applications as degraded whose token is overdue, because their next task may not get its image.
@@ -35,8 +35,8 @@ class LoginUpdater {
  private:
   std::vector<const nlohmann::json*> renewable_services() const;
   bool uses_ecr(const nlohmann::json& service) const;
-  Task<Result<Login, std::string>> current_login(nlohmann::json service);
-  Task<Status<std::string>> update(nlohmann::json service);
+  Task<Result<Login>> current_login(nlohmann::json service);
+  Task<Status<>> update(nlohmann::json service);
   int64_t now() const;
 
   aws::Client& client_;
@@ -47,8 +47,8 @@ class LoginUpdater {
   Log& log_;
   std::set<std::string> registries_;  // those that `logins_` was read for
   Logins logins_;
-  Result<Login, std::string> token_ = Login();  // ECR's last response
-  Duration retry_at_{0};                        // monotonic; after an error of ECR
+  Result<Login> token_ = Login();  // ECR's last response
+  Duration retry_at_{0};           // monotonic; after an error of ECR
 };
 
 }  // namespace terrace::node

@@ -34,10 +34,9 @@ std::string long_login_parameter(const std::string& cluster, const std::string& 
   return secret_parameter(cluster, "_logins", short_hash(registry));
 }
 
-Task<Result<Logins, std::string>> read_logins(aws::Client& client, std::string cluster,
-                                              std::set<std::string> registries) {
+Task<Result<Logins>> read_logins(aws::Client& client, std::string cluster, std::set<std::string> registries) {
   std::string parameter = logins_parameter(cluster);
-  const Result<std::optional<SecretValue>, std::string> list = co_await read_secret(client, parameter);
+  const Result<std::optional<SecretValue>> list = co_await read_secret(client, parameter);
   if (!list.ok()) co_return Failure{list.error()};
   const Json config = checked_json(*list ? (*list)->value : "{}");
   const Json& entries = object_at(config, "auths");
@@ -48,7 +47,7 @@ Task<Result<Logins, std::string>> read_logins(aws::Client& client, std::string c
     Login login{text_at(*entry, "id"), base64_decode(text_at(*entry, "auth")).value_or("")};
     if (flag_at(*entry, "long")) {
       parameter = long_login_parameter(cluster, registry);
-      const Result<std::optional<SecretValue>, std::string> own = co_await read_secret(client, parameter);
+      const Result<std::optional<SecretValue>> own = co_await read_secret(client, parameter);
       if (!own.ok()) co_return Failure{own.error()};
       if (*own) login.credentials = (*own)->value;
     }

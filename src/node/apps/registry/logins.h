@@ -27,8 +27,7 @@ std::string logins_parameter(const std::string& cluster);
 std::string long_login_parameter(const std::string& cluster, const std::string& registry);
 
 // Returns the logins of those of `registries` that have one.
-Task<Result<Logins, std::string>> read_logins(aws::Client& client, std::string cluster,
-                                              std::set<std::string> registries);
+Task<Result<Logins>> read_logins(aws::Client& client, std::string cluster, std::set<std::string> registries);
 
 // Returns the login for an image; an empty one if there is none.
 Login login_for(const Logins& logins, const std::string& image);

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/apps/run_documents.h"
 #include "node/apps/runs/run_services.h"
 
 namespace terrace::node {
@@ -16,67 +16,60 @@ namespace {
 // A node that stood still for longer between its decision and its request may no longer be the leader.
 constexpr Duration kRunDecisionLifetime = std::chrono::seconds(30);
 
-}  // namespace
-
-Task<Status<std::string>> RunKeeper::load() {
-  if (etag_) co_return Status<std::string>();
-  const std::string key = kRunBookObject;
-  const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  Result<RunBook, std::string> book = RunBook();
-  if (*object) book = parse_run_book((*object)->body);
-  if (!book.ok()) co_return Failure{book.error() + ". Restore an earlier version of that object, or delete it"};
-  book_ = std::move(*book);
-  etag_ = *object ? (*object)->etag : "";
-  co_return Status<std::string>();
+std::optional<Run> run_named_by(const std::string& key) {
+  static const RE2 kKey(kRunRequest.prefix() + R"(([a-z0-9-]{1,32})/([0-9a-f]{8,16})\.json)");
+  Run run;
+  return RE2::FullMatch(key, kKey, &run.app, &run.id) ? std::optional(run) : std::nullopt;
 }
 
-Task<Status<std::string>> RunKeeper::write(RunBook book) {
-  const std::string key = kRunBookObject;
-  const std::string text = to_text(book);
-  Task<Result<bool, std::string>> request =
-      etag_->empty() ? parts_.store.put_if_absent(key, text) : parts_.store.put_if_match(key, text, *etag_);
-  reset();  // a request that fails may have taken effect
-  const Result<bool, std::string> written = co_await request;
-  if (!written.ok()) co_return Failure{written.error()};
-  if (!*written) co_return Failure{std::string("another node has changed the record of runs")};
-  for (const Run& run : book.runs) {
-    const auto known = std::ranges::find(book_.runs, run.name(), &Run::name);
-    if (known == book_.runs.end() || known->state != run.state)
+}  // namespace
+
+Task<Status<>> RunKeeper::write(RunBook next) {
+  const std::vector<Run> before = book().runs;
+  CO_TRY(co_await book_.update(next));
+  for (const Run& run : next.runs) {
+    const auto known = std::ranges::find(before, run.name(), &Run::name);
+    if (known == before.end() || known->state != run.state)
       parts_.log.write(LogLevel::kInfo, fmt::format("{} of {}: {}{}", run.name(), run.service, to_string(run.state),
                                                     run.why.empty() ? "" : ": " + run.why));
   }
-  co_return co_await load();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> RunKeeper::read_requests() {
-  const std::string prefix = kRunRequests;
-  const Result<std::vector<std::string>, std::string> keys = co_await parts_.store.list_keys(prefix);
+Task<Status<>> RunKeeper::read_requests() {
+  const Result<std::vector<std::string>> keys = co_await parts_.store.list_keys(kRunRequest.prefix());
   if (!keys.ok()) co_return Failure{keys.error()};
   std::vector<Run> requests;
   for (const std::string& key : *keys) {
-    const Result<std::optional<StoredObject>, std::string> object = co_await parts_.store.get(key);
-    if (!object.ok()) co_return Failure{object.error()};
-    if (!*object) continue;
-    Result<Run, std::string> request = parse_run_request(key, (*object)->body);
+    std::optional<Run> run = run_named_by(key);
+    if (!run) {
+      warnings_.warn(key, "it has an invalid key");
+      continue;
+    }
+    const Result<Stored<RunRequest>> request = co_await kRunRequest.of(run->app).of(run->id).read(parts_.store);
+    if (!request.ok() && request.error().code != Error::kDamaged) co_return Failure{request.error()};
     warnings_.check(key, request);
-    if (request.ok()) requests.push_back(std::move(*request));
+    if (!request.ok() || !request->value) continue;
+    run->service = request->value->service;
+    run->command = request->value->command;
+    run->started = request->value->started;
+    requests.push_back(std::move(*run));
   }
   requests_ = std::move(requests);
   lists_requests_ = false;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> RunKeeper::delete_recorded_requests() {
+Task<Status<>> RunKeeper::delete_recorded_requests() {
   const std::vector<Run> requests = requests_;
   for (const Run& request : requests) {
-    if (std::ranges::count(book_.runs, request.name(), &Run::name) == 0) continue;
-    const std::string key = run_request_key(request);
-    const Status<std::string> erased = co_await parts_.store.erase(key);
+    if (std::ranges::count(book().runs, request.name(), &Run::name) == 0) continue;
+    const std::string key = kRunRequest.of(request.app).of(request.id).key;
+    const Status<> erased = co_await parts_.store.erase(key);
     if (!erased.ok()) co_return erased;
     std::erase(requests_, request);
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 RunView RunKeeper::view() const {
@@ -104,20 +97,20 @@ const nlohmann::json* RunKeeper::service_named(const std::string& name) const {
   return nullptr;
 }
 
-Task<Status<std::string>> RunKeeper::create(Run run, Duration decided) {
+Task<Status<>> RunKeeper::create(Run run, Duration decided) {
   const nlohmann::json* service = service_named(run.app + "_" + run.service);
   if (service == nullptr) co_return Failure{run.service + " no longer exists"};
   nlohmann::json spec = run_spec(run, *service);
-  const Result<std::string, std::string> auth = co_await parts_.logins.auth_for(*service);
+  const Result<std::string> auth = co_await parts_.logins.auth_for(*service);
   if (!auth.ok()) co_return Failure{auth.error()};
-  if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<std::string>();
+  if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<>();
   const std::string path = "/services/create";
   const DockerEngine::Response created = co_await parts_.docker.post(path, std::move(spec), *auth);
   if (!created.ok()) co_return Failure{created.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> RunKeeper::end_service(std::string name, bool removes) {
+Task<Status<>> RunKeeper::end_service(std::string name, bool removes) {
   const nlohmann::json& service = *service_named(name);
   nlohmann::json spec = object_at(service, "Spec");
   spec["Mode"]["Replicated"]["Replicas"] = 0;
@@ -125,16 +118,16 @@ Task<Status<std::string>> RunKeeper::end_service(std::string name, bool removes)
                                                  : parts_.docker.post(update_path(service), std::move(spec));
   const DockerEngine::Response done = co_await request;
   if (!done.ok()) co_return Failure{done.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> RunKeeper::reconcile() {
-  Status<std::string> done;
+Task<Status<>> RunKeeper::reconcile() {
+  Status<> done;
   if (lists_requests_) done = co_await read_requests();
   warnings_.check("reading the requests for runs", done);
   const Duration decided = parts_.clock.monotonic();
-  const RunStep step = next_run_step(RunPolicy{}, view(), book_);
-  if (step.book != book_) {
+  const RunStep step = next_run_step(RunPolicy{}, view(), book());
+  if (step.book != book()) {
     done = co_await write(step.book);
     if (!done.ok()) co_return done;
   }

@@ -8,7 +8,9 @@
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/state/observed_state.h"
-#include "node/runtime/bucket_store.h"
+#include "records/bucket_store.h"
+#include "records/cached_record.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -23,32 +25,32 @@ class RunKeeper {
     Log& log;
     std::function<std::string()> swarm;  // returns RunView::swarm
   };
-  explicit RunKeeper(Parts parts) : parts_(std::move(parts)) {}
+  explicit RunKeeper(Parts parts) : parts_(std::move(parts)), book_(parts_.store, kRunBook) {}
 
   // Reads the book, unless it is cached.
-  Task<Status<std::string>> load();
+  Task<Status<>> load() { return book_.load(); }
   // The book must be loaded, and the observed state newer than the book.
-  Task<Status<std::string>> reconcile();
+  Task<Status<>> reconcile();
   // Discards the cache.
-  void reset() { etag_.reset(); }
+  void reset() { book_.reset(); }
   // Makes the next pass look for requests.
   void expect_requests() { lists_requests_ = true; }
 
-  bool is_loaded() const { return etag_.has_value(); }
-  const RunBook& book() const { return book_; }
+  bool is_loaded() const { return book_.is_loaded(); }
+  bool has_stored_book() const { return book_.has_existed(); }
+  const RunBook& book() const { return book_.value(); }
 
  private:
   RunView view() const;
   const nlohmann::json* service_named(const std::string& name) const;
-  Task<Status<std::string>> read_requests();
-  Task<Status<std::string>> write(RunBook book);
-  Task<Status<std::string>> delete_recorded_requests();
-  Task<Status<std::string>> create(Run run, Duration decided);
-  Task<Status<std::string>> end_service(std::string name, bool removes);
+  Task<Status<>> read_requests();
+  Task<Status<>> write(RunBook next);
+  Task<Status<>> delete_recorded_requests();
+  Task<Status<>> create(Run run, Duration decided);
+  Task<Status<>> end_service(std::string name, bool removes);
 
   Parts parts_;
-  RunBook book_;
-  std::optional<std::string> etag_;  // empty if the object does not exist; nullopt if it must be read
+  CachedRecord<RunBook> book_;
   std::vector<Run> requests_;
   bool lists_requests_ = true;
   WarnOnce warnings_{parts_.log};

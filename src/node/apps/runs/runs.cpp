@@ -113,7 +113,7 @@ class RunPlanner {
       RunBook::Schedule& schedule = step_.book.schedules[name][service] = known[service];
       // A new line begins now. The time never goes back, because the clocks of two leaders may differ.
       if (schedule.line != settings.schedule) schedule = {settings.schedule, std::max(schedule.handled, view_.now)};
-      const Result<compose::CronLine, std::string> cron = compose::CronLine::parse(schedule.line);
+      const Result<compose::CronLine> cron = compose::CronLine::parse(schedule.line);
       const int64_t due = cron.ok() ? cron->last_due(view_.now).value_or(0) : 0;
       if (due <= schedule.handled) continue;
       const bool is_busy = std::ranges::any_of(step_.book.runs, [&, &own = service](const Run& each) {

@@ -1,5 +1,7 @@
 #include "node/apps/state/desired_state.h"
 
+#include "base/try.h"
+#include "node/apps/compat/compose.h"
 #include "node/apps/state/parameters.h"
 
 namespace terrace::node {
@@ -13,39 +15,40 @@ constexpr Duration kIdleNotificationInterval = std::chrono::seconds(100);
 constexpr Duration kIdleReloadInterval = std::chrono::hours(1);
 constexpr Duration kIdleSecretsInterval = std::chrono::minutes(3);  // for each request that reading them takes
 
-// Returns "shop" for "etcd/apps/wanted/shop.json".
-std::string app_name_in(const std::string& key) {
-  const size_t start = key.rfind('/') + 1;
-  return key.substr(start, key.rfind('.') - start);
-}
-
 }  // namespace
 
 void DesiredState::reset() {
   polled_.reset();
   loaded_.reset();
   apps_.clear();
+  unreadable_.clear();
   secret_versions_.clear();
 }
 
-Task<Result<bool, std::string>> DesiredState::refresh(std::map<std::string, AppRecord> records) {
+Task<Result<bool>> DesiredState::refresh(std::map<std::string, AppRecord> records) {
   const Duration now = clock_.monotonic();
   const Duration interval = activity_.may_sleep() && loaded_ ? kIdleNotificationInterval : kNotificationInterval;
   if (polled_ && now - *polled_ < interval && !activity_.is_recent()) co_return false;
   polled_ = now;
-  const std::string key = kAppsNotification;
-  const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  const std::string notification = *object ? (*object)->body : "";
+  const Result<bool> reloaded = co_await poll(std::move(records), now);
+  error_ = reloaded.ok() ? std::nullopt : std::optional(reloaded.error());
+  co_return reloaded;
+}
+
+Task<Result<bool>> DesiredState::poll(std::map<std::string, AppRecord> records, Duration now) {
+  // Any change counts, whatever the content.
+  const Result<Stored<Notification>> stored = co_await kAppsNotification.read(store_, IfDamaged::kNoValue);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const std::string notification = stored->object.body;
   const bool is_notified = !loaded_ || notification != notification_;
   if (is_notified) activity_.note();
   const bool reloads = is_notified || now - *loaded_ >= (activity_.is_recent() ? kReloadInterval : kIdleReloadInterval);
   if (reloads) {
-    const Status<std::string> apps = co_await load_apps();
+    const Status<> apps = co_await load_apps();
     if (!apps.ok()) co_return Failure{apps.error()};
   }
   if (is_notified || (reloads && activity_.is_recent()) || now >= secrets_due_) {
-    const Status<std::string> secrets = co_await load_secret_versions(std::move(records));
+    const Status<> secrets = co_await load_secret_versions(std::move(records));
     if (!secrets.ok()) co_return Failure{secrets.error()};
   }
   notification_ = notification;
@@ -53,41 +56,41 @@ Task<Result<bool, std::string>> DesiredState::refresh(std::map<std::string, AppR
   co_return reloads;
 }
 
-Task<Status<std::string>> DesiredState::load_apps() {
-  const std::string prefix = kDesiredApps;
-  const Result<std::vector<ListedObject>, std::string> listed = co_await store_.list(prefix);
+Task<Status<>> DesiredState::load_apps() {
+  const Result<std::vector<ListedObject>> listed = co_await store_.list(kDesiredApp.prefix());
   if (!listed.ok()) co_return Failure{listed.error()};
-  std::map<std::string, StoredObject> objects;
+  std::map<std::string, Stored<DesiredApp>> all;
+  std::map<std::string, Error> unreadable;
   for (const ListedObject& each : *listed) {
-    const auto known = objects_.find(each.key);
-    if (known != objects_.end() && known->second.etag == each.etag) {
-      objects.insert(*known);
+    const std::optional<std::vector<std::string>> names = kDesiredApp.names_in(each.key);
+    if (!names || !check_app_name(names->front()).ok()) continue;
+    const std::string& name = names->front();
+    const auto known = stored_.find(name);
+    if (known != stored_.end() && known->second.object.etag == each.etag) {
+      all.insert(*known);
       continue;
     }
-    const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(each.key);
-    if (!object.ok()) co_return Failure{object.error()};
-    if (*object) objects[each.key] = **object;
+    Result<Stored<DesiredApp>> stored = co_await kDesiredApp.of(name).read(store_);
+    if (!stored.ok() && !needs_operator(stored.error())) co_return Failure{stored.error()};
+    warnings_.check("the request of " + name, stored);
+    if (!stored.ok()) unreadable[name] = stored.error();
+    if (stored.ok() && stored->value) all[name] = std::move(*stored);
   }
-  objects_ = std::move(objects);
+  stored_ = std::move(all);
+  unreadable_ = std::move(unreadable);
   apps_.clear();
-  for (const auto& [key, object] : objects_) {
-    const std::string name = app_name_in(key);
-    if (!check_app_name(name).ok()) continue;
-    const Result<DesiredApp, std::string> app = parse_desired_app(object.body);
-    warnings_.check(key, app);
-    if (app.ok()) apps_[name] = *app;
-  }
-  co_return Status<std::string>();
+  for (const auto& [name, stored] : stored_) apps_[name] = *stored.value;
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DesiredState::load_secret_versions(std::map<std::string, AppRecord> records) {
+Task<Status<>> DesiredState::load_secret_versions(std::map<std::string, AppRecord> records) {
   std::set<std::string> names;
   for (const auto& [app, record] : records) {
     for (const auto& [key, version] : record.secrets) names.insert(secret_parameter(cluster_, app, key));
   }
   const auto requests = static_cast<int>((names.size() + kMaxParameterNames - 1) / kMaxParameterNames);
   secrets_due_ = clock_.monotonic() + kIdleSecretsInterval * requests;
-  const Result<SecretVersions, std::string> read = co_await read_parameter_versions(client_, std::move(names));
+  const Result<SecretVersions> read = co_await read_parameter_versions(client_, std::move(names));
   if (!read.ok()) co_return Failure{read.error()};
   secret_versions_.clear();
   for (const auto& [app, record] : records) {
@@ -97,33 +100,35 @@ Task<Status<std::string>> DesiredState::load_secret_versions(std::map<std::strin
       if (found != read->end()) versions[key] = found->second;
     }
   }
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DesiredState::write(std::string app, DesiredApp desired) {
-  const std::string key = desired_app_key(app);
-  const std::string text = to_text(desired);
-  const Status<std::string> written = co_await store_.put(key, text);
-  if (written.ok()) apps_[app] = std::move(desired);
-  co_return written;
+Task<Status<>> DesiredState::write(std::string app, DesiredApp desired) {
+  const auto record = kDesiredApp.of(app);
+  const Result<Stored<DesiredApp>> stored = co_await record.read(store_);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (stored->value != (apps_.contains(app) ? std::optional(apps_.at(app)) : std::nullopt))
+    co_return fail_with(Error::kConflict, "another process has changed " + record.key);
+  CO_TRY(co_await record.update(store_, stored->object, desired));
+  apps_[app] = std::move(desired);
+  co_return Status<>();
 }
 
-Task<Status<std::string>> DesiredState::set_version(std::string app, std::string request, std::string version) {
-  const std::string key = desired_app_key(app);
-  const Result<std::optional<StoredObject>, std::string> object = co_await store_.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  Result<DesiredApp, std::string> desired = parse_desired_app(*object ? (*object)->body : "");
-  if (!desired.ok()) co_return Failure{desired.error()};
-  if (desired->request == request && desired->looks_up) {
-    desired->version = std::move(version);
-    desired->looks_up = false;
-    const std::string text = to_text(*desired);
-    const Result<bool, std::string> written = co_await store_.put_if_match(key, text, (*object)->etag);
-    if (!written.ok()) co_return Failure{written.error()};
-    if (!*written) co_return Status<std::string>();  // the next pass finds the new request
+Task<Status<>> DesiredState::set_version(std::string app, std::string request, std::string version) {
+  const auto record = kDesiredApp.of(app);
+  const Result<Stored<DesiredApp>> stored = co_await record.read(store_);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!stored->value) co_return Failure{record.lost()};
+  DesiredApp desired = *stored->value;
+  if (desired.request == request && desired.looks_up) {
+    desired.version = std::move(version);
+    desired.looks_up = false;
+    const Status<> written = co_await record.update(store_, stored->object, desired);
+    // After a conflict, the next pass finds the new request.
+    if (!written.ok()) co_return written.error().code == Error::kConflict ? Status<>() : written;
   }
-  apps_[app] = std::move(*desired);
-  co_return Status<std::string>();
+  apps_[app] = std::move(desired);
+  co_return Status<>();
 }
 
 const SecretVersions* DesiredState::secret_versions(const std::string& app) const {

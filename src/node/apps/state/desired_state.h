@@ -7,10 +7,11 @@
 #include <string>
 
 #include "aws/client.h"
-#include "node/apps/documents.h"
 #include "node/runtime/activity.h"
-#include "node/runtime/bucket_store.h"
 #include "node/runtime/warn_once.h"
+#include "records/apps.h"
+#include "records/bucket_store.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
@@ -27,17 +28,21 @@ class DesiredState {
 
   // Polls the change notification, and reloads everything if it has changed. Also reloads now and then without one.
   // `records` name the secrets in use. Returns whether it reloaded the applications.
-  Task<Result<bool, std::string>> refresh(std::map<std::string, AppRecord> records);
+  Task<Result<bool>> refresh(std::map<std::string, AppRecord> records);
   // Discards the cache.
   void reset();
   // Returns whether a reload has succeeded since the last reset. Until then, an application may be missing from apps().
   bool is_loaded() const { return loaded_.has_value(); }
 
   const std::map<std::string, DesiredApp>& apps() const { return apps_; }
-  // Writes an application's desired state to the bucket and the cache.
-  Task<Status<std::string>> write(std::string app, DesiredApp desired);
+  // Returns the applications whose requests can't be read. They are not among apps().
+  const std::map<std::string, Error>& unreadable() const { return unreadable_; }
+  // Returns why the last poll has failed.
+  const std::optional<Error>& error() const { return error_; }
+  // Writes an application's desired state to the bucket and the cache, unless it has changed since the last reload.
+  Task<Status<>> write(std::string app, DesiredApp desired);
   // Completes the look-up of a request with its version, unless another request has replaced it.
-  Task<Status<std::string>> set_version(std::string app, std::string request, std::string version);
+  Task<Status<>> set_version(std::string app, std::string request, std::string version);
 
   // Returns the current versions of an application's secrets, or null if they are unknown.
   const SecretVersions* secret_versions(const std::string& app) const;
@@ -46,8 +51,9 @@ class DesiredState {
   }
 
  private:
-  Task<Status<std::string>> load_apps();
-  Task<Status<std::string>> load_secret_versions(std::map<std::string, AppRecord> records);
+  Task<Result<bool>> poll(std::map<std::string, AppRecord> records, Duration now);
+  Task<Status<>> load_apps();
+  Task<Status<>> load_secret_versions(std::map<std::string, AppRecord> records);
 
   BucketStore& store_;
   aws::Client& client_;
@@ -60,7 +66,9 @@ class DesiredState {
   Duration secrets_due_{0};
   std::string notification_;  // as of the last reload
   std::map<std::string, DesiredApp> apps_;
-  std::map<std::string, StoredObject> objects_;  // the requests as last read, by key
+  std::map<std::string, Stored<DesiredApp>> stored_;  // as last read
+  std::map<std::string, Error> unreadable_;
+  std::optional<Error> error_;
   std::map<std::string, SecretVersions> secret_versions_;
 };
 

@@ -11,7 +11,7 @@ std::string stack_path(const std::string& kind, const std::string& app) {
   return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
 }
 
-Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine) {
+Task<Result<DockerView>> read_docker_view(DockerEngine& engine) {
   DockerView docker;
   const std::pair<const char*, nlohmann::json*> lists[] = {
       {"/services", &docker.services}, {"/tasks", &docker.tasks}, {"/nodes", &docker.nodes}};
@@ -24,20 +24,20 @@ Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine) {
   co_return docker;
 }
 
-Task<Status<std::string>> ObservedState::refresh() {
-  Result<DockerView, std::string> docker = co_await read_docker_view(engine_);
+Task<Status<>> ObservedState::refresh() {
+  Result<DockerView> docker = co_await read_docker_view(engine_);
   if (!docker.ok()) co_return Failure{docker.error()};
-  const Status<std::string> read = co_await records_.refresh();
-  if (!read.ok()) co_return read;
+  const Status<> read = co_await records_.refresh();
+  if (!read.ok() && !needs_operator(read.error())) co_return read;
   docker_ = std::move(*docker);
   explain_tasks(docker_, reports_, clock_.wall());
   services_ = applications_in(docker_, clock_.wall());
-  co_return Status<std::string>();
+  co_return read;
 }
 
-Task<Status<std::string>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoint) {
+Task<Status<>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoint) {
   const std::string prefix = kWorkerReports;
-  const Result<std::vector<KeyValue>, std::string> stored = co_await etcd.list(endpoint, prefix);
+  const Result<std::vector<KeyValue>> stored = co_await etcd.list(endpoint, prefix);
   if (!stored.ok()) co_return Failure{stored.error()};
   std::set<std::string> members;
   for (const auto& [node, instance] : instances_by_node(docker_.nodes)) members.insert(instance);
@@ -51,7 +51,7 @@ Task<Status<std::string>> ObservedState::read_reports(EtcdClient& etcd, std::str
       stale = entry.key;
     }
   }
-  if (stale.empty()) co_return Status<std::string>();
+  if (stale.empty()) co_return Status<>();
   co_return co_await etcd.erase(endpoint, stale);
 }
 

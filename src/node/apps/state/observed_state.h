@@ -16,23 +16,25 @@ namespace terrace::node {
 // Returns the path that lists an application's objects of a kind, such as "/secrets".
 std::string stack_path(const std::string& kind, const std::string& app);
 
-Task<Result<DockerView, std::string>> read_docker_view(DockerEngine& engine);
+Task<Result<DockerView>> read_docker_view(DockerEngine& engine);
 
 class ObservedState {
  public:
   ObservedState(DockerEngine& docker, RecordStore records, const Clock& clock)
       : engine_(docker), records_(std::move(records)), clock_(clock) {}
 
-  // Polls Docker, and reads the records. After an error the previous state stays.
-  Task<Status<std::string>> refresh();
+  // Polls Docker, and then reads the records. After an error the previous state of either stays.
+  Task<Status<>> refresh();
   // Reads the workers' reports for the next refresh, and deletes those of nodes that have left the swarm.
-  Task<Status<std::string>> read_reports(EtcdClient& etcd, std::string endpoint);
+  Task<Status<>> read_reports(EtcdClient& etcd, std::string endpoint);
   // Discards the cached records.
   void reset() { records_.reset(); }
 
   const DockerView& docker() const { return docker_; }
   const WorkerReports& reports() const { return reports_; }
   std::vector<ServiceView> services(const std::string& app) const;
+  const std::map<std::string, std::vector<ServiceView>>& services_by_app() const { return services_; }
+  bool has_records_in_bucket() const { return records_.is_in_bucket(); }
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
   std::vector<const nlohmann::json*> updatable_services() const;
@@ -41,10 +43,8 @@ class ObservedState {
   const AppRecord* record(const std::string& app) const;
 
   // Fails if the record has changed since it was read, which means that another node has become the leader.
-  Task<Status<std::string>> write_record(const std::string& app, const AppRecord& record) {
-    return records_.write(app, record);
-  }
-  Task<Status<std::string>> delete_record(const std::string& app) { return records_.write(app, std::nullopt); }
+  Task<Status<>> write_record(const std::string& app, const AppRecord& record) { return records_.write(app, record); }
+  Task<Status<>> delete_record(const std::string& app) { return records_.write(app, std::nullopt); }
 
  private:
   DockerEngine& engine_;

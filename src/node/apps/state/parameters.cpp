@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "aws/to_error.h"
 #include "base/json_fields.h"
-#include "node/runtime/api_error.h"
 
 namespace terrace::node {
 
@@ -22,7 +22,7 @@ std::string secret_parameter(const std::string& cluster, const std::string& app,
   return fmt::format("/{}/apps/secrets/{}/{}", cluster, app, key);
 }
 
-Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& client, std::set<std::string> names) {
+Task<Result<SecretVersions>> read_parameter_versions(aws::Client& client, std::set<std::string> names) {
   SecretVersions versions;
   while (!names.empty()) {
     Json batch = Json::array();
@@ -31,26 +31,25 @@ Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& c
     const std::string service = "ssm";
     const std::string operation = "GetParameters";
     const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
-    if (!response.ok()) co_return Failure{error_message(response.error())};
+    if (!response.ok()) co_return Failure{aws::to_error(response.error())};
     for (const Json& each : list_at(*response, "Parameters")) versions[text_at(each, "Name")] = parameter_version(each);
   }
   co_return versions;
 }
 
-Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
-                                                               std::string app, std::set<std::string> keys) {
+Task<Result<SecretVersions>> read_secret_versions(aws::Client& client, std::string cluster, std::string app,
+                                                  std::set<std::string> keys) {
   const std::string prefix = secret_parameter(cluster, app, "");
   std::set<std::string> names;
   for (const std::string& key : keys) names.insert(prefix + key);
-  const Result<SecretVersions, std::string> read = co_await read_parameter_versions(client, std::move(names));
+  const Result<SecretVersions> read = co_await read_parameter_versions(client, std::move(names));
   if (!read.ok()) co_return Failure{read.error()};
   SecretVersions secret_versions;
   for (const auto& [name, version] : *read) secret_versions[name.substr(prefix.size())] = version;
   co_return secret_versions;
 }
 
-Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter,
-                                                                  std::string version) {
+Task<Result<std::optional<SecretValue>>> read_secret(aws::Client& client, std::string parameter, std::string version) {
   if (!version.empty()) parameter += ":" + version.substr(0, version.find(' '));
   Json params{{"Name", std::move(parameter)}, {"WithDecryption", true}};
   const std::string service = "ssm";
@@ -61,7 +60,7 @@ Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& c
     const Json& found = object_at(*response, "Parameter");
     secret = SecretValue{text_at(found, "Value"), parameter_version(found)};
   } else if (response.error().code != "ParameterNotFound" && response.error().code != "ParameterVersionNotFound") {
-    co_return Failure{error_message(response.error())};
+    co_return Failure{aws::to_error(response.error())};
   }
   co_return secret;
 }

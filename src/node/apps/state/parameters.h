@@ -6,7 +6,7 @@
 #include <string>
 
 #include "aws/client.h"
-#include "node/apps/deploy/render.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 
@@ -15,10 +15,10 @@ std::string secret_parameter(const std::string& cluster, const std::string& app,
 inline constexpr size_t kMaxParameterNames = 10;  // SSM's limit for one request
 
 // Returns the current version of each parameter, by its name. Missing parameters are omitted.
-Task<Result<SecretVersions, std::string>> read_parameter_versions(aws::Client& client, std::set<std::string> names);
+Task<Result<SecretVersions>> read_parameter_versions(aws::Client& client, std::set<std::string> names);
 // Returns the current version of each secret in `keys`. Missing secrets are omitted.
-Task<Result<SecretVersions, std::string>> read_secret_versions(aws::Client& client, std::string cluster,
-                                                               std::string app, std::set<std::string> keys);
+Task<Result<SecretVersions>> read_secret_versions(aws::Client& client, std::string cluster, std::string app,
+                                                  std::set<std::string> keys);
 
 struct SecretValue {
   std::string value;
@@ -26,9 +26,8 @@ struct SecretValue {
 };
 // Returns the decrypted value, or nullopt if it does not exist. An empty `version` stands for the current one. If the
 // parameter was deleted and created again, the result has another version.
-Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter,
-                                                                  std::string version);
-inline Task<Result<std::optional<SecretValue>, std::string>> read_secret(aws::Client& client, std::string parameter) {
+Task<Result<std::optional<SecretValue>>> read_secret(aws::Client& client, std::string parameter, std::string version);
+inline Task<Result<std::optional<SecretValue>>> read_secret(aws::Client& client, std::string parameter) {
   return read_secret(client, std::move(parameter), "");
 }
 

@@ -8,19 +8,17 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/documents.h"
 #include "node/etcd/etcd_client.h"
-#include "node/runtime/store.h"
 #include "node/runtime/warn_once.h"
+#include "records/catalog.h"
+#include "records/store.h"
 
 namespace terrace::node {
 
-inline constexpr const char* kAppRecordsObject = "etcd/apps/records.json";
+inline constexpr const char* kAppRecordKeys = "terrace/apps/";  // in etcd, followed by the name
 
 class RecordStore {
  public:
-  using Records = std::map<std::string, AppRecord>;  // by application
-
   RecordStore(DurableStore& bucket, EtcdClient& etcd, std::string endpoint, std::function<bool()> has_old_agents,
               Log& log)
       : bucket_(bucket),
@@ -30,30 +28,31 @@ class RecordStore {
         warnings_(log) {}
 
   // Reads the records, unless they are cached. After an error the previous ones stay.
-  Task<Status<std::string>> refresh();
+  Task<Status<>> refresh();
   // Discards the cache.
-  void reset() { etag_.reset(); }
-  const Records& records() const { return records_; }
+  void reset() { object_.reset(); }
+  bool is_in_bucket() const { return !in_etcd_ && object_; }
+  const AppRecords& records() const { return records_; }
 
   // Replaces a record, or deletes it. Fails if another node has written since the records were read, which means that
   // it has become the leader.
-  Task<Status<std::string>> write(std::string app, std::optional<AppRecord> record);
+  Task<Status<>> write(std::string app, std::optional<AppRecord> record);
 
  private:
-  Task<Status<std::string>> read_keys();
-  Task<Result<bool, std::string>> read_object();
-  Task<Status<std::string>> write_key(std::string app, std::optional<AppRecord> record);
-  Task<Status<std::string>> write_object(std::string app, std::optional<AppRecord> record);
+  Task<Status<>> read_keys();
+  Task<Result<bool>> read_object();
+  Task<Status<>> write_key(std::string app, std::optional<AppRecord> record);
+  Task<Status<>> write_object(std::string app, std::optional<AppRecord> record);
 
   DurableStore& bucket_;
   EtcdClient& etcd_;
   std::string endpoint_;
   std::function<bool()> has_old_agents_;
   WarnOnce warnings_;
-  Records records_;
+  AppRecords records_;
   bool in_etcd_ = false;                       // as of the last refresh
   std::map<std::string, uint64_t> revisions_;  // of the keys
-  std::optional<std::string> etag_;            // of the object; nullopt if it must be read
+  std::optional<StoredObject> object_;         // nullopt if it must be read
 };
 
 }  // namespace terrace::node

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/documents.h"
-#include "node/runtime/architecture.h"
+#include "base/architecture.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 

@@ -20,8 +20,7 @@ using Json = nlohmann::json;
 constexpr Duration kUpdateStartDelay = std::chrono::seconds(5);  // Docker starts an update shortly after accepting it
 
 std::vector<compose::PublicHost> hosts_in(const Json& labels) {
-  Result<std::vector<compose::PublicHost>, std::string> hosts =
-      compose::parse_https_label(text_at(labels, compose::kHttpsLabel));
+  Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(text_at(labels, compose::kHttpsLabel));
   return hosts.ok() ? std::move(*hosts) : std::vector<compose::PublicHost>();
 }
 

@@ -4,11 +4,11 @@
 
 namespace terrace::node {
 
-Task<Status<std::string>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec) {
+Task<Status<>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec) {
   const std::string path = update_path(service);
   const DockerEngine::Response updated = co_await docker.post(path, std::move(spec));
   if (!updated.ok()) co_return Failure{updated.error().message};
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

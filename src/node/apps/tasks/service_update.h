@@ -8,6 +8,6 @@
 namespace terrace::node {
 
 // Fails if the service has changed since it was read. `service` is read only before the request.
-Task<Status<std::string>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec);
+Task<Status<>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec);
 
 }  // namespace terrace::node

@@ -56,10 +56,9 @@ std::optional<Json> nudged_service(const DockerView& docker, Duration now) {
   return std::nullopt;
 }
 
-Task<Status<std::string>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now,
-                                                 Log& log) {
+Task<Status<>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now, Log& log) {
   const std::optional<Json> service = nudged_service(docker, now);
-  if (!service) co_return Status<std::string>();
+  if (!service) co_return Status<>();
   Json spec = object_at(*service, "Spec");
   log.write(LogLevel::kInfo,
             text_at(spec, "Name") + " is updated again, because Docker has left its update unfinished");

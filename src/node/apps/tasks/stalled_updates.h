@@ -15,7 +15,6 @@ namespace terrace::node {
 // Returns a service with such an update, and with a new label in its spec. `now` is wall time.
 std::optional<nlohmann::json> nudged_service(const DockerView& docker, Duration now);
 
-Task<Status<std::string>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now,
-                                                 Log& log);
+Task<Status<>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now, Log& log);
 
 }  // namespace terrace::node

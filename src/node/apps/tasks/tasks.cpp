@@ -290,10 +290,10 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   view.version = text_at(labels, kVersionLabel);
   view.deploy = text_at(labels, kDeployLabel);
   view.alarm = text_at(labels, compose::kAlarmLabel);
-  const Result<Duration, std::string> watch = parse_duration(text_at(labels, compose::kWatchLabel));
+  const Result<Duration> watch = parse_duration(text_at(labels, compose::kWatchLabel));
   if (!view.alarm.empty()) view.watch = watch.ok() ? *watch : kWatch;
   view.schedule = text_at(labels, compose::kScheduleLabel);
-  const Result<Duration, std::string> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
+  const Result<Duration> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
   view.timeout = timeout.ok() ? *timeout : kRunTimeout;
   view.is_global = is_global(service);
   view.desired = chosen_replicas(service) + number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
@@ -329,11 +329,6 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
 }
 
 }  // namespace
-
-std::string to_string(ServicePhase phase) {
-  constexpr std::array kWords = {"starting", "running", "done", "failed", "idle"};
-  return kWords.at(static_cast<size_t>(phase));
-}
 
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now) {
   std::map<std::string, std::vector<ServiceView>> found;

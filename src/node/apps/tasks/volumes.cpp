@@ -21,12 +21,10 @@ namespace {
 using Json = nlohmann::json;
 using Names = std::set<std::string>;
 
-Names names_at(const Json& object, const char* key) {
-  Names names;
-  for (const Json& each : list_at(object, key)) {
-    if (each.is_string()) names.insert(each.get<std::string>());
-  }
-  return names;
+constexpr std::string_view kOnInstance = "node.labels.instance == ";
+
+bool runs_tasks(const Json& node) {
+  return text_at(spec_labels(node), "role") != "etcd";
 }
 
 Names without(const Names& all, const Names& removed) {
@@ -141,27 +139,24 @@ bool overlap(const Names& a, const Names& b) {
   return std::ranges::any_of(a, [&](const std::string& each) { return b.contains(each); });
 }
 
-std::string ledger_text(const VolumeLedger& ledger) {
-  Json homes = Json::array();
-  for (const VolumeHome& each : ledger)
-    homes.push_back({{"app", each.app},
-                     {"service", each.service},
-                     {"volumes", each.volumes},
-                     {"tasks", each.tasks},
-                     {"instances", each.instances},
-                     {"gone", each.gone},
-                     {"loss", each.loss},
-                     {"loss_request", each.loss_request}});
-  return json_text(Json{{"homes", std::move(homes)}}) + "\n";
-}
-
-VolumeLedger parse_ledger(const std::string& text) {
-  const Json document = checked_json(text);
+VolumeLedger ledger_from_holds(const DockerView& docker) {
   VolumeLedger ledger;
-  for (const Json& each : list_at(document, "homes"))
-    ledger.push_back({text_at(each, "app"), text_at(each, "service"), names_at(each, "volumes"),
-                      number_at(each, "tasks"), names_at(each, "instances"), names_at(each, "gone"),
-                      text_at(each, "loss"), text_at(each, "loss_request")});
+  for (const Json& service : docker.services) {
+    const std::optional<DataService> data = data_service(service);
+    const Json& all =
+        list_at(object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "Placement"), "Constraints");
+    if (!data || all == data->constraints) continue;
+    Names instances;
+    for (const Json& node : docker.nodes) {
+      if (runs_tasks(node) && satisfies(node, all)) instances.insert(instance_of_node(node));
+    }
+    // The node of a single hold may have left the swarm.
+    const std::string last = all.back().is_string() ? all.back().get<std::string>() : "";
+    if (last.starts_with(kOnInstance)) instances = {last.substr(kOnInstance.size())};
+    instances.erase("");
+    ledger.push_back(
+        {data->app, data->name, data->volumes, std::max<uint64_t>(data->replicas, 1), instances, {}, {}, {}});
+  }
   return ledger;
 }
 
@@ -235,10 +230,10 @@ std::vector<std::string> holds_for(const DataService& service, const VolumeLedge
     const std::string instance = instance_of_node(node);
     const bool is_allowed = satisfies(node, service.constraints);
     if (home->instances.contains(instance) && !is_allowed) return {};
-    const bool runs_tasks = text_at(object_at(object_at(node, "Spec"), "Labels"), "role") != "etcd";
-    if (!home->instances.contains(instance) && !instance.empty() && is_allowed && runs_tasks) others.insert(instance);
+    if (!home->instances.contains(instance) && !instance.empty() && is_allowed && runs_tasks(node))
+      others.insert(instance);
   }
-  if (home->instances.size() == 1) return {"node.labels.instance == " + *home->instances.begin()};
+  if (home->instances.size() == 1) return {std::string(kOnInstance) + *home->instances.begin()};
   // Constraints have no "or".
   std::vector<std::string> holds;
   for (const std::string& instance : others) holds.push_back("node.labels.instance != " + instance);

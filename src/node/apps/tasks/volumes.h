@@ -12,7 +12,8 @@
 
 #include "node/apps/tasks/tasks.h"
 #include "node/etcd/cluster_groups.h"
-#include "node/repair/repair_record.h"
+#include "records/repairs.h"
+#include "records/volumes.h"
 
 namespace terrace::node {
 
@@ -30,24 +31,6 @@ struct VolumePolicy {
   bool keep_on_rebalance = true;
 };
 
-// Where the local volumes and writable bind mounts of one service are.
-struct VolumeHome {
-  std::string app;
-  std::string service;  // as in the Compose file
-  std::set<std::string> volumes;
-  uint64_t tasks = 0;
-  std::set<std::string> instances;  // that last ran those tasks
-  std::set<std::string> gone;       // the same, but terminated or terminating
-  std::string loss;                 // a sentence, if a task has started without its data
-  std::string loss_request;         // the application's request at that time; the next one clears `loss`
-  bool operator==(const VolumeHome&) const = default;
-};
-using VolumeLedger = std::vector<VolumeHome>;
-
-std::string ledger_text(const VolumeLedger& ledger);
-// Skips what it cannot read: running tasks are recorded again.
-VolumeLedger parse_ledger(const std::string& text);
-
 // Tells which instances will not return.
 class GoneInstances {
  public:
@@ -61,6 +44,8 @@ class GoneInstances {
   std::map<std::string, Duration> unlisted_since_;
 };
 
+// Returns what the holds of the services tell of a ledger that is missing.
+VolumeLedger ledger_from_holds(const DockerView& docker);
 // `requests` has the current request of each application that exists.
 VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const std::set<std::string>& gone,
                          const std::map<std::string, std::string>& requests);

@@ -4,7 +4,7 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/runtime/node_condition.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 

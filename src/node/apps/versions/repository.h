@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "node/apps/documents.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
 #include "compose/files.h"
 
 namespace terrace::node {
@@ -11,26 +10,11 @@ namespace {
 
 constexpr Duration kStackSettingsInterval = std::chrono::minutes(1);
 
-// Throws std::invalid_argument if the object is damaged.
-std::map<std::string, ListedApp> listed_applications(const std::string& text) {
-  const nlohmann::json document = need_object(text);
-  std::map<std::string, ListedApp> apps;
-  for (const auto& [name, app] : object_at(document, "applications").items()) {
-    apps[name] = {need_text(app, "role"), need_text(app, "repository"), need_text(app, "log_group"),
-                  text_at(app, "bucket"), flag_at(app, "database"),     flag_at(app, "host_access")};
-  }
-  if (apps.empty()) throw std::invalid_argument("it lists no application");
-  return apps;
-}
-
 }  // namespace
 
-bool ListedApp::is_in_cluster_registry(const std::string& image) const {
-  return image.starts_with(repository.substr(0, repository.rfind('/') + 1));
-}
-
-std::string ListedApp::revision() const {
-  return short_hash(fmt::format("{} {} {} {} {}", role, repository, log_group, bucket, host_access));
+std::string revision_of(const ListedApp& app) {
+  return short_hash(
+      fmt::format("{} {} {} {} {}", app.role, app.repository, app.log_group, app.bucket, app.host_access));
 }
 
 const ListedApp* StackSettings::find(const std::string& app) const {
@@ -38,45 +22,34 @@ const ListedApp* StackSettings::find(const std::string& app) const {
   return found == applications.end() ? nullptr : &found->second;
 }
 
-Task<Result<StackSettings, std::string>> read_stack_settings(DurableStore& store) {
-  StackSettings settings;
-  std::string key = kHttpsSettings;
-  Result<std::optional<StoredObject>, std::string> object = co_await store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  if (*object) settings.domain = text_at(checked_json((*object)->body), "domain");
-  if (*object && settings.domain.empty()) co_return Failure{key + " is damaged"};
-  key = kApplicationSettings;
-  object = co_await store.get(key);
-  if (!object.ok()) co_return Failure{object.error()};
-  try {
-    if (*object) settings.applications = listed_applications((*object)->body);
-  } catch (const std::exception& error) {
-    co_return Failure{fmt::format("{} is damaged: {}", key, error.what())};
-  }
-  co_return settings;
+Task<Result<StackSettings>> read_stack_settings(DurableStore& store) {
+  const Result<Stored<HttpsSettings>> https = co_await kHttpsSettings.read(store);
+  if (!https.ok()) co_return Failure{https.error()};
+  const Result<Stored<ListedApps>> apps = co_await kListedApps.read(store);
+  if (!apps.ok()) co_return Failure{apps.error()};
+  co_return StackSettings{https->value.value_or(HttpsSettings()).domain, apps->value.value_or(ListedApps())};
 }
 
-Task<Status<std::string>> StackSettingsCache::refresh(bool has_request) {
+Task<Status<>> StackSettingsCache::refresh(bool has_request) {
   if (has_request) is_current_ = false;
   const bool is_due = clock_.monotonic() - read_ >= kStackSettingsInterval;
   // A cluster without these stacks pays for no request.
-  if (is_current_ && (!is_due || (etags_.empty() && !watch_.may_have(kStackSettingsFolder))))
-    co_return Status<std::string>();
+  if (is_current_ && (!is_due || (etags_.empty() && !watch_.may_have(kStackSettingsFolder)))) co_return Status<>();
   read_ = clock_.monotonic();
   const std::string folder = kStackSettingsFolder;
-  const Result<std::vector<ListedObject>, std::string> listed = co_await store_.list(folder);
-  if (!listed.ok()) co_return Failure{listed.error()};
+  const Result<std::vector<ListedObject>> listed = co_await store_.list(folder);
+  if (!listed.ok()) co_return Failure{error_.emplace(listed.error())};
   std::map<std::string, std::string> etags;
   for (const ListedObject& each : *listed) etags[each.key] = each.etag;
   if (etags != etags_) {
-    Result<StackSettings, std::string> parsed = co_await read_stack_settings(store_);
-    if (!parsed.ok()) co_return Failure{error_ = parsed.error()};
+    Result<StackSettings> parsed = co_await read_stack_settings(store_);
+    if (!parsed.ok()) co_return Failure{error_.emplace(parsed.error())};
     settings_ = std::move(*parsed);
     etags_ = std::move(etags);
   }
-  error_.clear();
+  error_.reset();
   is_current_ = was_read_ = true;
-  co_return Status<std::string>();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

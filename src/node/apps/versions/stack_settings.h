@@ -6,29 +6,15 @@
 #include <string>
 
 #include "node/runtime/bucket_watch.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
-inline constexpr const char* kStackSettingsFolder = "etcd/settings/";
-inline constexpr const char* kHttpsSettings = "etcd/settings/https.json";
-inline constexpr const char* kApplicationSettings = "etcd/settings/applications.json";
 // The secret that the swarm leader writes for an application with a database.
 inline constexpr const char* kDatabaseSecret = "database_url";
 
-// An entry of the variable `applications`.
-struct ListedApp {
-  std::string role;        // its ARN
-  std::string repository;  // "ACCOUNT.dkr.ecr.REGION.amazonaws.com/CLUSTER/NAME"
-  std::string log_group;
-  std::string bucket;  // may be empty
-  bool database = false;
-  bool host_access = false;
-
-  // Returns whether an image is in one of this cluster's repositories.
-  bool is_in_cluster_registry(const std::string& image) const;
-  // Returns a hash of what its rendering depends on.
-  std::string revision() const;
-};
+// Returns a hash of what a listed application's rendering depends on.
+std::string revision_of(const ListedApp& app);
 
 struct StackSettings {
   std::string domain;  // of public HTTPS; empty while that is off
@@ -39,7 +25,7 @@ struct StackSettings {
 };
 
 // A damaged object is an error, so that it turns nothing off.
-Task<Result<StackSettings, std::string>> read_stack_settings(DurableStore& store);
+Task<Result<StackSettings>> read_stack_settings(DurableStore& store);
 
 // The swarm leader's cache of them.
 class StackSettingsCache {
@@ -48,14 +34,14 @@ class StackSettingsCache {
       : store_(store), watch_(watch), clock_(clock) {}
 
   // Reads the objects if a request has arrived, and otherwise once a minute. After an error the last settings stay.
-  Task<Status<std::string>> refresh(bool has_request);
+  Task<Status<>> refresh(bool has_request);
   void reset() { is_current_ = false; }
   // Returns whether the settings are newer than the last request.
   bool is_current() const { return is_current_; }
   // Returns whether they were ever read.
   bool was_read() const { return was_read_; }
-  // Returns why the changed objects can't be read, or an empty string.
-  const std::string& error() const { return error_; }
+  // Returns why the changed objects can't be read.
+  const std::optional<Error>& error() const { return error_; }
   const StackSettings& settings() const { return settings_; }
 
  private:
@@ -67,7 +53,7 @@ class StackSettingsCache {
   bool was_read_ = false;
   std::map<std::string, std::string> etags_;  // by key
   StackSettings settings_;
-  std::string error_;
+  std::optional<Error> error_;
 };
 
 }  // namespace terrace::node

@@ -5,30 +5,28 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/documents.h"
-#include "node/runtime/store.h"
+#include "compose/files.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 
 struct StoredVersion {
   AppVersion version;
-  std::string etag;
+  StoredObject object;
 };
 
 // Returns nullopt if the version is missing or damaged.
-Task<Result<std::optional<StoredVersion>, std::string>> read_version(DurableStore& store, std::string app,
-                                                                     std::string name);
+Task<Result<std::optional<StoredVersion>>> read_version(DurableStore& store, std::string app, std::string name);
 
 // Stores a version and returns its name: `name`, unless that has other secrets or images. A stored version that has its
 // images stays as it is if `version` has none yet.
-Task<Result<std::string, std::string>> add_version(DurableStore& store, std::string app, std::string name,
-                                                   AppVersion version);
+Task<Result<std::string>> add_version(DurableStore& store, std::string app, std::string name, AppVersion version);
 
 // Writes back a version to which secrets or images were added. Fails if somebody else has written it meanwhile.
-Task<Status<std::string>> complete_version(DurableStore& store, std::string app, std::string name,
-                                           StoredVersion stored);
+Task<Status<>> complete_version(DurableStore& store, const std::string& app, const std::string& name,
+                                StoredVersion stored);
 
 // Records that a deploy of the version has succeeded.
-Task<Status<std::string>> mark_as_run(DurableStore& store, std::string app, std::string name);
+Task<Status<>> mark_as_run(DurableStore& store, std::string app, std::string name);
 
 }  // namespace terrace::node

@@ -1,0 +1,13 @@
+// Finds the records in the bucket that can't be read, or that are known to have been deleted. The nodes cache most
+// records, so they may notice that only much later.
+#pragma once
+
+#include "cluster/health/health_facts.h"
+#include "records/bucket_store.h"
+
+namespace terrace::cluster {
+
+// Leaves out the records that `facts` were read from, those of nodes that are gone, and old versions of applications.
+Task<std::vector<Error>> unusable_records(Loop& loop, BucketStore& bucket, const HealthFacts& facts);
+
+}  // namespace terrace::cluster

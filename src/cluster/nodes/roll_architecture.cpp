@@ -1,0 +1,63 @@
+#include "cluster/nodes/roll_architecture.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_fields.h"
+#include "cluster/nodes/running_versions.h"
+#include "node/apps/tasks/image_fit.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// Returns the nodes of another architecture than the group's, as Docker would list them.
+nlohmann::json changing_nodes(const Group& group) {
+  nlohmann::json nodes = nlohmann::json::array();
+  for (const Node& each : group.nodes) {
+    if (each.architecture() == group.architecture()) continue;
+    nlohmann::json& node = nodes.emplace_back();
+    node["Spec"] = {{"Role", "worker"}, {"Labels", {{"role", each.role}, {"zone", each.zone}, {"instance", each.id}}}};
+    node["Status"]["Addr"] = each.private_address;
+    node["Description"]["Platform"] = {
+        {"OS", "linux"}, {"Architecture", each.architecture() == Architecture::kArm64 ? "aarch64" : "x86_64"}};
+  }
+  return nodes;
+}
+
+}  // namespace
+
+Status<> check_architecture_change(const Cluster& cluster, Reporter& reporter, const Group& group) {
+  const nlohmann::json nodes = changing_nodes(group);
+  if (nodes.empty() || group.role == "etcd") return {};
+  const std::optional<AppsReport> report = TRY(read_for_guard(cluster, kAppsReport, "which images the nodes run"));
+  if (!report) return {};
+  const std::vector<RunningVersion> versions = TRY(running_versions(cluster, *report));
+  std::string unfit, unknown;
+  for (const RunningVersion& each : versions) {
+    const ImageArchitectures images = each.version.architectures.value_or(ImageArchitectures());
+    const node::UnfitServices found = node::services_unfit_for(group.architecture(), each.composition, images, nodes);
+    const auto line = [&](const std::string& service) {
+      const std::string image = text_at(each.composition.document["services"][service], "image");
+      return fmt::format("  {} of {}: {}", service, each.app, image);
+    };
+    for (const std::string& service : found.unfit)
+      unfit += fmt::format("{} ({})\n", line(service), fmt::join(images.at(service), ", "));
+    for (const std::string& service : found.unknown) unknown += line(service) + "\n";
+  }
+  const std::string next = to_string(group.architecture());
+  if (!unfit.empty())
+    return fail_with(
+        Error::kRefused, fmt::format("Some services cannot run on the new {} nodes of {}", next, group.role),
+        fmt::format("Their images are built for other architectures:\n{}\nNo node was replaced. Build them with "
+                    "--platform linux/amd64,linux/arm64, deploy them, and run the command again.",
+                    unfit));
+  if (unknown.empty()) return {};
+  reporter.warn(fmt::format("Cannot tell whether some images run on {}", next),
+                fmt::format("The swarm's leader could not get their architectures from a registry:\n{}\nCheck "
+                            "them with \"docker manifest inspect\".",
+                            unknown));
+  return {};
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,27 @@
+#include "node/database/database_url.h"
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+
+namespace terrace::node {
+
+std::string database_url(const std::string& app, const std::string& login, const std::string& password,
+                         const std::string& address) {
+  return fmt::format("postgres://{}:{}@{}/{}?sslmode=require", login, password, address, app);
+}
+
+// A keeper's password is random and long, so the hash does not reveal it. No other URL's fingerprint is stored.
+std::string url_fingerprint(const std::string& url) {
+  return hex_encode(sha256(url));
+}
+
+StoredUrl describe_url(const std::string& app, const std::string& version, const std::string& url) {
+  StoredUrl stored{version, "", url_fingerprint(url)};
+  for (const std::string& login : logins_of(app)) {
+    if (url.find("://" + login + ":") != std::string::npos) stored.login = login;
+  }
+  return stored;
+}
+
+}  // namespace terrace::node

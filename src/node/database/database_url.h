@@ -1,0 +1,16 @@
+// The secret with which an application reaches its database.
+#pragma once
+
+#include <string>
+
+#include "node/database/rotation.h"
+
+namespace terrace::node {
+
+// `address` has the host and the port.
+std::string database_url(const std::string& app, const std::string& login, const std::string& password,
+                         const std::string& address);
+std::string url_fingerprint(const std::string& url);
+StoredUrl describe_url(const std::string& app, const std::string& version, const std::string& url);
+
+}  // namespace terrace::node

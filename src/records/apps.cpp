@@ -1,0 +1,98 @@
+#include "records/apps.h"
+
+#include <array>
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr std::array kAppPhases = {"deploying", "going back", "running", "rolled back", "failed", "removing"};
+
+void describe_target(Fields& fields, AppTarget& target) {
+  fields.always("version", target.version);
+  fields.always("scales", target.scales);
+}
+
+}  // namespace
+
+std::string to_string(AppPhase phase) {
+  return kAppPhases.at(static_cast<size_t>(phase));
+}
+
+SecretVersions AppRecord::secrets_in_use() const {
+  SecretVersions used = kept_secrets;
+  used.insert(secrets.begin(), secrets.end());
+  return used;
+}
+
+void describe(Fields& fields, AppVersion& version) {
+  fields.layout = Layout::kIndented;
+  fields.required("files", AsBase64{version.files});
+  fields.always("who", version.who);
+  fields.always("time", version.time);
+  fields.optional("sources", version.sources);
+  fields.optional("secrets", version.secrets);
+  fields.optional("images", version.images);
+  fields.optional("architectures", version.architectures);
+  fields.optional("registry_errors", version.registry_errors);
+  fields.optional("has_run", version.has_run);
+}
+
+void describe(Fields& fields, DesiredApp& desired) {
+  fields.layout = Layout::kIndented;
+  fields.required("request", desired.request);
+  fields.required("version", desired.version);
+  fields.always("scales", desired.scales);
+  fields.always("who", desired.who);
+  fields.always("time", desired.time);
+  fields.optional("removed", desired.is_removed);
+  fields.optional("repository", desired.repository);
+  fields.optional("look_up", desired.looks_up);
+  fields.optional("migrate", desired.migrates);
+  fields.optional("unlist", desired.unlists);
+}
+
+void describe(Fields& fields, AppRecord& record) {
+  fields.layout = Layout::kBare;
+  fields.required("request", record.request);
+  fields.required("phase", AsWord<AppPhase>{record.phase, kAppPhases});
+  fields.group("target", true, [&](Fields& target) { describe_target(target, record.target); });
+  fields.always("services", record.services);
+  fields.always("secrets", record.secrets);
+  fields.always("since", record.since);
+  fields.group("good", true, [&](Fields& good) {
+    describe_target(good, record.good);
+    good.optional("secrets", record.good_secrets);
+  });
+  fields.group("failed", !record.failed.empty(), [&](Fields& failed) {
+    failed.always("version", record.failed);
+    failed.always("why", record.why);
+    failed.optional("task", record.failed_task);
+  });
+  fields.optional("listing", record.listing);
+  fields.optional("credentials_id", record.credentials_id);
+  fields.optional("kept_secrets", record.kept_secrets);
+  fields.optional("fingerprints", record.fingerprints);
+  fields.optional("excused", record.excused);
+  const bool is_preparing = fields.group("preparing", record.stage != AppStage::kWhole, [&](Fields& preparing) {
+    bool is_migrating = record.stage == AppStage::kMigrations;
+    preparing.always("deploy", record.deploy);
+    preparing.always("migrations", record.migrations);
+    preparing.always("migrating", is_migrating);
+    record.stage = is_migrating ? AppStage::kMigrations : AppStage::kDependencies;
+  });
+  std::string none;  // an older agent must not take a part for the whole version
+  fields.always("deploy", is_preparing ? none : record.deploy);
+}
+
+void describe(Fields& fields, AppRecords& records) {
+  fields.required("records", records);
+}
+
+void describe(Fields& fields, Notification& notification) {
+  fields.layout = Layout::kBare;
+  fields.required("id", notification.id);
+}
+
+}  // namespace terrace::inline records

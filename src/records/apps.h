@@ -1,0 +1,111 @@
+// The stored documents of applications. The bucket holds their versions, their desired state and the
+// progress of each rollout. `terrace apps` and the swarm leader read and write them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "records/document.h"
+
+namespace terrace::inline records {
+
+// Replica counts by service. They override the Compose file.
+using Scales = std::map<std::string, uint64_t>;
+
+// Secret versions by parameter. A version changes with the value, but reveals nothing about it.
+using SecretVersions = std::map<std::string, std::string>;
+
+// Images with their digests, by service.
+using PinnedImages = std::map<std::string, std::string>;
+// The architectures that each service's image is built for, as its registry names them. An unknown image has no entry.
+using ImageArchitectures = std::map<std::string, std::set<std::string>>;
+
+// One version of an application. What it deploys never changes, but older programs left out the members from `secrets`.
+struct AppVersion {
+  std::map<std::string, std::string> files;  // by path
+  std::string who;
+  std::string time;                         // RFC 3339
+  std::vector<std::string> sources = {};    // names of the files that an operator built it from
+  SecretVersions secrets = {};              // of those that came with the deploy; the others follow their parameters
+  std::optional<PinnedImages> images = {};  // nullopt until the swarm leader has looked them up
+  std::optional<ImageArchitectures> architectures = {};     // the same
+  std::map<std::string, std::string> registry_errors = {};  // of the last look-up, by service
+  std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if older programs stored it
+};
+
+// The desired state of an application.
+struct DesiredApp {
+  std::string request;  // a new id for each request
+  std::string version;
+  Scales scales;
+  bool is_removed = false;
+  std::string who;
+  std::string time;
+  std::string repository;  // the repository's version, if the application comes from there
+  bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
+  bool migrates = false;   // a deploy: the version's migrations run first
+  bool unlists = false;    // a deploy: an operator confirms that the cluster no longer lists any application
+  bool operator==(const DesiredApp&) const = default;
+};
+
+enum class AppPhase : uint8_t { kDeploying, kRollingBack, kRunning, kRolledBack, kFailed, kRemoving };
+std::string to_string(AppPhase phase);  // "rolled back"
+inline bool has_ended(AppPhase phase) {
+  return phase == AppPhase::kRunning || phase == AppPhase::kRolledBack || phase == AppPhase::kFailed;
+}
+
+// The steps of a deploy with migrations: the services that they need are deployed, the migrations run, and then the
+// whole version is deployed. Every other rollout has only the last.
+enum class AppStage : uint8_t { kWhole, kDependencies, kMigrations };
+
+// The target of a rollout: a version and its replica counts.
+struct AppTarget {
+  std::string version;
+  Scales scales;
+  bool operator==(const AppTarget&) const = default;
+};
+
+// The progress of an application's rollout.
+struct AppRecord {
+  std::string request;  // id of the request being processed
+  AppPhase phase = AppPhase::kDeploying;
+  AppTarget target;                   // last submitted to Docker
+  std::string deploy;                 // id of its rendering; empty until Docker accepts it
+  std::vector<std::string> services;  // names of the rendered services
+  SecretVersions secrets;             // used for the rendering, without those that the version holds
+  int64_t since = 0;                  // start of the phase, in seconds since 1970
+  AppTarget good;                     // the last target that ran; its version is empty if none did
+  std::string failed;                 // the version that failed; `why` has the reason
+  std::string why;
+  AppStage stage = AppStage::kWhole;
+  std::vector<std::string> migrations = {};  // of the target, in their order
+  std::string listing = {};  // revision_of() its entry at the last deploy; empty if the application was not listed
+  std::string credentials_id = {};   // with which its tasks get their role
+  std::string failed_task = {};      // whose output may explain `why`
+  SecretVersions good_secrets = {};  // that the tasks of `good` had
+  SecretVersions kept_secrets = {};  // earlier versions, in place of those in `secrets` with which a rollout failed
+  std::map<std::string, std::string> fingerprints = {};  // Rendering::fingerprints
+  std::set<std::string> excused = {};  // services that lacked tasks before this rollout, and that it has not changed
+
+  SecretVersions secrets_in_use() const;
+  bool operator==(const AppRecord&) const = default;
+};
+
+using AppRecords = std::map<std::string, AppRecord>;  // by application
+
+// Each new value notifies the swarm leader of a request.
+struct Notification {
+  std::string id;
+};
+
+void describe(Fields& fields, AppVersion& version);
+void describe(Fields& fields, DesiredApp& desired);
+void describe(Fields& fields, AppRecord& record);
+void describe(Fields& fields, AppRecords& records);
+void describe(Fields& fields, Notification& notification);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,126 @@
+// The status of the applications, which the swarm leader publishes and `terrace apps` prints.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+#include "base/clock.h"
+#include "records/apps.h"
+#include "records/repairs.h"
+#include "records/runs.h"
+
+namespace terrace::inline records {
+
+inline constexpr Duration kRunTimeout = std::chrono::hours(1);  // unless the service has its own
+
+enum class ServicePhase : uint8_t {
+  kStarting,
+  kRunning,
+  kDone,    // a job or a one-off service has completed
+  kFailed,  // Docker aborted the update, or will not start a task again
+  kIdle,    // a migration or a scheduled service: only its runs have tasks
+};
+std::string to_string(ServicePhase phase);
+
+// A task is named as its container is, but without the application: SERVICE.SLOT.ID, or SERVICE.NODE.ID if it is
+// global.
+inline std::string service_of_task(const std::string& name) {
+  return name.substr(0, name.find('.'));
+}
+
+// The times of the last three crashes of one replica.
+struct CrashLoop {
+  Duration first{0};
+  Duration last{0};
+  bool has_started = true;  // false if the last task was rejected, as without its image
+  bool operator==(const CrashLoop&) const = default;
+};
+
+struct ServiceView {
+  std::string name;  // as in the Compose file
+  std::string image;
+  std::optional<std::string> digest;  // empty if the image is not pinned; nullopt in the reports of older agents
+  std::vector<std::string> ports;     // "5080 -> 5000/tcp"
+  std::vector<std::string> hosts;     // its public names
+  std::string version;                // of the application
+  std::string deploy;                 // id of the rendering that created it
+  std::string alarm;                  // CloudWatch alarm that can fail a rollout; may be empty
+  Duration watch{0};                  // how long that alarm is watched
+  std::string schedule;               // a cron line; may be empty
+  Duration timeout{0};                // of its runs
+  std::map<std::string, std::string> containers;  // a running one on each instance
+  bool is_global = false;
+  bool has_ended_tasks = false;  // by design; any update of the service would run them again
+  uint64_t desired = 0;          // tasks
+  uint64_t running = 0;
+  ServicePhase phase = ServicePhase::kStarting;
+  std::string why;                  // Docker's reason why it is not running
+  std::vector<std::string> errors;  // of its tasks, the newest first: "web.1 on i-1, 2026-12-23T10:00:00Z: ..."
+  std::string failed_task;          // the newest of this version that has exited, while the service does not run
+  std::string volume_loss;          // a sentence, if a task runs without the data that it had
+  std::map<std::string, std::string> warnings;  // sentences by code, about what the counts of tasks do not show
+  // The report leaves out the rest.
+  std::optional<CrashLoop> crash_loop;  // the latest, however old
+  std::string last_error;               // of a task of this version
+  Duration started{0};                  // when its newest running task did
+  bool has_health_check = false;
+  bool operator==(const ServiceView&) const = default;
+};
+
+// The codes of ServiceView::warnings. A reader must accept codes that it does not know.
+namespace warning_code {
+inline constexpr const char* kCrashLoop = "crash_loop";
+inline constexpr const char* kIsolated = "isolated";     // a task's node has left Docker's gossip
+inline constexpr const char* kNoServers = "no_servers";  // a proxy does not find the running tasks
+inline constexpr const char* kOneNode = "one_node";      // has all replicas
+}  // namespace warning_code
+
+struct AppReport {
+  std::string name;
+  std::string version;  // last submitted to Docker
+  std::string state;    // "running", "deploying", "failed", "rolled back", "degraded", "removing"
+  std::string request;  // id of the request that this status belongs to
+  std::string who;
+  int64_t since = 0;      // seconds since 1970
+  Scales scales;          // overrides of the Compose file
+  std::string failed;     // the version that failed
+  std::string why;        // the reason of that failure
+  bool is_ended = false;  // the request has reached a final state
+  std::vector<ServiceView> services;
+  std::optional<std::vector<Run>> runs = {};    // the oldest first; nullopt in the reports of older agents
+  std::string failed_task = {};                 // whose output may explain `why`
+  std::set<std::string> rejected_secrets = {};  // whose latest values failed, so that the tasks have earlier ones
+  bool has_lost_listing = false;                // it was listed, and the list is gone; see DesiredApp::unlists
+
+  uint64_t running() const;
+  uint64_t desired() const;
+  std::set<std::string> hosts() const;
+  bool is_degraded() const;  // it has failed, or lacks tasks outside of a deploy
+  bool has_warnings() const;
+  // Returns whether a deploy is still going on after all of its time limits. `now` is in seconds since 1970.
+  bool is_overdue(int64_t now) const;
+};
+
+struct AppsReport {
+  std::string time;  // RFC 3339
+  std::vector<AppReport> applications;
+  std::vector<std::string> problems;                   // whole sentences about unreachable nodes and invalid input
+  std::vector<std::string> instances = {};             // that run tasks
+  std::optional<NodeVolumes> volumes = {};             // nullopt in the reports of older agents
+  std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
+  std::optional<std::set<std::string>> prepared = {};  // see prepared_instances()
+  std::string blocked = {};  // a sentence, if no application is changed until an object in the bucket can be read
+  std::set<std::string> objects = {};  // the keys of the leader's own records that have been written
+};
+
+// Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text
+// alone, so the wording is part of the report's format.
+std::string node_down_text(const std::string& instance, bool is_manager);
+
+void describe(Fields& fields, AppReport& app);
+void describe(Fields& fields, AppsReport& report);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,121 @@
+#include "records/catalog.h"
+
+#include <algorithm>
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr size_t kKiB = 1024;
+constexpr size_t kMiB = 1024 * kKiB;
+constexpr const char* kRestore = "Restore its previous version in S3.";
+constexpr const char* kRestoreOrDelete = "Restore its previous version in S3, or delete it.";
+constexpr const char* kRewritten = "Wait until the leader writes it again.";
+constexpr const char* kDelete = "Delete it.";
+
+std::vector<CatalogEntry> g_catalog;
+
+template <typename T>
+Record<T> declare_record(const char* key, size_t max_bytes, const char* content, const char* remedy,
+                         RecordKind::Life life = RecordKind::kLasting) {
+  Record<T> record{{key, max_bytes, life, content, remedy}};
+  g_catalog.push_back({record, [record](const std::string& named, const std::string& text) -> Status<> {
+                         Record<T> own = record;
+                         own.key = named;
+                         if (const Result<T> value = own.parse(text); !value.ok()) return Failure{value.error()};
+                         return {};
+                       }});
+  return record;
+}
+
+}  // namespace
+
+const Record<Marker> kMarker =
+    declare_record<Marker>("etcd/cluster.json", 64 * kKiB, "which etcd cluster this is, or the request for a restore",
+                           "Delete it. The members then write it again.");
+const Record<std::string> kInitialCluster = declare_record<std::string>(
+    "etcd/initial-cluster", 64 * kKiB, "the members, for nodes that look for etcd", kRewritten, RecordKind::kPassing);
+const Record<Report> kMemberReport = declare_record<Report>(
+    "etcd/nodes/{ID}.json", 64 * kKiB, "whether an etcd node has data", kRestore, RecordKind::kPerNode);
+const Record<NodeCondition> kMemberProblems = declare_record<NodeCondition>(
+    "etcd/problems/{ID}.json", 64 * kKiB, "an etcd node's problems, while it has any", kDelete, RecordKind::kPerNode);
+const Record<ClusterReport> kEtcdReport =
+    declare_record<ClusterReport>("etcd/status.json", 256 * kKiB, "the leader's report on etcd", kRewritten);
+const Record<BackupRequest> kBackupRequest =
+    declare_record<BackupRequest>("etcd/backup.json", 4 * kKiB, "the request for a snapshot", kDelete);
+const Record<UpgradeRequest> kUpgradeRequest =
+    declare_record<UpgradeRequest>("etcd/upgrade.json", 16 * kKiB, "the progress of `etcd upgrade`", kDelete);
+
+const Record<Machines> kMachines =
+    declare_record<Machines>("etcd/machines.json", 32 * kMiB, "the registry of nodes",
+                             "Delete it. The leader of etcd writes a new one after the next change.");
+const Record<std::string> kCertificateRequest = declare_record<std::string>(
+    "etcd/requests/{REQUESTER}", 16 * kKiB, "a node's request for a certificate", kDelete, RecordKind::kPassing);
+const Record<std::string> kNodeCertificate = declare_record<std::string>(
+    "etcd/certificates/{ID}.pem", 256 * kKiB, "a node's certificate and the CAs", kDelete, RecordKind::kPassing);
+const Record<SwarmObject> kSwarmObject =
+    declare_record<SwarmObject>("etcd/certificates/swarm.json", kMiB, "the swarm's managers and join token",
+                                "Delete it. A manager then writes it again.");
+const Record<ApplyRequest> kApplyRequest =
+    declare_record<ApplyRequest>("{ROLE}/apply.json", 4 * kKiB, "the request of `config push -now`", kDelete);
+const Record<RepairRecord> kRepairs =
+    declare_record<RepairRecord>("etcd/repairs.json", 8 * kMiB, "auto-repair's pauses, replacements and known volumes",
+                                 "No node is replaced until it is repaired. Restore its previous version in S3.");
+const Record<RollNotice> kRollNotice =
+    declare_record<RollNotice>("etcd/roll.json", 16 * kKiB, "until when a roll holds auto-repair", kDelete);
+const Record<RollRecord> kEtcdRoll = declare_record<RollRecord>(
+    "etcd/roll-record.json", 16 * kKiB, "the launch settings and size of etcd's group before a roll", kRestore);
+const Record<RollRecord> kRoleRoll =
+    declare_record<RollRecord>("{ROLE}/roll.json", 16 * kKiB, "the same for another role", kRestore);
+const Record<NodesLease> kNodesLease =
+    declare_record<NodesLease>("{ROLE}/roll-lock.json", 16 * kKiB, "the lock on a role's nodes",
+                               "Delete it, unless a roll or an upgrade of etcd is running.");
+
+const Record<AppVersion> kAppVersion =
+    declare_record<AppVersion>("etcd/apps/versions/{APP}/{VERSION}.json", 8 * kMiB, "a version's files and images",
+                               "Restore its previous version in S3, or deploy the application again.");
+const Record<DesiredApp> kDesiredApp = declare_record<DesiredApp>(
+    "etcd/apps/wanted/{APP}.json", 256 * kKiB, "the last request: version, scales or removal",
+    "Restore its previous version in S3, or deploy the application again.");
+const Record<Notification> kAppsNotification =
+    declare_record<Notification>("etcd/apps/bell.json", 4 * kKiB, "a new ID after each request", kDelete);
+const Record<AppRecords> kAppRecords =
+    declare_record<AppRecords>("etcd/apps/records.json", 16 * kMiB, "what runs, what ran well and what failed",
+                               "Restore its previous version in S3, or delete it to use the copy in etcd.");
+const Record<AppsReport> kAppsReport =
+    declare_record<AppsReport>("etcd/apps/status.json", 32 * kMiB, "the swarm leader's report", kRewritten);
+const Record<VolumeLedger> kVolumeLedger =
+    declare_record<VolumeLedger>("etcd/apps/volumes.json", 8 * kMiB, "which nodes have which volumes",
+                                 "Restore its previous version in S3, or delete it to rebuild it from the services.");
+const Record<RunBook> kRunBook =
+    declare_record<RunBook>("etcd/apps/runs.json", 32 * kMiB, "migrations, schedules and other runs", kRestoreOrDelete);
+const Record<RunRequest> kRunRequest =
+    declare_record<RunRequest>("etcd/apps/runs/{APP}/{RUN}.json", 512 * kKiB, "a request of `apps run`", kDelete);
+const Record<LogRequest> kLogRequest = declare_record<LogRequest>(
+    "etcd/apps/requests/{ID}.json", 16 * kKiB, "a request of `apps logs`", kDelete, RecordKind::kPassing);
+const Record<LogResponse> kLogResponse = declare_record<LogResponse>(
+    "etcd/apps/answers/{ID}.json", 16 * kMiB, "the lines for that request", kDelete, RecordKind::kPassing);
+const Record<DatabaseBook> kDatabaseBook = declare_record<DatabaseBook>(
+    "etcd/apps/databases.json", 8 * kMiB, "each database's logins, without passwords", kRestoreOrDelete);
+const Record<RotationRequest> kRotationRequest = declare_record<RotationRequest>(
+    "etcd/apps/rotations/{APP}.json", 4 * kKiB, "a request of `apps secret rotate`", kDelete);
+
+const Record<AlarmSettings> kAlarmSettings = declare_record<AlarmSettings>(
+    "etcd/settings/alarms.json", 64 * kKiB, "where the alarms' metrics go", "Run \"terrace up alarms\".");
+const Record<HttpsSettings> kHttpsSettings = declare_record<HttpsSettings>(
+    "etcd/settings/https.json", 64 * kKiB, "the domain of public HTTPS", "Run \"terrace up https\".");
+const Record<ListedApps> kListedApps = declare_record<ListedApps>(
+    "etcd/settings/applications.json", 4 * kMiB, "the listed applications", "Run \"terrace up applications\".");
+
+const std::vector<CatalogEntry>& catalog() {
+  return g_catalog;
+}
+
+// etcd/roll.json is the notice, which comes before the roll of any role.
+const CatalogEntry* catalog_entry_of(const std::string& key) {
+  const auto found =
+      std::ranges::find_if(g_catalog, [&](const CatalogEntry& each) { return each.kind.names_in(key).has_value(); });
+  return found == g_catalog.end() ? nullptr : &*found;
+}
+
+}  // namespace terrace::inline records

@@ -1,0 +1,72 @@
+// The objects that the command line and the agent exchange through the cloudinit bucket. catalog.cpp has their keys
+// and limits. The table in docs/bucket.md is generated from it.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+#include "records/apps.h"
+#include "records/apps_report.h"
+#include "records/databases.h"
+#include "records/etcd.h"
+#include "records/logs.h"
+#include "records/machines.h"
+#include "records/record.h"
+#include "records/repairs.h"
+#include "records/rolls.h"
+#include "records/runs.h"
+#include "records/settings.h"
+#include "records/swarm.h"
+#include "records/volumes.h"
+
+namespace terrace::inline records {
+
+// etcd
+extern const Record<Marker> kMarker;
+extern const Record<std::string> kInitialCluster;
+extern const Record<Report> kMemberReport;
+extern const Record<NodeCondition> kMemberProblems;
+extern const Record<ClusterReport> kEtcdReport;
+extern const Record<BackupRequest> kBackupRequest;
+extern const Record<UpgradeRequest> kUpgradeRequest;
+
+// Nodes
+extern const Record<Machines> kMachines;
+extern const Record<std::string> kCertificateRequest;
+extern const Record<std::string> kNodeCertificate;
+extern const Record<SwarmObject> kSwarmObject;
+extern const Record<ApplyRequest> kApplyRequest;
+extern const Record<RepairRecord> kRepairs;
+extern const Record<RollNotice> kRollNotice;
+extern const Record<RollRecord> kEtcdRoll;
+extern const Record<RollRecord> kRoleRoll;
+extern const Record<NodesLease> kNodesLease;
+
+// Applications
+extern const Record<AppVersion> kAppVersion;
+extern const Record<DesiredApp> kDesiredApp;
+extern const Record<Notification> kAppsNotification;
+extern const Record<AppRecords> kAppRecords;
+extern const Record<AppsReport> kAppsReport;
+extern const Record<VolumeLedger> kVolumeLedger;
+extern const Record<RunBook> kRunBook;
+extern const Record<RunRequest> kRunRequest;
+extern const Record<LogRequest> kLogRequest;
+extern const Record<LogResponse> kLogResponse;
+extern const Record<DatabaseBook> kDatabaseBook;
+extern const Record<RotationRequest> kRotationRequest;
+
+// Settings
+extern const Record<AlarmSettings> kAlarmSettings;
+extern const Record<HttpsSettings> kHttpsSettings;
+extern const Record<ListedApps> kListedApps;
+
+struct CatalogEntry {
+  RecordKind kind;
+  std::function<Status<>(const std::string& key, const std::string& text)> check;  // fails with kDamaged
+};
+const std::vector<CatalogEntry>& catalog();
+// Returns null for a key of no record.
+const CatalogEntry* catalog_entry_of(const std::string& key);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,35 @@
+#include "records/rolls.h"
+
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+void describe(Fields& fields, Launch& launch) {
+  std::string architecture = launch.architecture == Architecture::kAmd64 ? "" : to_string(launch.architecture);
+  fields.always("template", launch.template_version);
+  fields.always("configuration", launch.configuration);
+  fields.optional("architecture", architecture);
+  launch.architecture = parse_architecture(architecture).value_or(Architecture::kAmd64);
+}
+
+void describe(Fields& fields, GroupSize& size) {
+  fields.required("desired", size.desired);
+  fields.required("max", size.max);
+}
+
+void describe(Fields& fields, RollRecord& record) {
+  fields.layout = Layout::kBare;
+  fields.optional("before", record.before);
+  fields.optional("usual", record.usual);
+  fields.optional("grown", record.grown);
+}
+
+void describe(Fields& fields, NodesLease& lease) {
+  fields.layout = Layout::kBare;
+  fields.required("id", lease.id);
+  fields.always("who", lease.who);
+  fields.always("process", lease.process);
+  fields.always("renewed", lease.renewed);
+}
+
+}  // namespace terrace::inline records

@@ -1,0 +1,70 @@
+#include "records/runs.h"
+
+#include <array>
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr std::array kRunKinds = {"migration", "schedule", "manual"};
+constexpr std::array kRunStates = {"pending", "running", "succeeded", "failed", "lost", "skipped"};
+
+}  // namespace
+
+std::string to_string(RunKind kind) {
+  return kRunKinds.at(static_cast<size_t>(kind));
+}
+
+std::string to_string(RunState state) {
+  return kRunStates.at(static_cast<size_t>(state));
+}
+
+void describe(Fields& fields, Run& run) {
+  if (fields.is_reading()) run.state = RunState::kLost;
+  fields.always("id", run.id);
+  fields.required("service", run.service);
+  fields.always("kind", AsWord<RunKind>{run.kind, kRunKinds, RunKind::kManual});
+  fields.always("version", run.version);
+  fields.always("state", AsWord<RunState>{run.state, kRunStates, RunState::kLost});
+  fields.always("started", AsTime{run.started});
+  if (!run.is_active()) fields.always("ended", AsTime{run.ended});
+  fields.optional("instance", run.instance);
+  fields.optional("exit_code", run.exit_code);
+  fields.optional("why", run.why);
+}
+
+struct BookedRun {
+  Run run;
+};
+
+void describe(Fields& fields, BookedRun& booked) {
+  Run& run = booked.run;
+  describe(fields, run);
+  fields.always("app", run.app);
+  fields.always("swarm", run.swarm);
+  fields.always("timeout", run.timeout);
+  fields.always("attempts", run.attempts);
+  if (run.is_active()) fields.always("command", run.command);
+}
+
+void describe(Fields& fields, RunBook::Schedule& schedule) {
+  fields.always("line", schedule.line);
+  fields.always("handled", schedule.handled);
+}
+
+void describe(Fields& fields, RunBook& book) {
+  std::vector<BookedRun> runs;
+  for (Run& run : std::exchange(book.runs, {})) runs.push_back({std::move(run)});
+  fields.required("runs", runs);
+  for (BookedRun& each : runs) book.runs.push_back(std::move(each.run));
+  fields.always("schedules", book.schedules);
+}
+
+void describe(Fields& fields, RunRequest& request) {
+  fields.required("service", request.service);
+  fields.always("command", request.command);
+  fields.always("started", AsTime{request.started});
+}
+
+}  // namespace terrace::inline records

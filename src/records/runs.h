@@ -1,0 +1,66 @@
+// Runs of migrations, schedules and one-off commands: the book that the swarm leader keeps, and the requests of
+// `terrace apps run`.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+#include "records/document.h"
+
+namespace terrace::inline records {
+
+enum class RunKind : uint8_t { kMigration, kSchedule, kManual };
+enum class RunState : uint8_t { kPending, kRunning, kSucceeded, kFailed, kLost, kSkipped };
+
+struct Run {
+  std::string app;
+  std::string id;
+  std::string service;
+  RunKind kind = RunKind::kManual;
+  std::string version = {};
+  std::vector<std::string> command = {};  // empty for the service's own
+  std::string swarm = {};                 // that it was meant for
+  int64_t started = 0;                    // times are seconds since 1970
+  int64_t timeout = 0;                    // in seconds
+  uint64_t attempts = 0;                  // to create its service
+  RunState state = RunState::kPending;
+  int64_t ended = 0;
+  std::string instance = {};
+  std::optional<int> exit_code = {};
+  std::string why = {};
+  bool operator==(const Run&) const = default;
+
+  bool is_active() const { return state == RunState::kPending || state == RunState::kRunning; }
+  std::string name() const { return app + "_run_" + id; }  // of its service in Docker
+};
+
+// Everything about runs that outlives a leader.
+struct RunBook {
+  struct Schedule {
+    std::string line;
+    int64_t handled = 0;  // no time up to this one is due any more
+    bool operator==(const Schedule&) const = default;
+  };
+  std::vector<Run> runs;                                             // the oldest first
+  std::map<std::string, std::map<std::string, Schedule>> schedules;  // by application and service
+  bool operator==(const RunBook&) const = default;
+};
+
+// The application and the id are in its key, which a policy can restrict.
+struct RunRequest {
+  std::string service;
+  std::vector<std::string> command;
+  int64_t started = 0;
+};
+
+std::string to_string(RunKind kind);    // "migration"
+std::string to_string(RunState state);  // "succeeded"
+
+// What the status shows of a run. That excludes its command, which may hold a password.
+void describe(Fields& fields, Run& run);
+void describe(Fields& fields, RunBook& book);
+void describe(Fields& fields, RunRequest& request);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,38 @@
+#include "records/settings.h"
+
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+bool ListedApp::is_in_cluster_registry(const std::string& image) const {
+  return image.starts_with(repository.substr(0, repository.rfind('/') + 1));
+}
+
+void describe(Fields& fields, AlarmSettings& settings) {
+  fields.required("namespace", settings.metrics);
+}
+
+void describe(Fields& fields, HttpsSettings& settings) {
+  fields.required("domain", settings.domain);
+  if (fields.is_reading() && settings.domain.empty()) throw InvalidField{"is empty", "domain"};
+}
+
+void describe(Fields& fields, ListedApp& app) {
+  fields.required("role", app.role);
+  fields.required("repository", app.repository);
+  fields.required("log_group", app.log_group);
+  fields.always("bucket", app.bucket);
+  fields.always("database", app.database);
+  fields.always("host_access", app.host_access);
+}
+
+void describe(Fields& fields, ListedApps& apps) {
+  fields.required("applications", apps);
+  if (fields.is_reading() && apps.empty()) throw InvalidField{"is empty", "applications"};
+}
+
+void describe(Fields& fields, ApplyRequest& request) {
+  fields.required("version", request.version);
+}
+
+}  // namespace terrace::inline records

@@ -1,0 +1,45 @@
+// What the stacks tell the cluster. Nodes and deployers cannot write these objects.
+#pragma once
+
+#include <map>
+#include <string>
+#include "records/document.h"
+
+namespace terrace::inline records {
+
+inline constexpr const char* kStackSettingsFolder = "etcd/settings/";
+
+struct AlarmSettings {
+  std::string metrics;  // their namespace in CloudWatch
+};
+
+struct HttpsSettings {
+  std::string domain;
+};
+
+// An entry of the variable `applications`.
+struct ListedApp {
+  std::string role;        // its ARN
+  std::string repository;  // "ACCOUNT.dkr.ecr.REGION.amazonaws.com/CLUSTER/NAME"
+  std::string log_group;
+  std::string bucket;  // may be empty
+  bool database = false;
+  bool host_access = false;
+
+  // Returns whether an image is in one of this cluster's repositories.
+  bool is_in_cluster_registry(const std::string& image) const;
+};
+
+using ListedApps = std::map<std::string, ListedApp>;  // the stack deletes the object with the last one
+
+// Asks the nodes of a role to apply a version of their configuration now.
+struct ApplyRequest {
+  std::string version;
+};
+
+void describe(Fields& fields, AlarmSettings& settings);
+void describe(Fields& fields, HttpsSettings& settings);
+void describe(Fields& fields, ListedApps& apps);
+void describe(Fields& fields, ApplyRequest& request);
+
+}  // namespace terrace::inline records

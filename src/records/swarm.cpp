@@ -1,0 +1,51 @@
+#include "records/swarm.h"
+
+#include <array>
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr std::array kLeavingWords = {"", "scale-in", "spot", "reboot"};
+
+}  // namespace
+
+const char* to_string(Leaving leaving) {
+  return kLeavingWords.at(static_cast<size_t>(leaving));
+}
+
+void describe(Fields& fields, SwarmRecord& record) {
+  fields.required("id", record.id);
+  fields.required("generation", record.generation);
+}
+
+void describe(Fields& fields, SwarmState& state) {
+  fields.layout = Layout::kBare;
+  fields.always("id", state.id);
+  fields.required("generation", state.generation);
+  fields.always("forming", state.forming);
+  fields.always("token", state.token);
+  fields.always("managers", state.managers);
+  fields.always("strays", state.orphans);
+}
+
+void describe(Fields& fields, SwarmObject& object) {
+  std::string place = fields.is_reading() || object.state ? "" : "etcd";
+  fields.optional("state", place);
+  if (place == "etcd") return;
+  if (fields.is_reading()) object.state.emplace();
+  describe(fields, *object.state);
+}
+
+void describe(Fields& fields, SwarmStatus& status) {
+  if (fields.is_reading() || status.leaving != Leaving::kNo)
+    fields.always("leaving", AsWord<Leaving>{status.leaving, kLeavingWords, Leaving::kNo});
+  if (fields.is_reading() && fields.has("swarm")) status.membership.emplace();
+  if (!status.membership) return;
+  fields.always("swarm", status.membership->record);
+  fields.always("swarm_node", status.membership->node);
+  fields.always("manager", status.membership->manager);
+}
+
+}  // namespace terrace::inline records

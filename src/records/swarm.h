@@ -1,0 +1,63 @@
+// The swarm's state, and each node's place in it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include "records/document.h"
+
+namespace terrace::inline records {
+
+// Identifies the swarm that an engine's data belongs to. It is stored with that data, and lost with it.
+struct SwarmRecord {
+  std::string id;
+  uint64_t generation = 0;  // grows with each new swarm, and when a manager continues alone
+  bool operator==(const SwarmRecord&) const = default;
+};
+
+// The cluster's current swarm. It is changed only by compare-and-swap.
+struct SwarmState {
+  std::string id;  // empty while a new one is formed
+  uint64_t generation = 0;
+  std::string forming;                          // the instance that forms it or continues alone, if any
+  std::string token;                            // to join as a worker
+  std::map<std::string, std::string> managers;  // addresses by instance
+  std::set<std::string> orphans;                // instances that report an entry that the swarm does not have
+  bool operator==(const SwarmState&) const = default;
+};
+
+// The reason why a node is being drained.
+enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot };
+
+// The swarm membership that a node reports for its engine.
+struct SwarmMembership {
+  SwarmRecord record;
+  std::string node;  // the engine's node id; empty outside a swarm
+  bool manager = false;
+  bool operator==(const SwarmMembership&) const = default;
+};
+
+// The swarm status that a node reports.
+struct SwarmStatus {
+  std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
+  Leaving leaving = Leaving::kNo;
+  bool operator==(const SwarmStatus&) const = default;
+};
+
+// Returns an empty string for kNo.
+const char* to_string(Leaving leaving);
+
+// The object in the bucket. It has no state after old agents have returned, which keep that in etcd.
+struct SwarmObject {
+  std::optional<SwarmState> state;
+};
+
+void describe(Fields& fields, SwarmRecord& record);
+void describe(Fields& fields, SwarmState& state);
+void describe(Fields& fields, SwarmObject& object);
+// The members of a node's registry entry.
+void describe(Fields& fields, SwarmStatus& status);
+
+}  // namespace terrace::inline records
