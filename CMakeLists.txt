@@ -52,6 +52,7 @@ function(terrace_library name)
 endfunction()
 
 terrace_library(base CURL::libcurl fmt::fmt nlohmann_json::nlohmann_json OpenSSL::SSL ZLIB::ZLIB)
+target_link_libraries(base PRIVATE PkgConfig::re2)
 terrace_library(pki base)
 terrace_library(diag base ICU::uc)
 terrace_library(hcl diag)

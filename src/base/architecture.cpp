@@ -1,5 +1,7 @@
 #include "base/architecture.h"
 
+#include <re2/re2.h>
+
 namespace terrace {
 
 std::string to_string(Architecture architecture) {
@@ -13,11 +15,8 @@ std::optional<Architecture> parse_architecture(std::string_view name) {
 }
 
 Architecture architecture_of_type(std::string_view instance_type) {
-  const size_t generation = instance_type.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
-  const size_t options = instance_type.find_first_not_of("0123456789", generation);
-  const bool has_g =
-      generation > 0 && options > generation && options < instance_type.size() && instance_type[options] == 'g';
-  return has_g || instance_type.starts_with("a1.") ? Architecture::kArm64 : Architecture::kAmd64;
+  static const RE2 kGraviton("^(a1[.]|[a-z]+[0-9]+g)");
+  return RE2::PartialMatch(instance_type, kGraviton) ? Architecture::kArm64 : Architecture::kAmd64;
 }
 
 }  // namespace terrace

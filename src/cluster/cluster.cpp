@@ -4,6 +4,7 @@
 
 namespace terrace::cluster {
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is that of BucketStore::ToError
 Error advised(aws::ApiError error) {
   const bool is_denied = error.status == 401 || error.status == 403;
   return {is_denied ? Error::kDenied : aws::code_of(error), error.describe(), aws::advice(error)};

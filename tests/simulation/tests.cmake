@@ -23,6 +23,7 @@ target_sources(simulation_base PRIVATE $<TARGET_OBJECTS:simulation_records>)
 target_include_directories(simulation_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(simulation_base PUBLIC -O2)
 target_link_libraries(simulation_base PUBLIC fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto ZLIB::ZLIB)
+target_link_libraries(simulation_base PRIVATE PkgConfig::re2)
 
 terrace_simulation(simulate MODEL simulate.cpp world.cpp etcd_model.cpp effects.cpp
   AGENT etcd/agent.cpp etcd/documents.cpp)

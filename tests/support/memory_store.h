@@ -12,7 +12,7 @@ namespace terrace::test {
 
 class MemoryStore final : public ErasingStore {
  public:
-  explicit MemoryStore(const Clock& clock) : clock_(clock) {}
+  explicit MemoryStore(const terrace::Clock& clock) : clock_(clock) {}
 
   std::map<std::string, StoredObject> objects;
   std::set<std::string> denied;  // keys that may not be read
@@ -57,7 +57,7 @@ class MemoryStore final : public ErasingStore {
   Task<Status<>> erase_versions(std::string key) override { return erase(std::move(key)); }
 
  private:
-  const Clock& clock_;
+  const terrace::Clock& clock_;
   int writes_ = 0;
 };
 

@@ -218,8 +218,10 @@ class EtcdUpgrade {
     TRY(configure(request_.image));
     Status<> restarted = restart_members();
     if (restarted.ok()) return delete_request();
-    if (const Status<> stopped = stop(); !stopped.ok() && stopped.error().message != restarted.error().message)
-      reporter_.warn(stopped.error().message, stopped.error().detail);
+    const Status<> stopped = stop();
+    if (stopped.ok()) return restarted;
+    const bool has_lost_lock = stopped.error().code == Error::kConflict && restarted.error().code == Error::kConflict;
+    if (!has_lost_lock) reporter_.warn(stopped.error().message, stopped.error().detail);
     return restarted;
   }
 

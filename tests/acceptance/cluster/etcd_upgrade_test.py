@@ -143,7 +143,7 @@ class EtcdUpgrade(cluster.AppliedCase):
         before = self.get("ignition.json"), (self.cluster.directory / FILE).read_text()
         self.pull_error = "manifest unknown"
         said = self.refused("etcd", "upgrade", "-auto-approve", "-to=3.6.999", "-timeout=1s")
-        self.assertRegex(said, "will try again: manifest unknown .*cannot use .*Rolled back")
+        self.assertRegex(said, "will try again: manifest unknown .*Rolled back.*Error: \\S+ cannot use")
         self.assertNotIn("terrace roll", said)
         self.assertEqual((self.get("ignition.json"), (self.cluster.directory / FILE).read_text()), before)
         self.assertIsNone(self.get("upgrade.json"))

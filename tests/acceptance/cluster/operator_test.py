@@ -126,7 +126,7 @@ class MachinesTest(Operator):
         found = json.loads(self.terrace("machines", "-json"))
         self.assertEqual(found, {"source": "etcd", "machines": registered})
         self.s3.put_object(Bucket=BUCKET, Key="etcd/machines.json", Body="no JSON")
-        self.assertIn("Cannot read the registry of machines", self.terrace("machines", expect=1))
+        self.assertIn("etcd/machines.json is damaged", self.terrace("machines", expect=1))
 
 
 class RollTest(Operator):

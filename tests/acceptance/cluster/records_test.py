@@ -60,7 +60,8 @@ class Records(cluster.AppliedCase):
         limits = {pattern: limit for pattern, limit in manual().items() if not PASSING.fullmatch(pattern)}
         self.assertGreater(len(limits), 25)
         for pattern in limits:
-            self.put(self.key_of(pattern), sample(pattern))
+            for app in ("shop", "blog"):  # the sample of the records names both
+                self.put(self.key_of(pattern.replace("{APP}", app)), sample(pattern))
         self.assertEqual(self.problems(), "")
         # Only the records tell which versions are in use, and the report of etcd is read before its marker.
         alone = ["etcd/apps/records.json", "etcd/status.json"]
@@ -114,7 +115,7 @@ class Records(cluster.AppliedCase):
         self.terrace("apps", "remove", "-detach", "-auto-approve", "other", expect=1)
 
     def test_only_the_directory_confirms_that_the_list_is_gone(self) -> None:
-        self.report(name="example", lost_listing=True)
+        self.report(name="example", lost_listing=True, scales={})
         self.terrace("apps", "deploy", "-detach", "-cluster=harbor", "apps/example", expect=1)
         self.terrace("apps", "deploy", "-detach", "apps/example")
         self.assertTrue(self.get("etcd/apps/wanted/example.json")["unlist"])

@@ -319,7 +319,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         two.start("etcd")
         self.all_vote()
         put("etcd/cluster.json", {"version": "1", "generation": -1})
-        until("it cannot be read", lambda: all("etcd/cluster.json cannot be read" in node.said() for node in self.nodes.values()))
+        until("it is damaged", lambda: all("etcd/cluster.json is damaged" in node.said() for node in self.nodes.values()))
         self.account.s3.delete_object(Bucket=self.account.bucket, Key="etcd/cluster.json")
         until("the members have written their own again", lambda: self.account.object("etcd/cluster.json"))
         self.assertEqual({**json.loads(self.account.object("etcd/cluster.json")), "seed": ""}, {**marker, "seed": ""})

@@ -105,7 +105,7 @@ class Operator::Bucket final : public ErasingStore {
   std::string name_;
 };
 
-Operator::Operator(World& shared, World::Turn& turn, std::string name)
+Operator::Operator(World& shared, World::Turn& turn, const std::string& name)
     : world(shared), turn_(turn), random_(shared.dice_()), cluster_{loop_,    files,
                                                                     random_,  {},
                                                                     name,     "",

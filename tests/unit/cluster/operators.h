@@ -64,7 +64,7 @@ class World {
 
 class Operator final : public Reporter, private Waiter {
  public:
-  Operator(World& world, World::Turn& turn, std::string name);
+  Operator(World& world, World::Turn& turn, const std::string& name);
 
   World& world;
   test::MemoryFileSystem files;

@@ -555,6 +555,7 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
     EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_, ledger_))).ok());
     return fake_.bucket_writes;
   };
+  request("shop", "v1");
   run_on_one_of_two_nodes();
   EXPECT_EQ(writes_after(seconds(0)), 1);
   EXPECT_EQ(writes_after(seconds(29)), 1);

@@ -96,8 +96,8 @@ TEST(JsonFields, AMarkerCountsOnlyWhole) {
       changed[key] = other;
       const Result<Marker> read = from_text<Marker>(changed.dump());
       ASSERT_FALSE(read.ok()) << changed.dump();
-      EXPECT_NE(read.error().message.find("etcd/cluster.json cannot be read"), std::string::npos)
-          << read.error().message;
+      EXPECT_EQ(read.error().code, Error::kDamaged);
+      EXPECT_NE(read.error().message.find(key), std::string::npos) << read.error().message;
     }
   }
   Json odd = good;

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "node/apps/compat/compose.h"
 #include "node/apps/registry/logins.h"
 #include "node/swarm/docker_engine.h"
 #include "records/apps.h"

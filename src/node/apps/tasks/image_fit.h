@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/architecture.h"
+#include "node/apps/compat/compose.h"
 #include "records/apps.h"
 
 namespace terrace::node {
