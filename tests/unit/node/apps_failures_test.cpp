@@ -334,6 +334,20 @@ TEST(AppsSecrets, AValueThatFailsGivesWayToTheLastGoodOneUntilTheNext) {
   EXPECT_THAT(swarm.record.kept_secrets, IsEmpty());
 }
 
+TEST(AppsSecrets, ARequestJoinsTheRolloutThatItsValueHasBegun) {
+  Swarm swarm;
+  swarm.add_service("web");
+  swarm.record.good = swarm.record.target;
+  swarm.record.good_secrets = swarm.record.secrets = {{"key", "old"}};
+  swarm.request = "set";
+  EXPECT_EQ(swarm.step(1).move, AppMove::kDeploy);
+  swarm.record.secrets = {{"key", "new"}};
+  const AppStep step = swarm.step(1);
+  EXPECT_EQ(step.move, AppMove::kWriteRecord);
+  swarm.record.request = "set";
+  EXPECT_EQ(step.next, swarm.record);
+}
+
 TEST(AppsSecrets, AManagedPasswordIsNeverTakenBack) {
   AppRecord record = Swarm().record;
   record.good = record.target;

@@ -168,6 +168,15 @@ AppStep watch_migrations(const AppView& view) {
   return step_after_failure(record, fmt::format("the migration {} failed: {}", name, run->why), view.now);
 }
 
+// `apps secret set` stores the value before its request, so the rollout may have begun without the request. To submit
+// it again would make Docker forget that its update has failed.
+bool rolls_out_requested_secret(const AppView& view) {
+  const AppRecord& record = *view.record;
+  return record.phase == AppPhase::kDeploying && record.stage == AppStage::kWhole && !record.deploy.empty() &&
+         record.target == AppTarget{view.desired->version, view.desired->scales} && !view.desired->migrates &&
+         record.secrets == view.secrets && !replaced_secrets(record).empty();
+}
+
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
 bool runs_after_all(const AppView& view) {
   return is_in_docker(*view.record, view.services) &&
@@ -240,6 +249,7 @@ AppStep next_step(const AppView& view) {
     if (desired.looks_up) return {AppMove::kLookUp, {}};
     AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
     record.request = desired.request;
+    if (view.record && rolls_out_requested_secret(view)) return {AppMove::kWriteRecord, std::move(record)};
     record.failed.clear();
     record.why.clear();
     record.failed_task.clear();
