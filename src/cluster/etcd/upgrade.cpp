@@ -112,8 +112,8 @@ class EtcdUpgrade {
 
   Status<> read_healthy_cluster() {
     // The member that an interrupted run has named may be restarting.
-    const Duration patience = stored_.upgrade.id.empty() ? Duration(0) : std::chrono::minutes(1);
-    const WaitOptions wait{.interval = kUpgradePollInterval, .timeout = std::min(patience, options_.timeout)};
+    const Duration grace_period = stored_.upgrade.id.empty() ? Duration(0) : std::chrono::minutes(1);
+    const WaitOptions wait{.interval = kUpgradePollInterval, .timeout = std::min(grace_period, options_.timeout)};
     std::string obstacle;
     reporter_.progress("Checking that etcd is healthy");
     Status<> waited = wait_until(cluster_.loop, reporter_, wait, [&]() -> Result<Poll> {
