@@ -50,8 +50,9 @@ std::string ClusterAccess::folder_of(const std::string& stack) const {
 }
 
 Diagnostics request_failure(const std::string& action, const aws::ApiError& error) {
+  const Error failed = cluster::request_failed(action, error);
   Diagnostics diagnostics;
-  diagnostics.error(action + " failed", aws::with_advice(error));
+  diagnostics.error(failed.message, failed.detail);
   return diagnostics;
 }
 
