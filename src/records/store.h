@@ -39,7 +39,7 @@ class ErasingStore : public DurableStore {
   virtual Task<Status<>> erase_versions(std::string key) = 0;
 };
 
-// Reads objects that seldom change, with few requests. The result may be a minute or two old.
+// Reads objects that rarely change, with few requests. The result may be a minute or two old.
 class ObjectCache {
  public:
   virtual ~ObjectCache() = default;
