@@ -75,9 +75,9 @@ terrace_library(compose base PkgConfig::re2 PkgConfig::yaml-cpp)
 terrace_library(records aws)
 terrace_library(node compose records pki PkgConfig::libnghttp2)
 terrace_library(lab node)
-terrace_library(cluster stacks node aws_provider resolv)
-terrace_library(cli backends cluster json_format lab plugins tftest PkgConfig::ncursesw)
-target_compile_definitions(cli PUBLIC TERRACE_VERSION="${PROJECT_VERSION}")
+terrace_library(cluster stacks node backends providers resolv)
+terrace_library(cli cluster json_format lab plugins tftest PkgConfig::ncursesw)
+target_compile_definitions(cluster PUBLIC TERRACE_VERSION="${PROJECT_VERSION}")
 terrace_share_templates()
 
 # Every run of a test parses and evaluates the platform, so the dev build optimises these layers.

@@ -12,7 +12,7 @@ set(separate_groups
   "src/aws/(endpoint|endpoint_rules|model|serialize)"
   "src/aws/types/ec2/instance"
   "src/aws/types/ec2/network_acl"
-  "src/cli/commands/cluster/(etcd_command|keys_command|selftest_checks)"
+  "src/cli/commands/cluster/(etcd_command|keys_command)"
   "src/cli/commands/cluster/config_command"
   "src/cli/views/(change_text|test_command_views)"
   "src/lang/(functions_.*|deflate|number)"
@@ -25,6 +25,8 @@ set(separate_groups
   "tests/unit/schema/sameness_test"
   # The sub-folders of these are too small for a group each.
   "src/cluster/.*"
+  "src/cluster/(apps|selftest)/.*"
+  "src/cluster/(run|states)/.*"
   "src/node/apps/.*"
   # These are compiled alone for another reason: ncurses has macros with common names.
   "src/cli/commands/cluster/menu_command"

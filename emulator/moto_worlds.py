@@ -124,6 +124,8 @@ def objects(services):
             name = f"{type(one).__module__.split('.')[1]} {type(one).__name__}"
             found[name] += 1
             for attribute, value in vars(one).items():
+                if name == "utilities TaggingService" and attribute == "tags":  # a deleted object leaves an empty entry
+                    value = {arn: tags for arn, tags in value.items() if tags}
                 if isinstance(value, (dict, list, set)) and value:
                     found[f"{name}.{attribute}"] += len(value)
                 left.append(value)

@@ -14,7 +14,7 @@
 #include "base/umask.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
-#include "cli/version.h"
+#include "cluster/version.h"
 
 namespace {
 
@@ -56,7 +56,7 @@ int main(int argc, char** argv) {
   Loop loop(clock, nullptr);
   CurlOptions options;
   options.ca_bundle = ca_bundle_from_environment(environment.look_up());
-  options.user_agent = std::string("terrace/") + cli::kVersion;
+  options.user_agent = std::string("terrace/") + kVersion;
   CurlNetwork network(loop, std::move(options));
   loop.set_waiter(&network);
   const std::unique_ptr<Log> log =

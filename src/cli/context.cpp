@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_fields.h"
 #include "cli/block_header.h"
 #include "cli/error_causes.h"
 
@@ -101,6 +102,16 @@ std::optional<int> Context::parse(Flags& flags, const Arguments& arguments, Argu
   }
   *rest = std::move(*parsed);
   return std::nullopt;
+}
+
+void Context::print_json(const nlohmann::ordered_json& json) const {
+  print(json_text(json, 2) + "\n");
+}
+
+std::optional<int> Context::parse_by_usage(Flags& flags, const Arguments& arguments, Arguments* rest) const {
+  if (const std::optional<int> code = parse(flags, arguments, rest)) return code;
+  const Status<> counted = flags.check_count(*rest);
+  return counted.ok() ? std::nullopt : std::optional(fail(counted.error()));
 }
 
 std::optional<int> Context::parse(Flags& flags, const Arguments& arguments) const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <set>
 #include <string>
@@ -74,6 +75,8 @@ struct Context {
   bool check(const Outcome& outcome) const {
     return outcome.ok() || fail(outcome.error()) == 0;
   }
+  int exit_code(const Status<>& outcome) const { return outcome.ok() ? 0 : fail(outcome.error()); }
+  int exit_code(const Result<int>& outcome) const { return outcome.ok() ? *outcome : fail(outcome.error()); }
   // The same in a step that tells whether it went well; gives false.
   bool refuse(std::string summary, std::string detail) const;
   // Prints "ACTION failed" with `cause` as a sentence. Returns exit code 1.
@@ -82,6 +85,8 @@ struct Context {
 
   // Parses `arguments`. An exit code means that the command is over: the help was shown, or what was wrong.
   std::optional<int> parse(Flags& flags, const Arguments& arguments, Arguments* rest) const;
+  // The same, and refuses more or fewer arguments than the usage line names.
+  std::optional<int> parse_by_usage(Flags& flags, const Arguments& arguments, Arguments* rest) const;
   // The same for a command that takes flags alone.
   std::optional<int> parse(Flags& flags, const Arguments& arguments) const;
 
@@ -89,6 +94,7 @@ struct Context {
   void sleep(Duration length) const;
 
   void print(std::string_view text) const { terminal.print(text); }
+  void print_json(const nlohmann::ordered_json& json) const;
   // A literal with colour tags.
   std::string style(std::string_view tagged) const { return colorize(tagged, terminal.color()); }
 };

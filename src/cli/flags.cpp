@@ -8,6 +8,7 @@
 
 #include "base/duration.h"
 #include "base/file_system.h"
+#include "base/text.h"
 #include "diag/render.h"
 
 namespace terrace::cli {
@@ -177,6 +178,20 @@ std::string Flags::help() const {
     }
   }
   return out;
+}
+
+Status<> Flags::check_count(const Arguments& given) const {
+  const std::size_t options = usage_.find("[options]");
+  std::vector<std::string> names =
+      split(usage_.substr(options == std::string::npos ? command_name().size() : options), ' ');
+  std::erase_if(names, [](const std::string& word) { return word.empty() || word == "[options]"; });
+  const std::string usage = "Usage: terrace " + usage_;
+  if (given.size() > names.size() && usage_.find("...") == std::string::npos)
+    return Failure{Error(Error::kRefused, "Too many command line arguments",
+                         fmt::format("Unexpected argument \"{}\". {}", given[names.size()], usage))};
+  const auto optional = std::ranges::find_if(names, [](const std::string& word) { return word.starts_with('['); });
+  if (std::ssize(given) >= optional - names.begin()) return {};
+  return Failure{Error(Error::kRefused, fmt::format("The argument {} is missing", names[given.size()]), usage)};
 }
 
 std::string Flags::command_name() const {

@@ -45,6 +45,8 @@ class Flags {
 
   // Gives the arguments that are no flags, or what is wrong. -help and -h set wants_help().
   Result<Arguments, std::string> parse(const Arguments& arguments);
+  // Compares the number of arguments with the usage line, such as "apps rollback [options] NAME [VERSION]".
+  Status<> check_count(const Arguments& given) const;
   bool wants_help() const { return wants_help_; }
   std::string help() const;
 

@@ -4,18 +4,32 @@
 
 namespace terrace::cluster {
 
+namespace {
+
+// Credentials that AWS does not accept count as denied, too: to wait would not help.
+Error::Code code_for_operator(const aws::ApiError& error) {
+  return error.status == 401 || error.status == 403 ? Error::kDenied : aws::code_of(error);
+}
+
+}  // namespace
+
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is that of BucketStore::ToError
 Error advised(aws::ApiError error) {
-  const bool is_denied = error.status == 401 || error.status == 403;
-  return {is_denied ? Error::kDenied : aws::code_of(error), error.describe(), aws::advice(error)};
+  return {code_for_operator(error), error.describe(), aws::advice(error)};
 }
 
 Error request_failed(const std::string& action, const aws::ApiError& error) {
-  return {aws::code_of(error), action + " failed", aws::with_advice(error)};
+  return {code_for_operator(error), action + " failed", aws::with_advice(error)};
 }
 
 Error explained(std::string summary, const Error& cause) {
-  return {cause.code, std::move(summary), action_failed("", cause).detail};
+  Error error = action_failed("", cause);
+  if (cause.code != Error::kInterrupted) error.message = std::move(summary);
+  return error;
+}
+
+Status<> on_disk(std::string summary, const Status<FileError>& done) {
+  return done.ok() ? Status<>() : fail_with(Error::kOther, std::move(summary), done.error().message);
 }
 
 Duration Cluster::aws_time() const {

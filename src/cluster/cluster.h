@@ -19,6 +19,24 @@ Error request_failed(const std::string& action, const aws::ApiError& error);
 // Returns `cause` under another first line.
 Error explained(std::string summary, const Error& cause);
 
+template <typename T>
+Result<T> as_step(const std::string& action, Result<T, aws::ApiError> result) {
+  if (!result.ok()) return Failure{request_failed(action, result.error())};
+  return std::move(*result);
+}
+// The same for the error of a file.
+template <typename T>
+Result<T> on_disk(std::string summary, Result<T, FileError> result) {
+  if (!result.ok()) return fail_with(Error::kOther, std::move(summary), result.error().message);
+  return std::move(*result);
+}
+Status<> on_disk(std::string summary, const Status<FileError>& done);
+
+// The error of a guard.
+inline Failure<Error> refuse(std::string summary, std::string detail) {
+  return fail_with(Error::kRefused, std::move(summary), std::move(detail));
+}
+
 // For a reader that must also work before the cluster's buckets exist, or after they are gone.
 template <typename T>
 Result<T> unless_no_bucket(Result<T> read) {
@@ -39,16 +57,19 @@ struct Cluster {
   aws::Backend& aws() const { return *backend; }
   Duration now() const { return loop.clock().monotonic(); }
   Duration aws_time() const;
+  std::string config_bucket() const { return values.bucket(aws().account_id, "config"); }
   std::string url_of(const std::string& key) const { return "s3://" + bucket_name + "/" + key; }
 
   // Run a request to AWS.
   template <typename T>
   Result<T> call(const std::string& action, Task<Result<T, aws::ApiError>> request) const {
-    Result<T, aws::ApiError> result = loop.run(std::move(request));
-    if (!result.ok()) return Failure{request_failed(action, result.error())};
-    return std::move(*result);
+    return as_step(action, loop.run(std::move(request)));
   }
   Status<> call(const std::string& action, Task<Status<aws::ApiError>> request) const;
+  Result<nlohmann::json> call(const std::string& action, const std::string& service, const std::string& operation,
+                              nlohmann::json params) const {
+    return call(action, aws().client().call(service, operation, std::move(params)));
+  }
 
   template <typename T>
   Result<Stored<T>> read(const Record<T>& record, IfDamaged if_damaged = IfDamaged::kFail) const {

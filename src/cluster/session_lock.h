@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "aws/provider/backend.h"
+#include "cluster/cluster.h"
 
 namespace terrace::cluster {
 
@@ -25,14 +25,17 @@ SessionLock parse_session_lock(std::string_view json);
 // "ada@tower since 2026-11-24T06:00:00Z (rolling etcd)"
 std::string describe(const SessionLock& lock);
 
-// The lock that lies in `bucket`; nothing without one, and nothing where the bucket does not exist.
+// Returns nullopt if there is no lock, or no bucket.
 Task<Result<std::optional<SessionLock>, aws::ApiError>> read_session_lock(aws::Backend& backend, std::string bucket);
 
-// Writes the lock if there is none (If-None-Match: *). Gives what lies there now: `wanted`, or another's.
-Task<Result<SessionLock, aws::ApiError>> take_session_lock(aws::Backend& backend, std::string bucket,
-                                                           SessionLock wanted);
-
+// Writes the lock if there is none. Returns the one that is there now: `wanted`, or another.
+Result<SessionLock> take_session_lock(const Cluster& cluster, const SessionLock& wanted);
 // Removes the lock if it is still the one called `id`: all of its versions, so that the bucket can be emptied.
-Task<Result<bool, aws::ApiError>> remove_session_lock(aws::Backend& backend, std::string bucket, std::string id);
+Status<> remove_session_lock(const Cluster& cluster, const std::string& id);
+
+// Locks the cluster for this user, or changes the reason of their lock. Returns the lock, and whether it is new.
+Result<std::pair<SessionLock, bool>> lock_session(const Cluster& cluster, const std::string& why);
+// Returns the lock that it has removed. With `force`, that may be another user's.
+Result<std::optional<SessionLock>> unlock_session(const Cluster& cluster, bool force);
 
 }  // namespace terrace::cluster

@@ -11,6 +11,8 @@ struct WaitOptions {
   Duration interval = std::chrono::seconds(1);
   Duration max_interval = interval;  // the interval grows by half with each poll
   Duration timeout{0};               // since the start, or since the last progress
+  Error timed_out = {Error::kTimeout, "The wait has timed out"};
+  std::optional<Error> interrupted = {};  // in place of the reporter's error
 };
 
 enum class Poll : uint8_t {
@@ -19,8 +21,10 @@ enum class Poll : uint8_t {
   kDone,
 };
 
-// Polls at once. Fails with the error of `probe`, with kInterrupted, or with kTimeout, which the caller explains.
-// `probe` may change `options`.
+// Sleeps, unless the operator interrupts.
+void pause(Loop& loop, Reporter& reporter, Duration length);
+
+// Polls at once. Fails with the error of `probe`, or with one of `options`. `probe` may change `options`.
 Status<> wait_until(Loop& loop, Reporter& reporter, const WaitOptions& options,
                     const std::function<Result<Poll>()>& probe);
 

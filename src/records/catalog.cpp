@@ -67,9 +67,9 @@ const Record<RollRecord> kEtcdRoll = declare_record<RollRecord>(
     "etcd/roll-record.json", 16 * kKiB, "the launch settings and size of etcd's group before a roll", kRestore);
 const Record<RollRecord> kRoleRoll =
     declare_record<RollRecord>("{ROLE}/roll.json", 16 * kKiB, "the same for another role", kRestore);
-const Record<NodesLease> kNodesLease =
-    declare_record<NodesLease>("{ROLE}/roll-lock.json", 16 * kKiB, "the lock on a role's nodes",
-                               "Delete it, unless a roll or an upgrade of etcd is running.");
+const Record<ClusterLease> kClusterLease =
+    declare_record<ClusterLease>("lock.json", 16 * kKiB, "the lock of the command that is changing the cluster",
+                                 "Delete it, unless such a command is running.");
 
 const Record<AppVersion> kAppVersion =
     declare_record<AppVersion>("etcd/apps/versions/{APP}/{VERSION}.json", 8 * kMiB, "a version's files and images",

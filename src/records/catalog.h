@@ -40,7 +40,7 @@ extern const Record<RepairRecord> kRepairs;
 extern const Record<RollNotice> kRollNotice;
 extern const Record<RollRecord> kEtcdRoll;
 extern const Record<RollRecord> kRoleRoll;
-extern const Record<NodesLease> kNodesLease;
+extern const Record<ClusterLease> kClusterLease;
 
 // Applications
 extern const Record<AppVersion> kAppVersion;

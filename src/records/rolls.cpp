@@ -24,10 +24,11 @@ void describe(Fields& fields, RollRecord& record) {
   fields.optional("grown", record.grown);
 }
 
-void describe(Fields& fields, NodesLease& lease) {
+void describe(Fields& fields, ClusterLease& lease) {
   fields.layout = Layout::kBare;
   fields.required("id", lease.id);
   fields.always("who", lease.who);
+  fields.always("command", lease.command);
   fields.always("process", lease.process);
   fields.always("renewed", lease.renewed);
 }

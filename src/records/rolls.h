@@ -1,4 +1,4 @@
-// What a run that replaces or restarts a role's nodes leaves in the bucket for other runs.
+// What a run that changes a cluster leaves in the bucket for other runs.
 #pragma once
 
 #include <cstdint>
@@ -30,15 +30,16 @@ struct RollRecord {
   bool operator==(const RollRecord&) const = default;
 };
 
-// A lease. It expires by the time at which S3 has stored it.
-struct NodesLease {
+// The lock on a cluster. It expires by the time at which S3 has stored it.
+struct ClusterLease {
   std::string id;  // of the run
   std::string who;
+  std::string command;  // "roll worker"
   std::string process;  // see base/process_mark.h
   std::string renewed;  // RFC 3339
 };
 
 void describe(Fields& fields, RollRecord& record);
-void describe(Fields& fields, NodesLease& lease);
+void describe(Fields& fields, ClusterLease& lease);
 
 }  // namespace terrace::inline records

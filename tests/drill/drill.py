@@ -65,7 +65,7 @@ class Drill:
             *(each for name in stored for each in judges.lost_writes(requests, name, stored[name], now)),
             *(each for log in self.scene.writers().values() for each in judges.second_writers(log)),
             *judges.failed_requests(requests, history.outages),
-            *judges.wrong_verdicts(requests, history.verdicts, history.faults),
+            *judges.wrong_verdicts(requests, history.verdicts, history.faults, history.aws_lost),
             *judges.wrong_versions(requests, history.settled),
         ]
         if len(self.scene.writers()) != 1:

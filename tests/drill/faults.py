@@ -6,6 +6,7 @@ import itertools
 import os
 import signal
 import subprocess
+import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 
@@ -79,6 +80,7 @@ class Faults:
         """The registry and RDS are gone, too."""
         with self.scene.outage(["rds"], 30):
             self.lab.run("cut", "api")
+            self.scene.history.aws_lost.append(time.time())
             yield
             self.lab.run("heal")
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 FAILING_FOR = 60  # and `status -check` must not be healthy
 WELL_FOR = 120  # and it must not be critical
+REPORT_TIMEOUT = 100  # after which `status` notices that the nodes cannot reach AWS (docs/health.md)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,7 +72,9 @@ def failed_requests(requests: Iterable[Request], outages: Sequence[Outage]) -> l
     return [f"a request failed: {each}" for each in requests if each.error and not is_allowed(each)]
 
 
-def wrong_verdicts(requests: Sequence[Request], verdicts: Iterable[Verdict], faults: Sequence[Outage]) -> list[str]:
+def wrong_verdicts(
+    requests: Sequence[Request], verdicts: Iterable[Verdict], faults: Sequence[Outage], aws_lost: Sequence[float] = ()
+) -> list[str]:
     """A stream has failed for a minute if it had a failure in each ten seconds of it."""
     failures = [each for each in requests if each.error]
 
@@ -87,7 +90,11 @@ def wrong_verdicts(requests: Sequence[Request], verdicts: Iterable[Verdict], fau
     wrong = []
     for verdict in verdicts:
         if verdict.status == "healthy":
-            streams = sorted({each.stream for each in failures if verdict.ended <= each.ended < verdict.ended + 10})
+            if any(0 <= verdict.began - began <= REPORT_TIMEOUT for began in aws_lost):
+                continue
+            # It must still be failing. What a later fault breaks does not show that.
+            soon = min([verdict.ended + 10, *(each.began for each in faults if each.began > verdict.ended)])
+            streams = sorted({each.stream for each in failures if verdict.ended <= each.ended < soon})
             wrong += [
                 f"{clock(verdict.began)} status is healthy, and {stream} has failed for a minute"
                 for stream in streams

@@ -30,6 +30,7 @@ class Violation(AssertionError):
 class History:
     outages: list[Outage] = dataclasses.field(default_factory=list)
     faults: list[Outage] = dataclasses.field(default_factory=list)
+    aws_lost: list[float] = dataclasses.field(default_factory=list)  # when
     verdicts: list[Verdict] = dataclasses.field(default_factory=list)
     settled: list[Settled] = dataclasses.field(default_factory=list)
     commands: list[str] = dataclasses.field(default_factory=list)  # with their output

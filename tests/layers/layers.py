@@ -13,7 +13,8 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 SUBFOLDERS = {
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
              "apps/state", "apps/registry", "apps/runs", "apps/deploy", "apps/placement", "apps", ""],
-    "cluster": ["", "directory", "secrets", "account", "edits", "states", "health", "etcd", "nodes", "selftest"],
+    "cluster": ["", "directory", "secrets", "account", "edits", "states", "health", "etcd", "nodes", "run", "apps",
+                "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
             "commands/cluster"],
 }

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
+#include "base/own_process.h"
 #include "base/text.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "state/value_json.h"
 
 namespace terrace::cli {
@@ -119,10 +119,10 @@ Diagnostics BackendSetup::check_workspace(const state::BackendChoice& choice) {
 }
 
 Diagnostics BackendSetup::migrate(const state::BackendChoice& before, const state::BackendChoice& desired) {
-  StateMigration migration(context_, files_, backends_, before, desired);
+  StateMigration migration(context_.loop, files_, backends_, before, desired);
   Diagnostics diagnostics = migration.compare();
   // In a plain root module, the user may overwrite any state, as in Terraform.
-  if (is_cluster_directory(context_, "../.."))
+  if (is_cluster_directory(context_.files, "../.."))
     diagnostics.append(migration.conflicts(std::filesystem::path(working_directory()).filename().string()));
   if (diagnostics.has_errors()) return diagnostics;
   bool moved = true;

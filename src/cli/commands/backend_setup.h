@@ -5,12 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands/state_migration.h"
 #include "cli/context.h"
+#include "cluster/states/state_migration.h"
 #include "config/module.h"
 #include "state/backend.h"
 
 namespace terrace::cli {
+
+using cluster::StateMigration;
 
 // How init was told to go about states that are elsewhere.
 struct BackendFlags {

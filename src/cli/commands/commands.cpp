@@ -210,7 +210,7 @@ bool is_about_here(Context& context, const Arguments& arguments) {
 std::string cluster_around(Context& context) {
   std::error_code error;
   for (std::filesystem::path at = std::filesystem::current_path(error); at.has_relative_path(); at = at.parent_path()) {
-    if (is_cluster_directory(context, at.string())) return at.string();
+    if (is_cluster_directory(context.files, at.string())) return at.string();
   }
   return {};
 }
@@ -236,7 +236,7 @@ bool has_address_and_id(const Arguments& arguments) {
 // needs a single stack.
 bool enter_cluster(Context& context, const Command& command, const Arguments& arguments) {
   if (command.place == Place::kHere || is_about_here(context, arguments)) return true;
-  if (is_cluster_directory(context)) {
+  if (is_cluster_directory(context.files)) {
     const bool lists = command.name == "state" && !arguments.empty() && arguments[0] == "list";
     const bool is_for_root = command.place == Place::kRoot || (command.name == "state" && !lists) ||
                              (command.name == "import" && has_address_and_id(arguments));

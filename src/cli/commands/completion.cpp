@@ -8,11 +8,11 @@
 
 #include <fmt/format.h>
 
+#include "base/own_process.h"
 #include "base/shell.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 
 namespace terrace::cli {
 
@@ -110,7 +110,7 @@ std::vector<std::string> completions(Context& context, const std::string& line) 
     found.merge(listed(help, kOptionsHeading));
     if (subcommands.empty() && help.find("STACK") != std::string::npos) {
       for (std::string& name : stack_names(context)) found.insert(std::move(name));
-      if (is_cluster_directory(context)) found.insert("all");
+      if (is_cluster_directory(context.files)) found.insert("all");
     }
   }
   std::vector<std::string> fitting;

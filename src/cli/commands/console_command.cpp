@@ -1,10 +1,10 @@
 // terrace console
 #include <fmt/format.h>
 
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
-#include "cli/run/own_process.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/providers/providers.h"
-#include "cli/run/root_state.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/state_view.h"
 #include "config/evaluation.h"

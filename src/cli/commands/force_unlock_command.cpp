@@ -8,6 +8,7 @@
 #include "cli/commands/root_commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
+#include "cluster/cluster_lock.h"
 
 namespace terrace::cli {
 
@@ -15,6 +16,8 @@ namespace {
 
 constexpr const char* kAfterUnlocking =
     "\n\nOther commands can lock the state again. The next run first finishes the work of the interrupted run.\n";
+
+constexpr const char* kWholeCluster = "the cluster";  // no stack has such a name
 
 bool approve_unlocking(Context& context, const std::string& detail) {
   if (approve(context, "Do you really want to force-unlock?", detail)) return true;
@@ -24,7 +27,7 @@ bool approve_unlocking(Context& context, const std::string& detail) {
 
 int unlock_root(Context& context, const std::string& id, bool force) {
   AwsAccess aws(context);
-  RootState root(context, aws, {});
+  RootState root(aws.host, {});
   if (!root.open()) return 1;
   const std::string detail = fmt::format(
       "  terrace will remove the lock on {}.\n  This will allow local terrace commands to modify this state, even "
@@ -63,7 +66,7 @@ int unknown_lock(Context& context, const std::string& id, const std::vector<Stac
 
 int unlock_run(Context& context, const std::string& id, bool force) {
   ClusterAccess access(context);
-  if (!access.read()) return 1;
+  if (!context.check(access.read())) return 1;
   std::vector<StackLock> locks;
   bool is_complete = true;
   for (const std::string& stack : access.stacks().order()) {
@@ -71,6 +74,20 @@ int unlock_run(Context& context, const std::string& id, bool force) {
       locks.push_back({stack, std::move(*lock)});
     else if (!access.can_read(stack))  // lock_of() reports no errors, so this stack may be locked
       is_complete = false;
+  }
+  std::optional<ClusterLease> lease;
+  if (access.was_created("s3") && access.try_to_connect()) {
+    const auto stored = cluster::unless_no_bucket(access.cluster().read(kClusterLease, IfDamaged::kNoValue));
+    if (stored.ok()) lease = stored->value;
+    is_complete = context.check(stored) && is_complete;
+  }
+  if (lease) {
+    state::LockInfo info;
+    info.id = lease->id;
+    info.who = lease->who;
+    info.info = lease->process;
+    info.created = lease->renewed;
+    locks.push_back({kWholeCluster, info});
   }
   const auto named = std::ranges::find_if(locks, [&](const StackLock& lock) { return lock.info.id == id; });
   if (named == locks.end()) return is_complete ? unknown_lock(context, id, locks) : 1;
@@ -85,6 +102,10 @@ int unlock_run(Context& context, const std::string& id, bool force) {
       visible(holder.who), visible(holder.created), joined(stacks));
   if (!force && !approve_unlocking(context, detail)) return 1;
   for (const StackLock& lock : locks) {
+    if (lock.stack == kWholeCluster) {
+      if (!context.check(cluster::remove_cluster_lock(access.cluster(), lock.info.id))) return 1;
+      continue;
+    }
     RootState root = access.root_state(lock.stack);
     if (!root.open()) return 1;
     const Diagnostics diagnostics = context.loop.run(root.store().force_unlock(lock.info.id));
@@ -111,7 +132,8 @@ int force_unlock_command(Context& context, const Arguments& arguments) {
   if (rest.size() != 1)
     return context.fail("Lock ID missing",
                         "Give the ID shown in the error about the lock. For example: terrace force-unlock LOCK_ID");
-  return is_cluster_directory(context) ? unlock_run(context, rest[0], force) : unlock_root(context, rest[0], force);
+  return is_cluster_directory(context.files) ? unlock_run(context, rest[0], force)
+                                             : unlock_root(context, rest[0], force);
 }
 
 }  // namespace terrace::cli

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/run/own_process.h"
+#include "base/own_process.h"
 #include "cli/views/state_view.h"
 #include "config/file_names.h"
 #include "hcl/format.h"

@@ -4,9 +4,9 @@
 
 #include <array>
 
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/drawing.h"
@@ -82,7 +82,7 @@ std::string GraphRun::stack_of(const std::string& plan_path) {
 }
 
 bool GraphRun::read_plan(const std::string& path) {
-  bool is_cluster = is_cluster_directory(context_);
+  bool is_cluster = is_cluster_directory(context_.files);
   std::string stack = is_cluster ? stack_of(path) : "";
   if (is_cluster && stack.empty())
     return context_.refuse(
@@ -215,7 +215,7 @@ int graph_command(Context& context, const Arguments& arguments) {
   if (given.stacks && !given.plans.empty())
     return context.fail("-stacks and -plan can't be combined",
                         "-plan colors resources, and -stacks draws no resources. Leave out one of the two options.");
-  const bool of_stacks = given.stacks || is_cluster_directory(context);
+  const bool of_stacks = given.stacks || is_cluster_directory(context.files);
   GraphRun run(context, std::move(given));
   if (!run.choose_format() || !run.read_plans()) return 1;
   bool drawn = of_stacks ? run.draw_stacks(rest) : run.draw_root();

@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 
 #include "apply/import.h"
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
-#include "cli/run/stacks/stack_import.h"
 #include "state/address.h"
 
 namespace terrace::cli {
@@ -104,7 +104,8 @@ int import_command(Context& context, const Arguments& arguments) {
   flags.boolean("auto-approve", &ignored, "");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (is_cluster_directory(context) && folder.empty() && run.state.empty()) return import_stacks(context, run, rest);
+  if (is_cluster_directory(context.files) && folder.empty() && run.state.empty())
+    return import_stacks(context, run, rest);
   if (rest.size() != 2)
     return context.fail("The import command expects two arguments.",
                         "Give the address in the configuration and the object's ID. For example: terrace import "

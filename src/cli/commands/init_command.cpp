@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/own_process.h"
 #include "base/umask.h"
 #include "cli/commands/backend_setup.h"
 #include "cli/commands/root_commands.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/bucket_modules.h"
 #include "cli/run/providers/provider_setup.h"
 #include "cli/run/providers/providers.h"
@@ -247,7 +247,7 @@ int init_command(Context& context, const Arguments& arguments) {
   options.plugins.lock_readonly = !lockfile.empty();
   options.plugins.plugin_directory = plugin_directory;
   setup.input = setup.input && !options.json;
-  if (is_cluster_directory(context))
+  if (is_cluster_directory(context.files))
     return in_each_stack(context, rest, options.json, [&] { return init_here(context, options); });
   if (!rest.empty()) return too_many_arguments(context, "init", rest[0]);
   if (!from_module.empty() && !copy_module(context, from_module)) return 1;
@@ -268,7 +268,7 @@ int get_command(Context& context, const Arguments& arguments) {
   const auto print = [&context](const std::string& line) { context.print(line + "\n"); };
   const auto show = [&context](const Diagnostics& found) { context.show(found); };
   const auto get = [&] { return install_modules(context, run, update, print, show) ? 0 : 1; };
-  if (is_cluster_directory(context)) return in_each_stack(context, rest, false, get);
+  if (is_cluster_directory(context.files)) return in_each_stack(context, rest, false, get);
   return rest.empty() ? get() : too_many_arguments(context, "get", rest[0]);
 }
 

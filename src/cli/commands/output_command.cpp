@@ -6,9 +6,9 @@
 
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/root_state.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"
 #include "json_format/json_values.h"
@@ -47,7 +47,7 @@ int output_command(Context& context, const Arguments& arguments) {
   flags.text("state", &path, "PATH", "The state file.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (is_cluster_directory(context)) {
+  if (is_cluster_directory(context.files)) {
     const std::vector<std::string> stacks = stack_names(context);
     const auto is_stack = [&](const std::string& name) {
       return name == "all" || std::find(stacks.begin(), stacks.end(), name) != stacks.end();

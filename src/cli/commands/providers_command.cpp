@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
-#include "cli/run/own_process.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/providers/provider_setup.h"
 #include "cli/run/providers/providers.h"
-#include "cli/run/root_state.h"
 #include "cli/run/run_flags.h"
 #include "config/module.h"
 #include "json_format/json_values.h"

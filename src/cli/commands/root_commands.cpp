@@ -7,22 +7,22 @@
 
 #include <fmt/format.h>
 
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/generated_configuration.h"
 #include "cli/commands/saved_plans.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster/each_stack.h"
-#include "cli/run/cluster/edit_checks.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
-#include "cli/run/stacks/cluster_plan.h"
 #include "cli/run/variable_questions.h"
 #include "cli/views/plan_page.h"
 #include "cli/views/run_view.h"
+#include "cluster/run/cluster_plan.h"
 #include "lang/function.h"
 #include "plan/configured.h"
 #include "plan/plan_file.h"
@@ -99,7 +99,7 @@ class RootRun {
 
   int apply() {
     if (!flags_.auto_approve && (flags_.json || !flags_.input)) return refuse_to_ask();
-    if (!cluster_is_free(context_)) return 1;
+    if (!guard_.cluster_is_free()) return 1;
     Signals signals(context_);
     start();
     bool good = make_plan("OperationTypeApply");
@@ -111,14 +111,14 @@ class RootRun {
   }
 
   int apply_file(const std::string& path) {
-    if (!cluster_is_free(context_)) return 1;
+    if (!guard_.cluster_is_free()) return 1;
     Signals signals(context_);
     Result<std::string, FileError> bytes = context_.files.read(path);
     if (!bytes) {
       return fail("Failed to load plan file",
                   bytes.error().message + ". Give the path of a plan file that was created by \"terrace plan -out\".");
     }
-    if (is_cluster_plan(*bytes)) {
+    if (cluster::is_cluster_plan(*bytes)) {
       return fail("The plan is for a cluster, not for one stack",
                   fmt::format("{} has the plans of a cluster's stacks. Nothing was changed. Apply it in the cluster "
                               "directory, which has cluster.tfvars.",
@@ -166,6 +166,7 @@ class RootRun {
   }
 
   void close() {
+    guard_.release();
     if (!context_.signals->interrupt.requested) return view_->diagnostics(context_.loop.run(operation_->close()));
     (void)run_within(context_.loop, kUnlockingTime, operation_->close());
     context_.loop.drop_tasks();
@@ -242,7 +243,7 @@ class RootRun {
 
   bool is_safe_for_cluster() {
     Diagnostics said;
-    const bool is_safe = approve_stack_edit(context_, operation_->run().plan(), flags_, said);
+    const bool is_safe = guard_.approve(operation_->run().plan(), flags_, said);
     view_->diagnostics(said);
     return is_safe;
   }
@@ -280,6 +281,7 @@ class RootRun {
   std::unique_ptr<RunView> view_;
   FileSystem* files_ = nullptr;  // with generated configuration; null for the disk alone
   std::unique_ptr<apply::Operation> operation_;
+  StackGuard guard_{context_};
 };
 
 }  // namespace
@@ -300,7 +302,7 @@ int plan_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
-  if (is_cluster_directory(context)) return plan_stacks(context, run, rest);
+  if (is_cluster_directory(context.files)) return plan_stacks(context, run, rest);
   if (!rest.empty()) return too_many_arguments(context, "plan", rest[0]);
   if (!run.destroy && !has_configuration(context)) return no_configuration(context);
   return RootRun(context, run).plan();
@@ -316,7 +318,7 @@ int apply_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
-  if (is_cluster_directory(context)) {
+  if (is_cluster_directory(context.files)) {
     const bool is_saved = rest.size() == 1 && names_file(context, rest[0]);
     return is_saved ? apply_cluster_plan(context, run, rest[0]) : apply_stacks(context, run, rest);
   }
@@ -337,7 +339,7 @@ int destroy_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
   run.destroy = run.is_destroy = true;
-  if (is_cluster_directory(context)) return apply_stacks(context, run, rest);
+  if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
   if (!rest.empty()) return too_many_arguments(context, "destroy", rest[0]);
   return RootRun(context, run).apply();
 }
@@ -352,7 +354,7 @@ int refresh_command(Context& context, const Arguments& arguments) {
   if (!run.open_json_file(context)) return 1;
   run.refresh_only = true;
   run.auto_approve = true;
-  if (is_cluster_directory(context)) return apply_stacks(context, run, rest);
+  if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
   if (!rest.empty()) return too_many_arguments(context, "refresh", rest[0]);
   if (!has_configuration(context)) return no_configuration(context);
   return RootRun(context, run).apply();

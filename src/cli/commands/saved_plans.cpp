@@ -5,15 +5,15 @@
 #include <fmt/format.h>
 
 #include "base/json_string.h"
+#include "base/own_process.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/commands/stack_commands.h"
-#include "cli/run/cluster/data_loss.h"
-#include "cli/run/cluster/local_files.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
-#include "cli/run/stacks/cluster_plan.h"
 #include "cli/views/plan_view.h"
+#include "cluster/run/cluster_plan.h"
+#include "cluster/run/data_loss.h"
+#include "cluster/run/local_files.h"
 #include "json_format/plan_json.h"
 #include "plan/plan_file.h"
 
@@ -40,7 +40,7 @@ Checked<ClusterPlan> read_cluster_plan(Context& context, const std::string& path
                     "new plan with \"terrace plan -out={0} all\".",
                     path));
   } else {
-    result = decode_cluster_plan(*bytes, path);
+    result = cluster::decode_cluster_plan(*bytes, path);
   }
   return result;
 }
@@ -51,12 +51,12 @@ bool is_ephemeral(const ClusterPlan& saved, const std::string& variable) {
 
 // Returns the first option that asks for something else than the plan has, or an empty string.
 std::string conflicting_option(const RunFlags& given, const ClusterPlan& saved, const apply::InputFiles& files) {
-  const RunFlags& planned = saved.flags;
+  const cluster::PlanFlags& planned = saved.flags;
   for (const config::VariableOption& option : given.variables) {
     const bool is_file = option.kind == config::VariableOption::Kind::kFile;
     const std::string text = is_file ? files.key_of(option.text) : option.text;
     const bool is_repeated = std::ranges::count(planned.variables, text, &config::VariableOption::text) > 0;
-    if (!is_repeated && !is_ephemeral(saved, variable_of(option))) return is_file ? "-var-file" : "-var";
+    if (!is_repeated && !is_ephemeral(saved, cluster::variable_of(option))) return is_file ? "-var-file" : "-var";
   }
   if (!given.targets.empty() && given.targets != planned.targets) return "-target";
   if (!given.excludes.empty() && given.excludes != planned.excludes) return "-exclude";
@@ -71,7 +71,7 @@ std::string conflicting_option(const RunFlags& given, const ClusterPlan& saved, 
 // Checks that the directory, as it is now, is that of the plan's cluster and has its states in the same places.
 Diagnostics check_directory(Context& context, const stacks::StackGraph& stacks, const ClusterPlan& saved) {
   Diagnostics diagnostics;
-  const Checked<std::string> here = directory_cluster(context.files, stacks);
+  const Checked<std::string> here = cluster::directory_cluster(context.files, stacks);
   if (here.value != saved.directory) {
     if (here.diagnostics.has_errors()) return here.diagnostics;
     diagnostics.error("The plan is for another cluster",
@@ -105,9 +105,10 @@ Environment planned_environment(const Environment& own, const ClusterPlan& saved
 
 // The plan decides what is done, and the command line how.
 RunFlags planned_flags(const RunFlags& given, const ClusterPlan& saved) {
-  RunFlags flags = saved.flags;
+  RunFlags flags;
+  static_cast<cluster::PlanFlags&>(flags) = saved.flags;
   for (const config::VariableOption& option : given.variables) {
-    if (is_ephemeral(saved, variable_of(option))) flags.variables.push_back(option);
+    if (is_ephemeral(saved, cluster::variable_of(option))) flags.variables.push_back(option);
   }
   flags.saved = &saved;
   flags.auto_approve = true;
@@ -150,7 +151,8 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
     return 1;
   }
   ClusterAccess here(context);
-  if (!here.read() || show_refusal(context, flags, check_directory(context, here.stacks(), saved))) return 1;
+  if (!context.check(here.read()) || show_refusal(context, flags, check_directory(context, here.stacks(), saved)))
+    return 1;
   const Environment environment = planned_environment(context.environment, saved);
   Context planned{context.terminal, environment,     context.clock, files,           context.random,
                   context.loop,     context.network, context.log,   context.activity};
@@ -159,12 +161,13 @@ int apply_cluster_plan(Context& context, const RunFlags& flags, const std::strin
   if (const int code = apply_stacks(planned, run, saved.names, Listing::kCompact); code != 0 || run.destroy)
     return code;
   // The files to share are those of this machine, not the plan's.
-  ClusterAccess access(planned);
-  return access.read(run.variables) && share_local_files(context, access, run.json) ? 0 : 1;
+  ClusterAccess access(planned, run.json);
+  if (!context.check(access.read(run.variables))) return 1;
+  return context.exit_code(cluster::share_local_files(access, context.files));
 }
 
 int show_cluster_plan(Context& context, std::string_view bytes, const std::string& path, bool json) {
-  const Checked<ClusterPlan> read = decode_cluster_plan(bytes, path);
+  const Checked<ClusterPlan> read = cluster::decode_cluster_plan(bytes, path);
   const ClusterPlan& saved = read.value;
   context.show(read.diagnostics);
   if (read.diagnostics.has_errors()) return 1;
@@ -200,7 +203,8 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
   context.print(fmt::format("Plan of the cluster {} in {}, account {}, made at {}.\n", saved.cluster, saved.region,
                             saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s))));
   context.print(text + total_text(context, plans));
-  context.show(saved.flags.destroy ? destroy_warning(plans) : data_loss_warning({cluster::data_losses(plans)}));
+  context.show(saved.flags.destroy ? cluster::destroy_warning(plans)
+                                   : cluster::data_loss_warning({cluster::data_losses(plans)}));
   return 0;
 }
 

@@ -1,18 +1,18 @@
 // terrace show
 #include <fmt/format.h>
 
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/saved_plans.h"
 #include "cli/commands/stack_commands.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
-#include "cli/run/root_state.h"
 #include "cli/run/run_flags.h"
-#include "cli/run/stacks/cluster_plan.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/state_view.h"
+#include "cluster/run/cluster_plan.h"
 #include "json_format/json_values.h"
 #include "json_format/plan_json.h"
 #include "json_format/state_json.h"
@@ -28,7 +28,7 @@ int show_command(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (is_cluster_directory(context) && (rest.size() != 1 || !names_file(context, rest[0])))
+  if (is_cluster_directory(context.files) && (rest.size() != 1 || !names_file(context, rest[0])))
     return show_stacks(context, json, rest);
   Providers providers(context, nullptr);
   schema::ProviderRegistry& registry = providers.registry(working_directory());
@@ -37,7 +37,7 @@ int show_command(Context& context, const Arguments& arguments) {
     Result<std::string, FileError> bytes = context.files.read(path);
     if (!bytes)
       return context.fail("Failed to load plan", fmt::format("Couldn't load the file: {}.", bytes.error().message));
-    if (is_cluster_plan(*bytes)) return show_cluster_plan(context, *bytes, path, json);
+    if (cluster::is_cluster_plan(*bytes)) return show_cluster_plan(context, *bytes, path, json);
     if (plan::is_plan_file(*bytes) || plan::is_foreign_plan_file(*bytes)) {
       Checked<plan::SavedPlan> saved =
           plan::decode_plan(*bytes, path, registry, providers.effects(working_directory()).prepare_providers);

@@ -3,20 +3,25 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/age.h"
+#include "base/own_process.h"
 #include "base/shell.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/saved_plans.h"
 #include "cli/run/cluster/health_wait.h"
-#include "cli/run/cluster/local_files.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/signals.h"
-#include "cli/run/stacks/cluster_plan.h"
 #include "cli/run/stacks/cluster_run.h"
-#include "cli/run/stacks/state_checks.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"
+#include "cluster/may_change.h"
+#include "cluster/run/cluster_plan.h"
+#include "cluster/run/folderless_states.h"
+#include "cluster/run/local_files.h"
+#include "cluster/run/stack_import.h"
+#include "cluster/run/state_checks.h"
+#include "cluster/states/moved_states.h"
 #include "cluster/value_checks.h"
 #include "cluster/values.h"
 #include "json_format/json_values.h"
@@ -29,7 +34,7 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
                    const Arguments& names) {
   for (const std::string& name : names) {
     const Result<std::string, FileError> bytes = names_file(context, name) ? context.files.read(name) : std::string();
-    if (bytes && is_cluster_plan(*bytes))
+    if (bytes && cluster::is_cluster_plan(*bytes))
       return context.refuse("A plan file is not a stack",
                             fmt::format("A saved plan names its stacks itself. To apply it, run:\n\n  terrace apply {}",
                                         shell_word(name)));
@@ -41,7 +46,12 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
                                          flags.variables, sources)))
     return false;
   if (flags.saved != nullptr && !run.fits_saved_plan()) return false;
-  return check_state_places(context, access, flags, run.selected());
+  const Diagnostics folderless = cluster::name_folderless_states(access, flags.destroy ? run.selected() : Arguments());
+  if (flags.json && !folderless.has_errors()) {
+    for (const Diagnostic& each : folderless.items()) access.reporter.caution(each.summary + ". " + each.detail);
+  }
+  return !show_refusal(context, flags, folderless) &&
+         context.check(cluster::check_state_places(access, run.selected(), flags.destroy));
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
@@ -79,16 +89,20 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   Signals signals(context);
   ClusterRun run(context, access, flags);
   if (!choose_stacks(context, access, run, flags, names)) return 1;
-  if (!access.check_session_lock()) return 1;
+  if (!context.check(access.check_session_lock())) return 1;
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
-  if (code == 0 && run.has_changes() && (!run.makes_nothing_twice() || !run.show_node_changes() || !run.approved()))
+  std::optional<cluster::ClusterLock> lock;
+  if (code == 0 && run.has_changes() &&
+      (!run.makes_nothing_twice() || !run.lock_cluster(lock, running_command()) || !run.show_node_changes() ||
+       !run.approved()))
     code = 1;
   const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
-  if (applies) code = run.apply(signals);
+  if (applies) code = run.apply(signals, lock);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
-  if (code == 0 && flags.saved == nullptr && !share_local_files(context, access, flags.json)) code = 1;
+  if (code == 0 && flags.saved == nullptr && !context.check(cluster::share_local_files(access, context.files)))
+    code = 1;
   return code;
 }
 
@@ -106,7 +120,7 @@ int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flag
 
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing) {
   if (flags.destroy) return take_down_stacks(context, flags, names, listing, false);
-  ClusterAccess access(context);
+  ClusterAccess access(context, flags.json);
   Applied applied;
   return apply_and_roll(context, access, flags, names, listing, applied);
 }
@@ -137,9 +151,9 @@ int up_command(Context& context, const Arguments& arguments) {
   if (timeout != kNotGiven) context.timeout = timeout;
   if (context.timeout && timeout < Duration{0})
     return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
-  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   if (run.destroy) return apply_stacks(context, run, rest, Listing::kCompact);
-  ClusterAccess access(context);
+  ClusterAccess access(context, run.json);
   Applied applied;
   const int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
   if (no_wait || run.refresh_only || (code != 0 && !applied.has_failed)) return code;
@@ -149,14 +163,43 @@ int up_command(Context& context, const Arguments& arguments) {
   return code;
 }
 
+int import_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
+  if (names.empty())
+    return context.fail("Stack missing", "Name the stacks whose objects to import. For example: terrace import all");
+  return run_change(context, false, [&](ClusterAccess& access) -> Status<> {
+    TRY(access.read(flags.variables));
+    const std::vector<std::string> selected = TRY(access.select(names, flags.only));
+    TRY(cluster::may_change_states(access));
+    TRY(cluster::require_current_states(access));
+    cluster::StackImporter importer(access);
+    Providers providers(context, &importer, &access.aws_access);
+    const int total = TRY(importer.run(selected, [&](const std::string& stack) {
+      const std::string folder = access.folder_of(stack);
+      return std::make_unique<apply::Operation>(providers.effects(join_path(working_directory(), folder)),
+                                                flags.stack_settings(context, folder));
+    }));
+    if (total == 0) {
+      context.print("Nothing to import: terrace found no object of these stacks that is missing from the states.\n");
+      return {};
+    }
+    context.print(context.style("\n[green][bold]") + fmt::format("Imported {}.", count_text(total, "object")) +
+                  context.style("[reset]") + " Nothing was changed in AWS.\n");
+    if (!importer.remaining().empty())
+      context.print(
+          "\nThe next apply would make these changes. If it would create an object that exists, import that one by its "
+          "ID.\n\n" +
+          importer.remaining() + "\nFor the details, run \"terrace plan all\".\n");
+    return {};
+  });
+}
+
 int output_stacks(Context& context, bool json, const Arguments& names) {
   ClusterAccess access(context);
-  if (!access.read()) return 1;
-  Checked<std::vector<std::string>> selected = access.stacks().select(names, true, false);
-  context.show(selected.diagnostics);
-  if (selected.diagnostics.has_errors()) return 1;
+  if (!context.check(access.read())) return 1;
+  const Result<std::vector<std::string>> selected = access.select(names, true);
+  if (!context.check(selected)) return 1;
   nlohmann::ordered_json object = nlohmann::ordered_json::object();
-  for (const std::string& name : selected.value) {
+  for (const std::string& name : *selected) {
     std::optional<state::State> state = access.root_state(name).read();
     if (!state) return 1;
     if (json) {
@@ -180,13 +223,12 @@ int output_stacks(Context& context, bool json, const Arguments& names) {
 
 int show_stacks(Context& context, bool json, const Arguments& names) {
   ClusterAccess access(context);
-  if (!access.read()) return 1;
-  Checked<std::vector<std::string>> selected = access.stacks().select(names, true, false);
-  context.show(selected.diagnostics);
-  if (selected.diagnostics.has_errors()) return 1;
+  if (!context.check(access.read())) return 1;
+  const Result<std::vector<std::string>> selected = access.select(names, true);
+  if (!context.check(selected)) return 1;
   Providers providers(context, nullptr);
   nlohmann::ordered_json object = nlohmann::ordered_json::object();
-  for (const std::string& name : selected.value) {
+  for (const std::string& name : *selected) {
     const std::string& directory = access.stacks().at(name).directory;
     std::optional<state::State> state = access.root_state(name).read();
     if (!state) return 1;

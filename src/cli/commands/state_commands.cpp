@@ -8,14 +8,14 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/state_edit.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
-#include "cli/run/root_state.h"
 #include "cli/views/state_view.h"
 #include "json_format/json_values.h"
 #include "json_format/state_json.h"
@@ -35,12 +35,11 @@ bool has_id(const state::Instance& instance, const std::string& id) {
 // Lists the objects in the named stacks of a cluster.
 int list_stacks(Context& context, const Arguments& names, const std::string& id) {
   ClusterAccess access(context);
-  if (!access.read()) return 1;
-  const Checked<std::vector<std::string>> selected = access.stacks().select(names, true, false);
-  context.show(selected.diagnostics);
-  if (selected.diagnostics.has_errors()) return 1;
+  if (!context.check(access.read())) return 1;
+  const Result<std::vector<std::string>> selected = access.select(names, true);
+  if (!context.check(selected)) return 1;
   std::vector<std::string> failed;
-  for (const std::string& name : selected.value) {
+  for (const std::string& name : *selected) {
     if (!access.can_read(name)) failed.push_back(name);
     for (const auto& [address, resource] : access.state(name).resources) {
       for (const auto& [key, instance] : resource.instances) {
@@ -48,7 +47,7 @@ int list_stacks(Context& context, const Arguments& names, const std::string& id)
       }
     }
   }
-  print_failed(context, failed, selected.value.size());
+  print_failed(context, failed, selected->size());
   return failed.empty() ? 0 : 1;
 }
 
@@ -62,7 +61,7 @@ int state_list(Context& context, const Arguments& arguments) {
   flags.text("id", &id, "ID", "Only list objects with this ID.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (path.empty() && is_cluster_directory(context)) return list_stacks(context, rest, id);
+  if (path.empty() && is_cluster_directory(context.files)) return list_stacks(context, rest, id);
   std::optional<state::State> state = read_state(context, path);
   if (!state) return 1;
   if (state->lineage.empty() && state->empty()) {
@@ -141,7 +140,7 @@ int state_pull(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   AwsAccess aws(context);
-  RootState root(context, aws, {});
+  RootState root(aws.host, {});
   std::optional<state::State> state = root.read();
   if (!state) return 1;
   if (root.is_interrupted()) {

@@ -41,7 +41,7 @@ StateEdit::StateEdit(Context& context, const StateEditFlags& flags, std::string 
       flags_(flags),
       operation_(std::move(operation)),
       aws_(context),
-      root_(context, aws_, state_location(context, flags)) {}
+      root_(aws_.host, state_location(context, flags)) {}
 
 StateEdit::~StateEdit() {
   if (session_) show(context_.loop.run(session_->unlock()));

@@ -7,7 +7,7 @@
 
 #include "cli/context.h"
 #include "cli/flags.h"
-#include "cli/run/root_state.h"
+#include "cli/run/aws_access.h"
 #include "state/session.h"
 
 namespace terrace::cli {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"

@@ -7,11 +7,11 @@
 #include <nlohmann/json.hpp>
 
 #include "apply/directory_view.h"
+#include "base/own_process.h"
 #include "cli/block_header.h"
 #include "cli/commands/root_commands.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
 #include "cluster/value_checks.h"
@@ -184,7 +184,7 @@ int validate_command(Context& context, const Arguments& arguments) {
   run.add_variables_to(flags);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  const bool is_cluster = is_cluster_directory(context);
+  const bool is_cluster = is_cluster_directory(context.files);
   if (!is_cluster && rest.size() > 1) return too_many_arguments(context, "validate", rest[1]);
   std::vector<std::string> names;
   if (is_cluster) names = chosen_stacks(context, rest);

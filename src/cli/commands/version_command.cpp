@@ -5,7 +5,7 @@
 
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/version.h"
+#include "cluster/version.h"
 #include "plugins/lock_file.h"
 #include "plugins/package.h"
 #include "state/version.h"

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "cli/commands/commands.h"
+#include "cli/run/aws_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/root_state.h"
 #include "state/session.h"
 
 namespace terrace::cli {
@@ -19,11 +19,11 @@ constexpr const char* kNewWorkspace =
 // What the subcommands share: the backend and its workspaces.
 class Workspaces {
  public:
-  explicit Workspaces(Context& context) : context_(context), aws_(context), root_(context, aws_, {}) {}
+  explicit Workspaces(Context& context) : context_(context), aws_(context), root_(aws_.host, {}) {}
 
   // False after an error was shown.
   bool open() {
-    if (is_cluster_directory(context_))
+    if (is_cluster_directory(context_.files))
       return context_.refuse(
           "A cluster has no workspaces",
           "To create a second cluster, run \"terrace new NAME\". To see the workspaces of one stack, "

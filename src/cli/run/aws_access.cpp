@@ -4,7 +4,8 @@
 
 #include "backends/http_backend.h"
 #include "backends/s3_backend.h"
-#include "cli/run/own_process.h"
+#include "base/own_process.h"
+#include "base/process_mark.h"
 #include "cli/run/signals.h"
 
 namespace terrace::cli {
@@ -39,15 +40,29 @@ std::string data_directory(const Environment& environment) {
   return set.empty() ? ".terraform" : set;
 }
 
-AwsAccess::AwsAccess(Context& context)
+AwsAccess::AwsAccess(Context& context, bool json)
     : effects{context.loop, context.network, context.files, context.random, models, processes, context.log},
       pool(effects, aws::process_environment(), &context.parallelism),
       s3(backends::make_s3_backend(pool, context.loop, context.random, waiting_identity(context))),
       http(backends::make_http_backend(context.loop, context.network, context.random, context.log,
                                        context.environment.all(), waiting_identity(context))),
-      backends(context.loop, context.random, {{"http", http.get()}, {"s3", s3.get()}}, backend_options(context)) {
+      backends(context.loop, context.random, {{"http", http.get()}, {"s3", s3.get()}}, backend_options(context)),
+      reporter(context, json),
+      host{context.loop, context.files, context.random, context.environment.all(),
+           pool,         processes,     backends,       reporter} {
   pool.is_interrupted = [&context] { return context.signals != nullptr && context.signals->interrupt.requested; };
   pool.longest_capacity_wait = context.timeout;
+}
+
+state::Identity process_identity() {
+  return {user_name(), host_name(), process_mark(), process_is_gone};
+}
+
+std::optional<state::State> read_state(Context& context, const std::string& path) {
+  const AwsAccess aws(context);
+  RootState::Place place;
+  place.flags.state_path = path;
+  return RootState(aws.host, std::move(place)).read();
 }
 
 }  // namespace terrace::cli

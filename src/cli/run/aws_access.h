@@ -5,16 +5,20 @@
 #include "aws/models.h"
 #include "aws/provider/provider.h"
 #include "cli/context.h"
+#include "cli/run/reporter.h"
+#include "cluster/root_state.h"
 #include "state/backend.h"
 
 namespace terrace::cli {
 
-// What a process needs to reach AWS; outlives whatever it opens.
 // What a root module keeps beside its configuration lies there: TF_DATA_DIR, else .terraform.
 std::string data_directory(const Environment& environment);
+// Returns the user, host and process that locks record as their holder.
+state::Identity process_identity();
 
+// What a process needs to reach AWS; outlives whatever it opens.
 struct AwsAccess {
-  explicit AwsAccess(Context& context);
+  explicit AwsAccess(Context& context, bool json = false);
   aws::Models models;
   aws::SystemProcessRunner processes;
   aws::SessionEffects effects;
@@ -22,6 +26,13 @@ struct AwsAccess {
   std::unique_ptr<state::BackendType> s3;
   std::unique_ptr<state::BackendType> http;
   state::Backends backends;
+  TerminalReporter reporter;
+  cluster::Host host;  // for operations
 };
+
+using cluster::RootState;
+// The state of the working directory's root module, or the file at `path` as -state names one; nothing after an error
+// was shown.
+std::optional<state::State> read_state(Context& context, const std::string& path = {});
 
 }  // namespace terrace::cli

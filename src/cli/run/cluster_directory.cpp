@@ -1,5 +1,6 @@
 #include "cli/run/cluster_directory.h"
 
+#include "cli/run/reporter.h"
 #include "cluster/values.h"
 #include "config/file_names.h"
 
@@ -14,20 +15,8 @@ bool has_configuration(Context& context, const std::string& directory) {
   return false;
 }
 
-bool is_cluster_directory(Context& context, const std::string& directory) {
-  const Result<FileInfo, FileError> stacks = context.files.info(join_path(directory, "stacks"));
-  return stacks && stacks->is_directory && context.files.exists(join_path(directory, cluster::kValuesFile));
-}
-
-int not_a_cluster(Context& context) {
-  return context.fail("Not a cluster directory",
-                      "This command needs a cluster directory, which has a cluster.tfvars and a folder stacks/. Change "
-                      "to one, or create one with \"terrace new NAME\".");
-}
-
 void warn_of_overridden_values(Context& context) {
-  const std::string warning = cluster::overridden_warning(context.files, context.environment.all());
-  if (!warning.empty() && context.shown_once.insert(warning).second) context.terminal.print_error(warning);
+  TerminalReporter(context, false).note_once(cluster::overridden_warning(context.files, context.environment.all()));
 }
 
 }  // namespace terrace::cli

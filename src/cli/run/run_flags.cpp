@@ -4,8 +4,9 @@
 
 #include <filesystem>
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "cli/run/aws_access.h"
-#include "cli/run/own_process.h"
+#include "cluster/values.h"
 #include "state/address.h"
 
 namespace terrace::cli {
@@ -135,18 +136,6 @@ bool RunFlags::open_json_file(Context& context) const {
   return true;
 }
 
-plan::PlanOptions RunFlags::plan_options() const {
-  plan::PlanOptions options;
-  options.mode = destroy ? plan::Mode::kDestroy : refresh_only ? plan::Mode::kRefreshOnly : plan::Mode::kNormal;
-  options.refresh = refresh;
-  options.targets = targets;
-  options.excludes = excludes;
-  options.minimal_refresh = minimal_refresh;
-  options.warns_of_targets = warns_of_targets;
-  options.replaces = replaces;
-  return options;
-}
-
 apply::OperationSettings RunFlags::settings(Context& context, const std::string& directory) const {
   apply::OperationSettings settings;
   settings.directory = directory;
@@ -161,6 +150,18 @@ apply::OperationSettings RunFlags::settings(Context& context, const std::string&
   settings.plan_time = std::chrono::seconds(plan_time_s);
   settings.lock_timeout = lock_timeout;
   return settings;
+}
+
+apply::OperationSettings RunFlags::stack_settings(Context& context, const std::string& directory) const {
+  apply::OperationSettings own = settings(context, directory);
+  std::vector<config::VariableOption>& options = own.variables.options;
+  options.insert(options.begin(), {config::VariableOption::Kind::kFile, cluster::kValuesFile});
+  for (config::VariableOption& option : options) {
+    if (option.kind == config::VariableOption::Kind::kFile) option.text = join_path(working_directory(), option.text);
+  }
+  own.workspace = state::kDefaultWorkspace;
+  own.variables.undeclared_allowed = true;
+  return own;
 }
 
 Checked<std::shared_ptr<config::Configuration>> RunFlags::load_configuration(Context& context) const {

@@ -7,22 +7,18 @@
 #include "apply/operation.h"
 #include "cli/context.h"
 #include "cli/flags.h"
+#include "cluster/run/plan_flags.h"
+
+namespace terrace::cluster {
+struct ClusterPlan;
+}
 
 namespace terrace::cli {
 
-struct ClusterPlan;
+using cluster::ClusterPlan;
 
-struct RunFlags {
-  std::vector<config::VariableOption> variables;
-  std::vector<std::string> targets;
-  std::vector<std::string> excludes;
-  bool warns_of_targets = true;
+struct RunFlags : cluster::PlanFlags {
   std::string unchanged;  // replaces the message for a plan without changes
-  std::vector<std::string> replaces;
-  bool destroy = false;
-  bool refresh_only = false;
-  bool refresh = true;
-  bool minimal_refresh = false;
   bool lock = true;
   Duration lock_timeout{0};
   int parallelism = 0;  // 0 if not given
@@ -33,9 +29,7 @@ struct RunFlags {
   bool auto_approve = false;
   bool allow_data_loss = false;
   bool detailed_exitcode = false;
-  bool only = false;
   bool roll = false;                   // after the apply, replace the nodes that are out of date
-  int64_t plan_time_s = 0;             // what plantimestamp() says, in seconds since 1970; 0 for now
   const ClusterPlan* saved = nullptr;  // of `apply FILE`: the run may do this and nothing else
   std::string out;
   std::string html;         // the file of -html
@@ -58,9 +52,10 @@ struct RunFlags {
   // Opens the file of -json-into for `context`. The file is truncated, or created readable only by its owner. Prints
   // the error and returns false on failure.
   bool open_json_file(Context& context) const;
-  plan::PlanOptions plan_options() const;
   // Returns the settings for a run in `directory`, or in the working directory if it is empty.
   apply::OperationSettings settings(Context& context, const std::string& directory) const;
+  // The same for a stack of the cluster in the working directory, with the values of cluster.tfvars.
+  apply::OperationSettings stack_settings(Context& context, const std::string& directory) const;
 };
 
 }  // namespace terrace::cli

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "base/common_parts.h"
 #include "cli/terminal.h"
 #include "cli/views/line_diff.h"
 

@@ -1,4 +1,5 @@
 #include "cli/views/line_diff.h"
+#include "base/common_parts.h"
 
 #include <fmt/format.h>
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/encoding.h"
-#include "cli/version.h"
 #include "cli/views/box_layout.h"
+#include "cluster/version.h"
 
 namespace terrace::cli {
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/terminal.h"
 #include "cluster/edits/node_changes.h"
+#include "cluster/plans.h"
 
 namespace terrace::cli {
 
@@ -39,7 +40,7 @@ std::string update_remark(const plan::Plan& plan, const plan::ResourceChange& ch
   std::vector<std::string> files;
   for (const cluster::ChangedFile& file : cluster::changed_files(plan, change))
     files.push_back(file.name + (!file.before ? " (added)" : !file.after ? " (removed)" : ""));
-  return joined(files.empty() ? changed_attributes(change.before, change.after) : files);
+  return joined(files.empty() ? cluster::changed_attributes(change.before, change.after) : files);
 }
 
 }  // namespace
@@ -54,17 +55,6 @@ std::string change_remark(const plan::Plan& plan, const plan::ResourceChange& ch
   }
   if (!paths.empty()) return "forced by " + joined(paths);
   return change.reason == plan::ActionReason::kReplaceBecauseTainted ? "tainted" : "as requested";
-}
-
-std::vector<std::string> changed_attributes(const lang::Value& before, const lang::Value& after) {
-  std::vector<std::string> names;
-  if (!before.has_content() || !after.has_content() || !before.type().is_object()) return names;
-  for (std::size_t i = 0; i < before.length() && i < after.length(); ++i) {
-    if (!before.elements()[i].identical(after.elements()[i])) names.push_back(before.type().attributes()[i].name);
-  }
-  // tags_all follows tags.
-  if (std::find(names.begin(), names.end(), "tags") != names.end()) std::erase(names, "tags_all");
-  return names;
 }
 
 std::string plan_listing(const plan::Plan& plan, bool color) {

@@ -14,7 +14,4 @@ std::string plan_listing(const plan::Plan& plan, bool color);
 // What an update changes, or why an object is replaced; empty for the rest.
 std::string change_remark(const plan::Plan& plan, const plan::ResourceChange& change);
 
-// The arguments and attributes that differ, by name; secret ones are named, too.
-std::vector<std::string> changed_attributes(const lang::Value& before, const lang::Value& after);
-
 }  // namespace terrace::cli

@@ -9,6 +9,8 @@
 #include "base/json_fields.h"
 #include "cluster/account/listed_applications.h"
 #include "lang/members.h"
+#include "records/catalog.h"
+#include "state/session.h"
 
 namespace terrace::cluster {
 
@@ -73,6 +75,7 @@ Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructio
       buckets.push_back({Protection::Kind::kBucket, stack, text_of(bucket, "bucket"), ""});
   });
   for (Protection& bucket : buckets) {
+    if (bucket.id.ends_with("-cloudinit")) known.insert(bucket.id + "/" + kClusterLease.key);
     const Contents contents = co_await contents_of(backend, bucket.id, known);
     if (contents.keys.empty()) continue;
     bucket.why =
@@ -113,6 +116,8 @@ std::vector<std::string> final_snapshots(const Destructions& plans) {
   return names;
 }
 
+namespace {
+
 Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vector<Protection> protections) {
   for (const Protection& each : protections) {
     if (each.kind != Protection::Kind::kDatabase) continue;
@@ -124,6 +129,7 @@ Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vect
   co_return Status<aws::ApiError>();
 }
 
+// Returns false if the state has none of the buckets.
 bool set_force_destroy(state::State& state, const std::vector<Protection>& protections) {
   bool changed = false;
   for (auto& [address, resource] : state.resources) {
@@ -143,6 +149,43 @@ bool set_force_destroy(state::State& state, const std::vector<Protection>& prote
     }
   }
   return changed;
+}
+
+Task<Diagnostics> mark_buckets(state::StateSession& session, const std::vector<Protection>& protections,
+                               std::optional<Duration> lock_timeout) {
+  Diagnostics diagnostics;
+  if (lock_timeout) {
+    std::string operation = "OperationTypeApply";
+    diagnostics = co_await session.lock(std::move(operation), *lock_timeout);
+  }
+  if (diagnostics.has_errors()) co_return diagnostics;
+  Diagnostics opened = co_await session.open();
+  diagnostics.append(std::move(opened));
+  if (diagnostics.has_errors() || !set_force_destroy(session.edit(), protections)) co_return diagnostics;
+  Diagnostics saved = co_await session.save();
+  diagnostics.append(std::move(saved));
+  co_return diagnostics;
+}
+
+}  // namespace
+
+Status<> remove_protections(Directory& directory, const std::vector<Protection>& protections,
+                            std::optional<Duration> lock_timeout) {
+  TRY(directory.cluster().call("Removing the deletion protection of a database",
+                               unprotect_databases(directory.aws(), protections)));
+  std::set<std::string> stacks;
+  for (const Protection& each : protections) {
+    if (each.kind == Protection::Kind::kBucket) stacks.insert(each.stack);
+  }
+  for (const std::string& stack : stacks) {
+    RootState root = directory.root_state(stack);
+    TRY(shown_unless(root.open()));
+    state::StateSession session(root.store(), directory.files, directory.loop, directory.random);
+    Diagnostics diagnostics = directory.loop.run(mark_buckets(session, protections, lock_timeout));
+    diagnostics.append(directory.loop.run(session.unlock()));
+    TRY(directory.reporter.check(diagnostics));
+  }
+  return {};
 }
 
 }  // namespace terrace::cluster

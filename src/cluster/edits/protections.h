@@ -7,9 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "aws/provider/backend.h"
+#include "cluster/cluster_directory.h"
 #include "plan/plan.h"
-#include "state/state.h"
 
 namespace terrace::cluster {
 
@@ -38,10 +37,9 @@ bool destroys_bucket(const Destructions& plans, const std::string& bucket);
 // Returns the names of the final snapshots that destroying the databases leaves behind.
 std::vector<std::string> final_snapshots(const Destructions& plans);
 
-// Turns off the deletion protection of the databases in `protections`.
-Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vector<Protection> protections);
-
-// Sets force_destroy in a stack's state for the buckets in `protections`. Returns false if the state has none of them.
-bool set_force_destroy(state::State& state, const std::vector<Protection>& protections);
+// Removes the protections: of databases in AWS, of buckets in the states. Safe to repeat. Without `lock_timeout`, it
+// does not lock the states.
+Status<> remove_protections(Directory& directory, const std::vector<Protection>& protections,
+                            std::optional<Duration> lock_timeout);
 
 }  // namespace terrace::cluster

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/edits/applied_values.h"
 #include "cluster/edits/data_holders.h"
+#include "cluster/fixed_values.h"
 #include "lang/members.h"
 
 namespace terrace::cluster {

@@ -11,11 +11,6 @@
 
 namespace terrace::cluster {
 
-// The advice for a value that only a new cluster can have.
-inline constexpr const char* kNewClusterAdvice =
-    "To use the new value, create another cluster with \"terrace new\", and move etcd's data there with "
-    "\"terrace etcd restore\".";
-
 // Returns one error for the conflicts of the first stack that has any. Those of later stacks often follow from them.
 Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plans,
                              const std::vector<StackObject>& objects, std::vector<const Use*> conflicts);

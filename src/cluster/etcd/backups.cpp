@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "base/age.h"
+#include "cluster/cluster_lock.h"
 #include "cluster/wait.h"
 #include "cluster/wake_nodes.h"
 #include "node/etcd/snapshots.h"
@@ -74,16 +75,16 @@ Result<std::string> take_snapshot(const Cluster& cluster, Reporter& reporter) {
   const BackupRequest request{cluster.random.uuid()};
   TRY(cluster.write(kBackupRequest, request));
   std::optional<BackupAnswer> answer;
-  const Status<> waited = wait_until(cluster.loop, reporter, {.timeout = kSnapshotTimeout}, [&]() -> Result<Poll> {
+  const WaitOptions wait{
+      .timeout = kSnapshotTimeout,
+      .timed_out = {Error::kTimeout, action + " failed",
+                    "No node has responded in two minutes: etcd may have no leader. The request is saved and runs "
+                    "when etcd has a leader."}};
+  TRY(wait_until(cluster.loop, reporter, wait, [&]() -> Result<Poll> {
     const Result<ClusterReport> report = read_etcd_report(cluster);
     if (report.ok()) answer = report->backup;
     return answer && answer->request == request.id ? Poll::kDone : Poll::kWaiting;
-  });
-  if (!waited.ok() && waited.error().code == Error::kTimeout)
-    return fail_with(Error::kTimeout, action + " failed",
-                     "No node has responded in two minutes: etcd may have no leader. The request is saved and runs "
-                     "when etcd has a leader.");
-  TRY(waited);
+  }));
   if (!answer->error.empty()) return Failure{action_failed(action, answer->error)};
   return cluster.url_of(answer->snapshot);
 }
@@ -97,16 +98,18 @@ Result<std::vector<std::string>> list_snapshots(const Cluster& cluster) {
 
 Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const RestoreOptions& options) {
   const std::string snapshot = TRY(choose_snapshot(cluster, options.snapshot));
+  ClusterLock lock(cluster, reporter);
+  TRY(lock.acquire("etcd restore"));
   if (!options.approved)
-    TRY(reporter.confirm({"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),
-                          "Everything written to etcd after this snapshot will be lost."}));
+    TRY(lock.confirm({"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),
+                      "Everything written to etcd after this snapshot will be lost."}));
   // The question may have been open for long, and the leader deletes old snapshots.
   if (!options.approved) TRY(choose_snapshot(cluster, snapshot));
   TRY(reporter.check_interrupt());
   TRY(request_restore(cluster, snapshot));
   wake_etcd_nodes(cluster);
-  reporter.event(nullptr, "Requested. The etcd nodes are now restoring " + snapshot +
-                              ". To see their progress, run \"terrace etcd status\".");
+  reporter.say("Requested. The etcd nodes are now restoring " + snapshot +
+               ". To see their progress, run \"terrace etcd status\".");
   return {};
 }
 

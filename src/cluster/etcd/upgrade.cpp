@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "base/age.h"
+#include "cluster/cluster_lock.h"
 #include "cluster/etcd/backups.h"
 #include "cluster/health/health.h"
-#include "cluster/nodes_lock.h"
 #include "cluster/wait.h"
 #include "node/boot/bootstrap.h"
 
@@ -62,14 +62,10 @@ Status<> write_image_file(FileSystem& files, const std::string& image) {
 class EtcdUpgrade {
  public:
   EtcdUpgrade(const Cluster& cluster, Reporter& reporter, UpgradeEffects& effects, const UpgradeOptions& options)
-      : cluster_(cluster),
-        reporter_(reporter),
-        effects_(effects),
-        options_(options),
-        lock_(cluster, reporter, "etcd") {}
+      : cluster_(cluster), reporter_(reporter), effects_(effects), options_(options), lock_(cluster, reporter) {}
 
   Status<> run() {
-    if (!options_.dry_run) TRY(lock_.lock_directory(options_.folder));
+    if (!options_.dry_run) TRY(lock_.lock_folder("etcd", options_.folder));
     TRY(prepare());
     const bool has_work = !is_complete();
     if (has_work) TRY(effects_.require_applied_files(file_image_));
@@ -197,7 +193,7 @@ class EtcdUpgrade {
                        fmt::format("{} holds the session lock. Nothing was changed. If that command has died, run "
                                    "\"terrace session unlock{}\".",
                                    describe(held), held.who == wanted.who ? "" : " -force"));
-    Status<> done = lock_.acquire();
+    Status<> done = lock_.acquire("etcd upgrade");
     if (done.ok()) done = upgrade();
     lock_.release();
     if (held.why != wanted.why) return done;
@@ -340,7 +336,7 @@ class EtcdUpgrade {
   Reporter& reporter_;
   UpgradeEffects& effects_;
   const UpgradeOptions& options_;
-  NodesLock lock_;
+  ClusterLock lock_;
   StoredEtcdVersion stored_;
   std::string file_image_;  // before the upgrade
   ClusterReport report_;    // the last one in which all members were healthy

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include "aws/provider/advice.h"
 #include "base/age.h"
+#include "cluster/cluster_lock.h"
 #include "cluster/nodes/node_volumes.h"
 #include "cluster/nodes/roll_observer.h"
-#include "cluster/nodes_lock.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -32,7 +32,7 @@ class Roll {
         effects_(effects),
         options_(options),
         role_(options.role),
-        lock_(cluster, reporter, role_) {
+        lock_(cluster, reporter) {
     // -max-unavailable alone turns the surge off.
     view_.max_surge = options.max_surge.value_or(options.max_unavailable ? 0 : 1);
     view_.max_unavailable = options.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
@@ -40,11 +40,9 @@ class Roll {
 
   Status<> run() {
     if (options_.dry_run) return roll();
-    TRY(lock_.lock_directory(options_.folder));
-    TRY(lock_.acquire());
-    Status<> done = roll();
-    lock_.release();
-    return done;
+    TRY(lock_.lock_folder(role_, options_.folder));
+    TRY(lock_.acquire("roll " + role_));
+    return roll();
   }
 
  private:
@@ -162,8 +160,8 @@ class Roll {
                                        options_.back ? "will be rolled back" : "are out of date"));
     reporter_.table(std::move(rows));
     if (!volumes.empty())
-      reporter_.event(nullptr, "These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
-                                   volume_lines(volumes));
+      reporter_.say("These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
+                    volume_lines(volumes));
   }
 
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
@@ -397,7 +395,7 @@ class Roll {
   RollEffects& effects_;
   const RollOptions& options_;
   std::string role_;
-  NodesLock lock_;
+  ClusterLock lock_;
   RollObserver observer_;
   RollView view_;
   std::vector<Configuration> configurations_;

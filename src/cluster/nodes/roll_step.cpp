@@ -150,7 +150,7 @@ RollStep next_worker_step(const RollView& view, const std::vector<Node>& outdate
   return wait_for_nodes(view);
 }
 
-RollStep refuse(std::string why) {
+RollStep refusal_step(std::string why) {
   return {RollStep::Kind::kRefuse, {}, std::move(why)};
 }
 
@@ -196,7 +196,7 @@ RollStep next_roll_step(const RollView& view) {
   const Group& group = view.group;
   for (const char* process : {"Launch", "Terminate"}) {
     if (contains(group.suspended, process))
-      return refuse(
+      return refusal_step(
           fmt::format("the process {} of the group {} is suspended, so nodes would not be replaced. Resume it (aws "
                       "autoscaling resume-processes), then roll",
                       process, group.name));

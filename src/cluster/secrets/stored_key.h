@@ -19,6 +19,11 @@ Task<Result<std::optional<KeyPair>, aws::ApiError>> read_key_pair(aws::Backend& 
 // Compares two public keys, and ignores their comments.
 bool is_same_key(const std::string& a, const std::string& b);
 
+// Returns the private key's place in the cluster directory.
+inline std::string key_path(const std::string& cluster) {
+  return "keys/" + cluster + ".pem";
+}
+
 // Returns the private key's place in the config bucket: "keypairs/harbor.pem".
 std::string stored_key_name(const std::string& cluster);
 

@@ -295,9 +295,12 @@ class CloneTest(unittest.TestCase):
         self.bob("certs fetch")
         both = threading.Barrier(2)
 
-        def meet(_, request) -> None:
+        def meet(_, request) -> tuple[int, bytes] | None:
+            if request.path.endswith("/lock.json"):  # so that they meet, as two of an earlier release do
+                return 404, b"<Error><Code>NoSuchBucket</Code></Error>"
             if request.method == "PUT" and "index.json" in request.path:
                 both.wait(60)
+            return None
 
         self.proxy.before = meet
         runs = {each: each.terrace.start("certs", "renew", "-new-key", "etcd-ca") for each in (self.ada, self.bob)}

@@ -227,6 +227,22 @@ class KeysTest(unittest.TestCase):
         self.bucket()
         other = self.new_directory()
         shutil.copytree(self.directory / "stacks/s3", other.directory / "stacks/s3", dirs_exist_ok=True)
+        refused = []
+
+        def meet(_, request):
+            if request.operation == "ImportKeyPair":
+                refused.append(other.terrace("keys", "create", expect=1))
+
+        self.proxy.before = meet
+        self.terrace("keys", "create")
+        self.proxy.before = None
+        self.assertEqual(["lock.json" in each for each in refused], [True])
+        self.assertFalse(self.key(other).exists())
+        other.terrace("keys", "create")
+        self.assertEqual([self.key().read_text(), self.key(other).read_text()], [self.stored()] * 2)
+
+    def test_two_at_once_without_a_bucket_make_one_key_pair(self):
+        other = self.new_directory()
         both_looked = threading.Barrier(2)
 
         def meet(_, request):
@@ -239,11 +255,7 @@ class KeysTest(unittest.TestCase):
         self.proxy.before = None
         codes = [run.returncode for run in runs]
         self.assertEqual(sorted(codes), [0, 1], outputs)
-        won, lost = (self.cluster, other) if codes[0] == 0 else (other, self.cluster)
-        self.assertEqual(self.stored(), self.key(won).read_text())
-        self.refused("create", of=lost, words=["EC2 has a different key", "terrace keys fetch"])
-        lost.terrace("keys", "fetch")
-        self.assertEqual(self.key(lost).read_text(), self.key(won).read_text())
+        self.refused("create", of=other if codes[0] == 0 else self.cluster, words=["EC2 has a different key"])
 
     def test_killed_at_any_request_goes_on(self):
         self.bucket()

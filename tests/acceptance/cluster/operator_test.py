@@ -4,6 +4,7 @@ Each also where the stack was never created, and with bad input."""
 import datetime
 import fcntl
 import getpass
+import itertools
 import json
 import os
 import pathlib
@@ -100,7 +101,7 @@ class ConfigTest(Operator):
     def test_what_cannot_be(self):
         self.assertIn("Unknown role vpc", self.terrace("config", "show", "vpc", expect=1))
         self.assertIn("Unknown role wroker", self.terrace("config", "diff", "wroker", expect=1))
-        self.assertIn("Role missing", self.terrace("config", "push", expect=1))
+        self.assertIn("ROLE is missing", self.terrace("config", "push", expect=1))
 
     def test_a_configuration_that_was_deleted_is_missed_and_put_back(self):
         self.s3.delete_object(Bucket=BUCKET, Key="etcd/ignition.json")
@@ -223,7 +224,7 @@ class RollTest(Operator):
         self.assertGreaterEqual(least[0], 2)
 
     def test_what_is_refused(self):
-        self.assertIn("Role missing", self.terrace("roll", expect=1))
+        self.assertIn("ROLE is missing", self.terrace("roll", expect=1))
         self.assertIn("There is no node group vpc", self.terrace("roll", "vpc", expect=1))
         self.assertIn("-max-unavailable must be 1 or more", self.terrace("roll", "-max-unavailable=0", "worker", expect=1))
         self.autoscaling.suspend_processes(AutoScalingGroupName="harbor-worker", ScalingProcesses=["Launch"])
@@ -262,7 +263,7 @@ class AnswersTest(Operator):
         self.assertEqual(terrace("ssh", "worker", "uptime", "-p", expect=7), f"-- core@{address} uptime -p\n")
         self.assertEqual(terrace("ssh", "-user=ada", "-identity=key", "-forward-agent", oldest["id"], expect=7), f"-A -i key -- ada@{address}\n")
         self.assertIn("There is no node i-0", terrace("ssh", "i-0", expect=1))
-        self.assertIn("Node missing", terrace("ssh", expect=1))
+        self.assertIn("ROLE|ID is missing", terrace("ssh", expect=1))
 
     def test_single_answers(self):
         vpc = self.terrace("vpc-id").strip()
@@ -500,20 +501,13 @@ class TwoOperatorsTest(Operator):
         self.assertEqual(first.returncode, 0, output)
         self.assert_nothing_doubled("s3", "iam")
 
-    def test_different_stacks_are_made_at_the_same_time(self):
+    def test_different_stacks_are_made_one_after_the_other(self):
         self.terrace("down", "-auto-approve", "-only", "iam", "vpc")
-        both = threading.Barrier(2)
-        met = set()
-
-        def meet(_, request):
-            if request.operation in ("CreateRole", "CreateVpc") and request.operation not in met:
-                met.add(request.operation)
-                both.wait(60)
-
-        self.proxy.before = meet
-        runs = [self.slow.start("up", "-auto-approve", "-only", stack) for stack in ("iam", "vpc")]
+        runs = [self.slow.start("up", "-auto-approve", "-lock-timeout=1m", "-only", stack) for stack in ("iam", "vpc")]
         outputs = [run.communicate(timeout=60)[0] for run in runs]
         self.assertEqual([run.returncode for run in runs], [0, 0], outputs)
+        changes = [each.service for each in self.proxy.requests if each.operation.startswith("Create")]
+        self.assertEqual(sorted(service for service, _ in itertools.groupby(changes)), ["ec2", "iam"])
         self.assert_nothing_doubled("s3", "iam", "vpc")
 
     def test_an_old_copy_of_the_states_takes_nothing_from_the_other(self):

@@ -76,12 +76,12 @@ class Reports(cluster.AppliedCase):
                 both = self.nodes("worker")
                 refusal = clone.terrace("roll", "-auto-approve", "-all", "-timeout=0s", "worker", expect=1)
                 self.assertEqual(self.nodes("worker"), both)
-                self.assertIn("roll-lock.json", refusal)
+                self.assertIn("lock.json", refusal)
             finally:
                 first.kill()
         clone.terrace("roll", "-auto-approve", "-all", "-timeout=0s", "worker", expect=1)
         self.assertEqual(set(self.nodes("worker")) & set(both), {working})
-        self.assertNotIn("Versions", self.s3.list_object_versions(Bucket=BUCKET, Prefix="worker/roll-lock.json"))
+        self.assertNotIn("Versions", self.s3.list_object_versions(Bucket=BUCKET, Prefix="lock.json"))
 
     def test_an_old_or_unreadable_report_changes_nothing(self) -> None:
         self.publish(age=600)

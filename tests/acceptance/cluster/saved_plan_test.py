@@ -122,7 +122,8 @@ class RunningClusterTest(cluster.AppliedCase):
         self.proxy.clear()
         self.assertIn(words, " ".join(self.terrace(*(arguments or ("apply", FILE)), expect=1).split()))
         reads = ("Describe", "Get", "List", "GET", "HEAD")
-        self.assertEqual([each for each in self.proxy.requests if not each.operation.startswith(reads)], [])
+        changes = [each for each in self.proxy.requests if not each.operation.startswith(reads)]
+        self.assertEqual([each for each in changes if "/lock.json" not in each.path], [])
 
     def test_options_of_the_plan(self) -> None:
         self.save("vpc", "-only", "-target=aws_vpc.this", BLUE)

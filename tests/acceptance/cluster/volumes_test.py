@@ -66,7 +66,7 @@ class Volumes(cluster.AppliedCase):
         in_stack = ["-chdir=stacks/worker", "apply", "-auto-approve", "-var-file=../../cluster.tfvars"]
         for words in ["up", "-auto-approve", "-only", "worker"], in_stack:
             self.assertIn("needs -allow-data-loss", self.terrace(*words, expect=1))
-        self.assertIn("Apply cancelled", self.answer("yes", "up", "-only", "worker").stdout)
+        self.assertIn("Apply cancelled", self.answer("yes", "up", "-only", "worker").stderr)
         self.assertEqual(self.workers(), [self.worker])
         self.terrace("up", "-auto-approve", "-allow-data-loss", "-only", "worker")
         self.assertEqual(self.workers(), [])

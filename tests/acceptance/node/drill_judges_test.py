@@ -36,10 +36,18 @@ class Judges(unittest.TestCase):
 
         self.assertTrue(is_wrong("healthy", 160, failing(100, 200)))
         self.assertFalse(is_wrong("healthy", 140, failing(100, 200)))
+        ended_and_broken_again = [*failing(100, 160), *failing(166, 168)]
+        self.assertTrue(is_wrong("healthy", 160, ended_and_broken_again))
+        self.assertFalse(is_wrong("healthy", 160, ended_and_broken_again, Outage([], 165, 170)))
         self.assertFalse(is_wrong("degraded", 160, failing(100, 200)))
         self.assertFalse(is_wrong("critical", 310, failing(100, 200)))
         self.assertTrue(is_wrong("critical", 330, failing(100, 200)))
         self.assertFalse(is_wrong("critical", 330, [], Outage([], 100, 300)))
+
+    def test_a_lost_aws_is_noticed_by_the_age_of_the_reports(self) -> None:
+        for second, violations in (170, 0), (205, 1):
+            verdicts = [Verdict(second, second + 1, "healthy")]
+            self.assertEqual(len(judges.wrong_verdicts(failing(100, 220), verdicts, [], [100])), violations)
 
     def test_only_the_settled_version_answers(self) -> None:
         requests = [Request("web", second, second + 1, version="1") for second in (5, 9.5, 15, 25)]

@@ -203,7 +203,8 @@ class RestoreWorld final : public World {
     bucket.set(kMarker.key, to_text(Marker{Marker::Kind::kFormed, "token", generation, 1, "i-1", "", "", ""}));
   }
 
-  void on_write(const std::string&, const std::string& text) override {
+  void on_write(const std::string& key, const std::string& text) override {
+    if (key != kMarker.key) return;
     const Marker request = *kMarker.parse(text);
     const Result<Marker> before = kMarker.parse(bucket.text(kMarker.key));
     require(request.generation > std::max(generation_, before.ok() ? before->generation : 0),

@@ -80,7 +80,9 @@ class Operator final : public Reporter, private Waiter {
   void event(const nlohmann::ordered_json&, const std::string&) override {}
   void table(std::vector<std::vector<std::string>>) override {}
   void progress(const std::string&) override {}
-  void warn(const std::string&, const std::string&) override {}
+  void remark(const std::string&, Remark) override {}
+  void diagnostics(const Diagnostics&, const std::string&, Show) override {}
+  Status<> run_until_signal(Task<bool> task) override { return shown_unless(loop_.run(std::move(task))); }
   Status<> confirm(const Question& question) override;
   Status<> check_interrupt() override;
 

@@ -40,7 +40,7 @@ class GroupWorld final : public World {
     if (size > 2 && happens(300)) instances[static_cast<size_t>(pick(0, 2))].boots_s = kNever;
     advance(seconds(kPendingSeconds + 1));
     group.template_version = happens(250) ? "broken" : "2";
-    if (mutation == Mutation::kLocalLock) local_keys = {kNodesLease.of(group.role).key};
+    if (mutation == Mutation::kLocalLock) local_keys = {kClusterLease.key};
     if (mutation == Mutation::kLocalRecord) local_keys = {kRoleRoll.of("worker").key, kEtcdRoll.key};
   }
 

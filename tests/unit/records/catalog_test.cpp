@@ -37,9 +37,9 @@ void expect_same_bytes(const Record<T>&... records) {
 
 TEST(Catalog, StoredBytesStay) {
   expect_same_bytes(kMarker, kMemberReport, kMemberProblems, kEtcdReport, kBackupRequest, kUpgradeRequest, kMachines,
-                    kSwarmObject, kApplyRequest, kRepairs, kRollNotice, kEtcdRoll, kRoleRoll, kNodesLease, kAppVersion,
-                    kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook, kRunRequest,
-                    kLogRequest, kLogResponse, kDatabaseBook, kRotationRequest);
+                    kSwarmObject, kApplyRequest, kRepairs, kRollNotice, kEtcdRoll, kRoleRoll, kClusterLease,
+                    kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
+                    kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kRotationRequest);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

@@ -1,4 +1,4 @@
-// terrace apps: lists the cluster's applications from the swarm leader's report.
+// terrace apps: its subcommands, and those that show the swarm leader's report.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -6,11 +6,10 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "base/json_fields.h"
-#include "cli/commands/apps/apps_access.h"
-#include "cli/commands/apps/apps_folder.h"
+#include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
+#include "cluster/apps/request_wait.h"
 #include "records/runs.h"
 
 namespace terrace::cli {
@@ -21,56 +20,55 @@ std::string tasks_of(uint64_t running, uint64_t desired) {
   return fmt::format("{}/{}", running, desired);
 }
 
-int list_apps(Context& context, const Arguments& arguments) {
-  bool json = false;
-  Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
-  flags.boolean("json", &json, "Print the list as JSON.");
-  AppsAccess access(context);
-  access.cluster().add_to(flags);
-  if (auto code = context.parse(flags, arguments)) return *code;
-  if (!access.open(false)) return 1;
-  const std::optional<AppsReport> report = access.report();
-  if (!report) return 1;
-  if (json) context.print(to_text(*report));
-  if (!json && !report->applications.empty()) {
+Status<> print_apps(Context& context, const Apps& apps, bool json) {
+  const AppsReport report = TRY(apps.report());
+  if (json) context.print(to_text(report));
+  if (!json && !report.applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
-    for (const AppReport& each : report->applications)
+    for (const AppReport& each : report.applications)
       rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.desired()), each.who,
-                      age_text(each.since, access.now())});
+                      age_text(each.since, whole_seconds(context.clock.wall()))});
     context.print(table_text(rows, context.terminal.color()));
   }
-  if (!access.is_recent(*report)) return access.fail_unresponsive(*report, 1);
-  if (json) return 0;
-  if (report->applications.empty())
+  TRY(apps.require_recent(report));
+  if (json) return {};
+  if (report.applications.empty())
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
-  std::vector<std::string> problems = report->problems;
-  for (const AppReport& app : report->applications) {
+  std::vector<std::string> problems = report.problems;
+  for (const AppReport& app : report.applications) {
     for (const ServiceView& service : app.services) {
       for (const auto& [code, warning] : service.warnings) problems.push_back(app.name + ": " + warning);
     }
   }
   if (!problems.empty()) context.print("\n");
   for (const std::string& each : problems) context.print(visible(each) + "\n");
-  return 0;
+  return {};
 }
 
-void print_runs(AppsAccess& access, const std::vector<Run>& runs) {
+int list_apps(Context& context, const Arguments& arguments) {
+  Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
+  AppsCommand command(context, flags);
+  flags.boolean("json", &command.json, "Print the list as JSON.");
+  if (auto code = command.parse(arguments)) return *code;
+  return command.run(false, [&](Apps& apps) { return print_apps(context, apps, command.json); });
+}
+
+void print_runs(Context& context, const std::vector<Run>& runs) {
   constexpr size_t kMaxRows = 15;
   std::vector<std::vector<std::string>> rows = {{"RUN", "SERVICE", "KIND", "STATE", "STARTED", "NOTE"}};
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
     if (rows.size() <= kMaxRows || run->is_active())
       rows.push_back({run->id, run->service, to_string(run->kind), to_string(run->state),
-                      age_text(run->started, access.now()) + " ago", visible(run->why)});
+                      age_text(run->started, whole_seconds(context.clock.wall())) + " ago", visible(run->why)});
   }
-  if (!runs.empty()) access.context().print("\n" + table_text(rows, access.context().terminal.color()));
+  if (!runs.empty()) context.print("\n" + table_text(rows, context.terminal.color()));
 }
 
-void print_status(AppsAccess& access, const AppReport& app, const std::vector<AppsAccess::Version>& versions) {
-  Context& context = access.context();
+void print_status(Context& context, const AppReport& app, const std::vector<Apps::Version>& versions) {
   const bool color = context.terminal.color();
   context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, app.state, app.version,
-                            visible(app.who), age_text(app.since, access.now())));
+                            visible(app.who), age_text(app.since, whole_seconds(context.clock.wall()))));
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
   std::vector<std::string> errors;
@@ -89,15 +87,15 @@ void print_status(AppsAccess& access, const AppReport& app, const std::vector<Ap
     if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(warning_code::kOneNode))
       context.print(visible(fmt::format("{}: all tasks are on {}\n", each.name, each.containers.begin()->first)));
   }
-  for (const std::string& sentence : overrides_of(app)) context.print(visible(sentence) + "\n");
+  for (const std::string& sentence : cluster::overrides_of(app)) context.print(visible(sentence) + "\n");
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");
-  print_runs(access, app.runs.value_or(std::vector<Run>()));
+  print_runs(context, app.runs.value_or(std::vector<Run>()));
   rows = {{"VERSION", "STORED", "IS"}};
-  for (const AppsAccess::Version& each : versions) {
+  for (const Apps::Version& each : versions) {
     const std::optional<Duration> stored = aws::parse_timestamp(each.time);
     const int64_t when = stored ? whole_seconds(*stored) : 0;
-    rows.push_back({each.name, age_text(when, access.now()) + " ago",
+    rows.push_back({each.name, age_text(when, whole_seconds(context.clock.wall())) + " ago",
                     each.name == app.version  ? "in use"
                     : each.name == app.failed ? "failed"
                     : each.has_run == false   ? "never ran"
@@ -107,33 +105,24 @@ void print_status(AppsAccess& access, const AppReport& app, const std::vector<Ap
 }
 
 int status(Context& context, const Arguments& arguments) {
-  bool json = false;
   Flags flags(
       "apps status [options] NAME",
       "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its versions.");
-  flags.boolean("json", &json, "Print it as JSON.");
-  AppsAccess access(context);
-  access.cluster().add_to(flags);
-  Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1) return context.fail("Which application?", "For example: terrace apps status registry");
-  if (!access.open(false)) return 1;
-  const std::optional<AppsReport> report = access.report();
-  const std::optional<AppReport> app = report ? access.report_of(rest[0]) : std::nullopt;
-  if (!app) return 1;
-  const std::optional<std::vector<AppsAccess::Version>> versions = access.versions(app->name);
-  if (!versions) return 1;
-  if (json) {
-    nlohmann::json document = json_of(*app);
-    for (const AppsAccess::Version& each : *versions) {
+  AppsCommand command(context, flags);
+  flags.boolean("json", &command.json, "Print it as JSON.");
+  if (auto code = command.parse(arguments)) return *code;
+  return command.run(false, [&](Apps& apps) -> Status<> {
+    const AppsReport report = TRY(apps.report());
+    const AppReport app = TRY(apps.report_of(report, command.rest[0]));
+    const std::vector<Apps::Version> versions = TRY(apps.versions(app.name));
+    nlohmann::json document = json_of(app);
+    for (const Apps::Version& each : versions) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
       if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;
     }
-    context.print(json_text(document, 2) + "\n");
-  } else {
-    print_status(access, *app, *versions);
-  }
-  return access.is_recent(*report) ? 0 : access.fail_unresponsive(*report, 1);
+    command.json ? context.print_json(document) : print_status(context, app, versions);
+    return apps.require_recent(report);
+  });
 }
 
 constexpr Command kAppsSubcommands[] = {
@@ -153,6 +142,45 @@ constexpr Command kAppsSubcommands[] = {
 };
 
 }  // namespace
+
+void AppsCommand::add_wait_flags() {
+  flags_.boolean("detach", &detach, "Don't wait for the result.");
+  flags_.boolean("json", &json, "Print the result as JSON.");
+  flags_.duration("timeout", &timeout, "DURATION",
+                  "How long to wait. The change continues in the cluster after that. Defaults to 10m.");
+}
+
+std::optional<int> AppsCommand::parse(const Arguments& arguments) {
+  flags_.call(
+      "cluster", [this](std::string name) { cluster_name = std::move(name); }, "NAME",
+      "Work on this cluster without its directory. The region and the credentials are found as the AWS CLI finds "
+      "them.");
+  return context_.parse_by_usage(flags_, arguments, &rest);
+}
+
+int AppsCommand::end_wait(const Error& error) const {
+  context_.fail(error);
+  return error.code == Error::kTimeout || error.code == Error::kInterrupted ? 2 : 1;
+}
+
+Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) const {
+  const Signals signals(context_);  // before anything is printed that a person may answer with Ctrl-C
+  apps.reporter.say(request.heading);
+  if (detach) {
+    if (json) context_.print_json({{"name", request.app}, {"request", request.id}});
+    apps.reporter.say(fmt::format("Requested. To see the progress, run \"terrace apps status {}\".", request.app));
+    return 0;
+  }
+  const Result<std::optional<AppReport>> ended = cluster::await_request(apps, request, timeout, !json);
+  if (!ended.ok()) return end_wait(ended.error());
+  if (!*ended) {
+    if (json) context_.print_json({{"name", request.app}, {"state", "removed"}});
+    apps.reporter.say(request.app + " is removed. Its volumes stay on the nodes.");
+    return 0;
+  }
+  if (json) context_.print(to_text(**ended));
+  return context_.exit_code(cluster::report_outcome(apps, request, **ended, !json));
+}
 
 int apps_command(Context& context, const Arguments& arguments) {
   const bool wants_help =

@@ -1,6 +1,4 @@
 // terrace alarms: lists the alarms of the stack alarms, and sets one off.
-#include <algorithm>
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -10,44 +8,11 @@
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/views/table.h"
 #include "cluster/account/alarms.h"
+#include "cluster/may_change.h"
 
 namespace terrace::cli {
 
 namespace {
-
-struct ClusterAlarms {
-  nlohmann::json alarms;
-  std::vector<std::string> recipients;
-  std::vector<std::string> unconfirmed;
-};
-
-// Returns nullopt after printing the error.
-std::optional<ClusterAlarms> read_alarms(Context& context, ClusterAccess& access) {
-  const std::string& name = access.values().name;
-  const std::vector<std::string> wanted = access.values().texts("alarm_emails");
-  const auto recipients = context.loop.run(cluster::read_alarm_recipients(access.aws(), name));
-  if (!recipients) {
-    access.fail("Reading the subscriptions of the alarms", recipients.error());
-    return std::nullopt;
-  }
-  const cluster::AlarmRecipients& confirmed = *recipients;
-  if (!confirmed) {
-    context.fail(fmt::format("The cluster {} has no alarms", name),
-                 wanted.empty() ? "Set alarm_emails in cluster.tfvars, then run \"terrace up alarms\"."
-                                : "To create them, run \"terrace up alarms\".");
-    return std::nullopt;
-  }
-  nlohmann::json params = {{"ActionPrefix", cluster::alarm_topic_arn(access.aws(), name)}};
-  const aws::ApiResult listed =
-      context.loop.run(access.aws().client().call_all("cloudwatch", "DescribeAlarms", std::move(params)));
-  if (!listed) {
-    access.fail("Reading the alarms", listed.error());
-    return std::nullopt;
-  }
-  return ClusterAlarms{list_at(*listed, "MetricAlarms"),
-                       {confirmed->begin(), confirmed->end()},
-                       cluster::unconfirmed_addresses(wanted, *confirmed)};
-}
 
 int list_alarms(Context& context, const Arguments& arguments) {
   bool json = false;
@@ -55,8 +20,8 @@ int list_alarms(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  const std::optional<ClusterAlarms> found = access.connect() ? read_alarms(context, access) : std::nullopt;
-  if (!found) return 1;
+  const Result<cluster::ClusterAlarms> found = cluster::read_alarms(access);
+  if (!context.check(found)) return 1;
   nlohmann::json alarms = nlohmann::json::array();
   std::vector<std::vector<std::string>> rows = {{"NAME", "STATE", "SINCE"}};
   for (const nlohmann::json& each : found->alarms) {
@@ -85,31 +50,15 @@ int test_alarm(Context& context, const Arguments& arguments) {
               "next evaluation.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  ClusterAccess access(context);
-  const std::optional<ClusterAlarms> found =
-      access.connect() && access.may_change() ? read_alarms(context, access) : std::nullopt;
-  if (!found) return 1;
-  if (found->recipients.empty())
-    return context.fail(
-        "Nobody would receive the email",
-        "No address has confirmed its subscription. Open the link in the email from AWS Notifications.");
-  const std::string name = access.values().name + "-quorum";
-  const auto alarm = std::ranges::find_if(found->alarms, [&](const auto& each) { return each["AlarmName"] == name; });
-  if (alarm == found->alarms.end())
-    return context.fail(fmt::format("The alarm {} does not exist", name), "To create it, run \"terrace up alarms\".");
-  if (text_at(*alarm, "StateValue") == "ALARM")
-    return context.fail(
-        fmt::format("The alarm {} is already firing", name),
-        "CloudWatch sends an email only when an alarm changes its state. To see why it fires, run \"terrace status\".");
-  nlohmann::json params = {
-      {"AlarmName", name}, {"StateValue", "ALARM"}, {"StateReason", "This is a test by \"terrace alarms test\"."}};
-  const aws::ApiResult set =
-      context.loop.run(access.aws().client().call("cloudwatch", "SetAlarmState", std::move(params)));
-  if (!set) return access.fail("Triggering " + name, set.error());
-  context.print(
-      json ? json_text({{"alarm", name}, {"recipients", found->recipients}}, 2) + "\n"
-           : fmt::format("Triggered {}. Check that an email reaches {}.\n", name, visible(joined(found->recipients))));
-  return 0;
+  return run_query(context, json, [&](cluster::Directory& directory) -> Status<> {
+    TRY(cluster::may_change(directory));
+    const cluster::ClusterAlarms found = TRY(cluster::read_alarms(directory));
+    const std::string name = TRY(cluster::trigger_test_alarm(directory.cluster(), found));
+    if (json) context.print_json({{"alarm", name}, {"recipients", found.recipients}});
+    directory.reporter.say(
+        fmt::format("Triggered {}. Check that an email reaches {}.", name, joined(found.recipients)));
+    return {};
+  });
 }
 
 constexpr Command kAlarmsSubcommands[] = {

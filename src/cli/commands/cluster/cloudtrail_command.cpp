@@ -29,7 +29,7 @@ int change(Context& context, const Arguments& arguments, const char* name, const
   flags.boolean("auto-approve", &run.auto_approve, "Don't ask for confirmation.");
   flags.boolean("json", &run.json, "Print the progress as JSON lines.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   return dry_run ? plan_stacks(context, run, {kStack}) : apply_stacks(context, run, {kStack}, Listing::kCompact);
 }
 
@@ -50,13 +50,13 @@ int show(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   const nlohmann::json arn = cluster::output_of(access.state(kStack), "trail_arn");
-  if (!arn.is_string()) return access.never_created(kStack);
+  if (!arn.is_string()) return context.fail(access.never_created(kStack));
   nlohmann::json one = {{"trailNameList", nlohmann::json::array({arn})}};
   nlohmann::json named = {{"Name", arn}};
   aws::ApiResult trails = context.loop.run(access.aws().client().call(kStack, "DescribeTrails", std::move(one)));
-  if (!trails) return access.fail("Reading the trail", trails.error());
+  if (!trails) return context.fail(cluster::request_failed("Reading the trail", trails.error()));
   const nlohmann::json list = trails->value("trailList", nlohmann::json::array());
   const auto found =
       std::find_if(list.begin(), list.end(), [&](const auto& each) { return arn == text_at(each, "TrailARN"); });
@@ -66,7 +66,7 @@ int show(Context& context, const Arguments& arguments) {
         fmt::format("{} is in the state, but not in AWS. To create it again, run \"terrace up cloudtrail\".",
                     arn.get<std::string>()));
   aws::ApiResult status = context.loop.run(access.aws().client().call(kStack, "GetTrailStatus", std::move(named)));
-  if (!status) return access.fail("Reading the trail's status", status.error());
+  if (!status) return context.fail(cluster::request_failed("Reading the trail's status", status.error()));
   const nlohmann::json& trail = *found;
   const Json answer = {{"name", trail.value("Name", "")},
                        {"arn", arn},

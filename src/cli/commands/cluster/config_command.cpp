@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "aws/objects.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
@@ -14,20 +13,13 @@
 #include "cli/run/signals.h"
 #include "cli/run/stacks/cluster_run.h"
 #include "cli/views/line_diff.h"
-#include "cluster/wake_nodes.h"
-#include "node/boot/bootstrap.h"
+#include "cluster/nodes/role_config.h"
 
 namespace terrace::cli {
 
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr const char* kObject = "module.nodes.aws_s3_object.node_config";
-
-std::string key_of(const std::string& role) {
-  return role + "/ignition.json";
-}
 
 // What a data URL holds; nothing where it is another URL.
 std::optional<std::string> inline_content(const std::string& source) {
@@ -62,42 +54,10 @@ std::string readable(const std::string& text) {
   return whole;
 }
 
-// A role whose stack has such an object in its state.
-class RoleConfig {
- public:
-  RoleConfig(Context& context, std::string role) : context_(context), access_(context), role_(std::move(role)) {}
-
-  // Zero where the role has a configuration; otherwise the exit code after an error was shown.
-  int open() {
-    if (!access_.connect()) return 1;
-    const auto& stacks = access_.stacks().stacks();
-    if (!stacks.contains(role_) || !context_.files.exists(stacks.at(role_).directory + "/node_variables.tf"))
-      return context_.fail(
-          "Unknown role " + role_,
-          "A role is a stack with nodes, such as etcd, worker or admiral. For example: terrace config show etcd");
-    if (!access_.was_created(role_)) return access_.never_created(role_);
-    return 0;
-  }
-
-  Result<std::optional<aws::StoredObject>, aws::ApiError> stored() {
-    std::string bucket = access_.bucket("cloudinit");
-    std::string key = key_of(role_);
-    return context_.loop.run(aws::read_object(access_.aws(), bucket, key));
-  }
-  std::string url() const { return "s3://" + access_.bucket("cloudinit") + "/" + key_of(role_); }
-  int fail(const aws::ApiError& error) const { return access_.fail("Reading " + url(), error); }
-  ClusterAccess& access() { return access_; }
-
- private:
-  Context& context_;
-  ClusterAccess access_;
-  std::string role_;
-};
-
 RunFlags only_the_object() {
   RunFlags run;
   run.only = true;
-  run.targets = {kObject};
+  run.targets = {cluster::kNodeConfigAddress};
   run.warns_of_targets = false;
   return run;
 }
@@ -106,34 +66,28 @@ std::string as_the_files(const std::string& url) {
   return url + " is up to date with the local files.\n";
 }
 
-int one_role(Context& context, const Arguments& rest, const char* command) {
-  if (rest.size() == 1) return 0;
-  return context.fail("Role missing", fmt::format("Name one role. For example: terrace config {} etcd", command));
-}
-
 int show(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("config show [options] ROLE", "Prints the configuration that nodes of a role receive from the bucket.");
   flags.boolean("json", &json, "Print the Ignition configuration itself.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = one_role(context, rest, "show")) return code;
-  RoleConfig config(context, rest[0]);
-  if (int code = config.open()) return code;
-  const auto object = config.stored();
-  if (!object) return config.fail(object.error());
-  if (!object->has_value())
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  ClusterAccess access(context);
+  const Result<cluster::RoleConfig> config = cluster::read_role_config(access, rest[0]);
+  if (!context.check(config)) return 1;
+  const std::optional<StoredObject>& object = config->stored;
+  if (!object)
     return context.fail(
         "The configuration does not exist",
         fmt::format(
             "{} is missing, so new nodes can't be configured. To create it again, run \"terrace config push {}\".",
-            config.url(), rest[0]));
+            config->url, rest[0]));
   if (json) {
-    context.print((*object)->body + "\n");
+    context.print(object->body + "\n");
     return 0;
   }
-  context.print(fmt::format("{}\nmodified {}, version {}\n\n{}", config.url(), (*object)->modified,
-                            (*object)->version_id.empty() ? "none" : (*object)->version_id, readable((*object)->body)));
+  context.print(fmt::format("{}\nmodified {}, version {}\n\n{}", config->url, object->modified,
+                            object->version_id.empty() ? "none" : object->version_id, readable(object->body)));
   return 0;
 }
 
@@ -144,17 +98,16 @@ int diff(Context& context, const Arguments& arguments) {
               "are any.");
   flags.boolean("json", &json, "Print both configurations, and whether they differ, as JSON.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = one_role(context, rest, "diff")) return code;
-  RoleConfig config(context, rest[0]);
-  if (int code = config.open()) return code;
-  const auto object = config.stored();
-  if (!object) return config.fail(object.error());
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  ClusterAccess access(context);
+  const Result<cluster::RoleConfig> config = cluster::read_role_config(access, rest[0]);
+  if (!context.check(config)) return 1;
+  const std::optional<StoredObject>& object = config->stored;
 
   Signals signals(context);
   RunFlags reading = only_the_object();
   reading.lock = false;
-  ClusterRun run(context, config.access(), reading);
+  ClusterRun run(context, access, reading);
   if (!run.find(rest, false)) return 1;
   run.plan("OperationTypePlan");
   const Diagnostics& errors = run.plan_errors(rest[0]);
@@ -162,7 +115,7 @@ int diff(Context& context, const Arguments& arguments) {
   if (!errors.has_errors()) {
     const plan::Plan& plan = *run.plan_of(rest[0]);
     for (const plan::ResourceChange& change : plan.changes) {
-      if (plan.address_of(change) != kObject || change.after.is_null()) continue;
+      if (plan.address_of(change) != cluster::kNodeConfigAddress || change.after.is_null()) continue;
       const lang::Value content = change.after.without_marks_deep().attribute("content");
       if (content.has_content()) wanted = content.as_string();
     }
@@ -175,54 +128,23 @@ int diff(Context& context, const Arguments& arguments) {
     return context.fail("The configuration is not known yet",
                         fmt::format("It depends on values that are known after apply, or {} was removed from the "
                                     "stack. For details, run \"terrace plan {}\".",
-                                    kObject, rest[0]));
+                                    cluster::kNodeConfigAddress, rest[0]));
 
-  const std::string before = object->has_value() ? (*object)->body : std::string();
+  const std::string before = object ? object->body : std::string();
   const bool differs = before != *wanted;
   if (json) {
-    const Json answer = {{"url", config.url()},
+    const Json answer = {{"url", config->url},
                          {"differs", differs},
                          {"stored", checked_json<Json>(before)},
                          {"wanted", checked_json<Json>(*wanted)}};
     context.print(json_text(answer, 2) + "\n");
   } else if (!differs) {
-    context.print(as_the_files(config.url()));
+    context.print(as_the_files(config->url));
   } else {
     context.print(
-        unified_diff(config.url(), "the files", readable(before), readable(*wanted), context.terminal.color()));
+        unified_diff(config->url, "the files", readable(before), readable(*wanted), context.terminal.color()));
   }
   return differs ? 2 : 0;
-}
-
-// Names the version that lies in the bucket, for nodes to take up.
-int take_up_now(Context& context, const std::string& role) {
-  RoleConfig config(context, role);
-  if (int code = config.open()) return code;
-  if (!config.access().check_session_lock()) return 1;
-  Result<std::optional<aws::StoredObject>, aws::ApiError> object = config.stored();
-  if (!object) return config.fail(object.error());
-  if (!object->has_value())
-    return context.fail("The configuration does not exist",
-                        config.url() + " is missing. To create it, run \"terrace config push\" without -now.");
-  const std::string version = node::node_configuration_version((*object)->body);
-  const cluster::Cluster& opened = config.access().cluster();
-  if (!context.check(opened.write(kApplyRequest.of(role), {version}))) return 1;
-  if (role == "etcd") cluster::wake_etcd_nodes(opened);
-  context.print(fmt::format("The nodes of {} will apply configuration {} within a minute.\n", role, version));
-  return 0;
-}
-
-// The launch template has the image, so a configuration for another architecture must not go to the bucket alone.
-int check_same_architecture(Context& context, RoleConfig& config, const std::string& role) {
-  const std::string type = config.access().values().text(role + "_instance_type");
-  const auto object = config.stored();
-  if (!object) return config.fail(object.error());
-  const Result<node::NodeConfiguration> stored = node::parse_ignition(object->has_value() ? (*object)->body : "");
-  if (type.empty() || !stored.ok() || stored->architecture == architecture_of_type(type)) return 0;
-  return context.fail("A push cannot change the architecture of " + role,
-                      fmt::format("Its nodes are {1}, and {0}_instance_type is now {2}. Nothing was changed. Run "
-                                  "\"terrace up -roll {0}\".",
-                                  role, to_string(stored->architecture), type));
 }
 
 int push(Context& context, const Arguments& arguments) {
@@ -235,16 +157,15 @@ int push(Context& context, const Arguments& arguments) {
   flags.boolean("now", &now, "Also apply it on running nodes, within a minute.");
   flags.boolean("auto-approve", &run.auto_approve, "Don't ask for confirmation.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = one_role(context, rest, "push")) return code;
-  {
-    RoleConfig config(context, rest[0]);
-    if (int code = config.open()) return code;
-    if (int code = check_same_architecture(context, config, rest[0])) return code;
-    run.unchanged = as_the_files(config.url());
-  }
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  ClusterAccess access(context);
+  const Result<cluster::RoleConfig> config = cluster::read_role_config(access, rest[0]);
+  if (!context.check(config) || !context.check(cluster::check_same_architecture(access.values(), rest[0], *config)))
+    return 1;
+  run.unchanged = as_the_files(config->url);
   if (const int code = apply_stacks(context, run, rest, Listing::kCompact); code != 0 || !now) return code;
-  return take_up_now(context, rest[0]);
+  return run_change(context, false,
+                    [&](cluster::Directory& directory) { return cluster::apply_config_now(directory, rest[0]); });
 }
 
 constexpr Command kConfigSubcommands[] = {

@@ -6,7 +6,6 @@
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/views/page.h"
 #include "node/runtime/http_server.h"
@@ -87,10 +86,7 @@ class Dashboard {
     Context quiet{terminal,        context_.environment, context_.clock,   context_.files,
                   context_.random, context_.loop,        context_.network, context_.log};
     quiet.signals = &signals_;
-    RunFlags flags;
-    flags.lock = false;
-    flags.only = !stacks_.empty();
-    std::optional<ClusterStatus> status = read_status(quiet, flags, stacks_);
+    std::optional<ClusterStatus> status = read_status(quiet, stacks_);
     if (signals_.interrupt.requested) return;
     if (status) {
       page_ = status_page(context_, *status, PageKind::kLive);
@@ -144,7 +140,7 @@ int dashboard_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (port < 0 || port > 65535)
     return context.fail("Invalid value for -port", "-port must be a number between 1 and 65535.");
-  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   warn_of_overridden_values(context);
   return Dashboard(context, rest).run(port);
 }

@@ -11,9 +11,9 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster/cluster_access.h"
-#include "cli/run/cluster/moved_states.h"
 #include "cluster/account/doctor.h"
 #include "cluster/state_values.h"
+#include "cluster/states/moved_states.h"
 #include "cluster/value_checks.h"
 #include "diag/location.h"
 
@@ -99,8 +99,7 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
   if (diagnostics.has_errors()) return;
   if (diagnostics.empty()) findings.push_back({Level::kOk, "values", "cluster.tfvars is valid", ""});
 
-  Checked<std::shared_ptr<aws::Backend>> opened =
-      context.loop.run(access.aws_access().pool.open(access.values().provider_config()));
+  Checked<std::shared_ptr<aws::Backend>> opened = context.loop.run(access.pool.open(access.values().provider_config()));
   add_diagnostics(opened.diagnostics, "credentials", findings);
   if (opened.diagnostics.has_errors() || !opened.value) return;
   const std::string& account = opened.value->account_id;
@@ -125,7 +124,8 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
            cluster::examine_account(*opened.value, access.values(), std::set<std::string>(names.begin(), names.end()),
                                     std::move(created), std::move(optional), std::move(zones))))
     findings.push_back(std::move(finding));
-  if (const std::optional<MovedStates> moved = find_moved_states(context, access, MoveSearch::kDefaultBucket))
+  if (const std::optional<cluster::MovedStates> moved =
+          cluster::find_moved_states(access, cluster::MoveSearch::kDefaultBucket))
     findings.push_back({Level::kWarning, "states", moved->summary, moved->cause + " " + moved->advice});
   try_plan(context, named, findings);
   add_locks(access, names, findings);
@@ -155,15 +155,14 @@ int doctor_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);
-  if (!access.read()) return 1;
-  Checked<std::vector<std::string>> names = access.stacks().select(rest, false, false);
-  context.show(names.diagnostics);
-  if (names.diagnostics.has_errors()) return 1;
+  if (!context.check(access.read())) return 1;
+  const Result<std::vector<std::string>> names = access.select(rest, false);
+  if (!context.check(names)) return 1;
   std::vector<cluster::Finding> findings;
   context.on_diagnostics = [&](const Diagnostics& diagnostics, const std::string& directory) {
     add_diagnostics(diagnostics, "stacks", findings, directory);
   };
-  examine(context, access, rest, names.value, findings);
+  examine(context, access, rest, *names, findings);
   context.on_diagnostics = nullptr;
   const bool is_stopped = std::ranges::count(findings, Level::kError, &cluster::Finding::level) > 0;
   if (json) {

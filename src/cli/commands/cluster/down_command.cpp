@@ -4,17 +4,18 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <filesystem>
 
+#include "apply/directory_view.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
-#include "cli/run/cluster/local_files.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/run/stacks/cluster_run.h"
-#include "cli/run/stacks/folderless_states.h"
 #include "cluster/edits/protections.h"
-#include "state/session.h"
+#include "cluster/run/folderless_states.h"
+#include "cluster/run/local_files.h"
 
 namespace terrace::cli {
 
@@ -38,28 +39,30 @@ class Down {
     std::set<std::string> approved;
     {
       ClusterRun shown(context_, access_, flags_);
-      if (!choose_stacks(context_, access_, shown, flags_, names) || !access_.check_session_lock()) return 1;
+      if (!choose_stacks(context_, access_, shown, flags_, names) || !context_.check(access_.check_session_lock()))
+        return 1;
       shown.plan("OperationTypeApply");
       int code = shown.show_plans(listing);
       const bool has_changes = code == 0 && shown.has_changes();
-      if (has_changes && !approve_all(shown, protections)) code = 1;
+      if (has_changes && (!shown.lock_cluster(lock_, running_command()) || !approve_all(shown, protections))) code = 1;
       const bool applies = has_changes || (listing == Listing::kFull && !shown.selected().empty());
-      if (code == 0 && protections.empty() && applies) code = shown.apply(signals_);
+      if (code == 0 && protections.empty() && applies) code = shown.apply(signals_, lock_);
       approved = destroyed_by(shown);
       shown.close();
       if (code != 0 || protections.empty()) return code;
     }
-    if (!remove_protections(protections)) return 1;
+    const auto lock_timeout = flags_.lock ? std::optional(flags_.lock_timeout) : std::nullopt;
+    if (!context_.check(cluster::remove_protections(access_, protections, lock_timeout))) return 1;
     // Plan again, now that the protections are removed.
     ClusterRun again(context_, access_, flags_);
     if (!again.find(names, true)) return 1;
     again.plan("OperationTypeApply");
     const std::set<std::string> now = destroyed_by(again);
     int code = 1;
-    if (plans_of(again).size() < again.selected().size())
+    if (again.plans().size() < again.selected().size())
       for (const std::string& name : again.selected()) context_.show(again.plan_errors(name));
     else if (std::includes(approved.begin(), approved.end(), now.begin(), now.end()))
-      code = again.apply(signals_);
+      code = again.apply(signals_, lock_);
     else
       context_.fail("The plan has changed",
                     "More objects would be destroyed now than were shown. Nothing was destroyed. To see the new plan, "
@@ -70,9 +73,9 @@ class Down {
 
   // Lists the protected objects and asks for approval. Returns false unless the user approves.
   bool approve_all(ClusterRun& shown, std::vector<cluster::Protection>& protections) {
-    if (!access_.connect()) return false;
-    const cluster::Destructions plans = plans_of(shown);
-    const std::set<std::string> copies = stored_copies(context_, access_, plans);
+    if (!context_.check(access_.connect())) return false;
+    const cluster::Destructions plans = shown.plans();
+    const std::set<std::string> copies = cluster::stored_copies(access_, plans);
     std::optional<std::vector<cluster::Protection>> found =
         run_until_signal(context_, cluster::find_protections(access_.aws(), plans, copies));
     if (!found) return false;
@@ -85,28 +88,17 @@ class Down {
       context_.print("\nThese objects are protected from deletion:\n" + lines_of(protections));
     if (!flags_.json) print_snapshots(snapshots_);
     if (!shown.approved()) return false;
-    const bool is_approved =
-        protections.empty() || force_ ||
-        approve(context_, "Do you want to destroy the protected objects and everything in them?",
-                "  This removes the databases' deletion protection and deletes all objects in the buckets, in all "
-                "versions, and the applications' images and logs.\n  Only 'yes' will be accepted. Any other answer "
-                "cancels the command, and nothing is "
-                "changed.") ||
-        reject(shown, protections);
-    return is_approved && remove_stored_copies(context_, access_, copies);
-  }
-
-  static cluster::Destructions plans_of(const ClusterRun& run) {
-    cluster::Destructions plans;
-    for (const std::string& name : run.selected()) {
-      if (const plan::Plan* plan = run.plan_of(name)) plans.emplace(name, plan);
-    }
-    return plans;
+    const cluster::Question question{
+        "Destroy", "Do you want to destroy the protected objects and everything in them?",
+        "This removes the databases' deletion protection and deletes all objects in the buckets, in all "
+        "versions, and the applications' images and logs."};
+    if (!protections.empty() && !force_ && !access_.reporter.confirm(question).ok()) return reject(shown, protections);
+    return (!lock_ || shown.check(lock_->renew())) && context_.check(cluster::remove_stored_copies(access_, copies));
   }
 
   static std::set<std::string> destroyed_by(const ClusterRun& run) {
     std::set<std::string> objects;
-    for (const auto& [name, plan] : plans_of(run)) {
+    for (const auto& [name, plan] : run.plans()) {
       for (const plan::ResourceChange& change : plan->changes) {
         if (change.action == plan::Action::kDelete) objects.insert(name + ": " + plan->address_of(change));
       }
@@ -151,53 +143,55 @@ class Down {
     for (const std::string& needed : access_.stacks().at(stack).needs) keep(needed, stays);
   }
 
-  // Removes the protections: of databases in AWS, of buckets in the states. Safe to repeat. Prints the error and
-  // returns false on failure.
-  bool remove_protections(const std::vector<cluster::Protection>& protections) {
-    const Status<aws::ApiError> lifted = context_.loop.run(cluster::unprotect_databases(access_.aws(), protections));
-    if (!lifted) {
-      access_.fail("Removing the deletion protection of a database", lifted.error());
-      return false;
-    }
-    std::set<std::string> stacks;
-    for (const cluster::Protection& each : protections) {
-      if (each.kind == cluster::Protection::Kind::kBucket) stacks.insert(each.stack);
-    }
-    for (const std::string& stack : stacks) {
-      RootState root = access_.root_state(stack);
-      if (!root.open()) return false;
-      state::StateSession session(root.store(), context_.files, context_.loop, context_.random);
-      Diagnostics diagnostics = context_.loop.run(mark_buckets(session, protections));
-      diagnostics.append(context_.loop.run(session.unlock()));
-      context_.show(diagnostics);
-      if (diagnostics.has_errors()) return false;
-    }
-    return true;
-  }
-
-  Task<Diagnostics> mark_buckets(state::StateSession& session, const std::vector<cluster::Protection>& protections) {
-    Diagnostics diagnostics;
-    if (flags_.lock) {
-      std::string operation = "OperationTypeApply";
-      diagnostics = co_await session.lock(std::move(operation), flags_.lock_timeout);
-    }
-    if (diagnostics.has_errors()) co_return diagnostics;
-    Diagnostics opened = co_await session.open();
-    diagnostics.append(std::move(opened));
-    if (diagnostics.has_errors() || !cluster::set_force_destroy(session.edit(), protections)) co_return diagnostics;
-    Diagnostics saved = co_await session.save();
-    diagnostics.append(std::move(saved));
-    co_return diagnostics;
-  }
-
   Context& context_;
   RunFlags flags_;
   bool force_;
   Signals signals_;
   ClusterAccess access_;
+  std::optional<cluster::ClusterLock> lock_;
   Arguments names_;  // as given on the command line
   std::vector<std::string> snapshots_;
 };
+
+// Runs `destroy` and returns its exit code. Each of `names` that is a state without a folder appears to it as a stack
+// without resources. No configuration is written, so a cancelled run leaves nothing that a later `up` would act on.
+int with_folderless_stacks(Context& context, const Arguments& names, const std::function<int(Context&)>& destroy) {
+  const auto has_folder = [&](const std::string& name) {
+    return name == "all" || has_configuration(context, "stacks/" + name);
+  };
+  if (std::ranges::all_of(names, has_folder)) return destroy(context);
+  ClusterAccess access(context);
+  if (!context.check(access.read())) return 1;
+  Checked<std::vector<cluster::FolderlessState>> found = cluster::find_folderless_states(access);
+  std::erase_if(found.value, [&](const auto& each) { return std::ranges::count(names, each.name) == 0; });
+  if (found.value.empty()) {
+    context.show(found.diagnostics);
+    return destroy(context);
+  }
+  std::vector<std::string> created;
+  for (const cluster::FolderlessState& each : found.value) {
+    const std::string folder = "stacks/" + each.name;
+    if (context.files.exists(folder)) continue;
+    if (const Status<FileError> made = context.files.make_directories(folder); !made)
+      return context.fail_action("Creating " + folder, made.error().message);
+    created.push_back(folder);
+  }
+  apply::DirectoryView files(context.files, "", cluster::empty_stacks(access, found.value));
+  Context with_stacks{context.terminal, context.environment, context.clock,   files,
+                      context.random,   context.loop,        context.network, context.log};
+  with_stacks.activity = context.activity;
+  with_stacks.shown_once = context.shown_once;
+  with_stacks.is_for_programs = context.is_for_programs;
+  with_stacks.timeout = context.timeout;
+  const int code = destroy(with_stacks);
+  // The run records its backend there. The folder stays if it also holds something else, such as errored.tfstate.
+  for (const std::string& folder : created) {
+    std::error_code ignored;
+    std::filesystem::remove_all(folder + "/.terraform", ignored);
+    (void)context.files.remove(folder);
+  }
+  return code;
+}
 
 }  // namespace
 
@@ -218,7 +212,7 @@ int down_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   run.destroy = true;
-  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   return take_down_stacks(context, std::move(run), rest, Listing::kCompact, force);
 }
 

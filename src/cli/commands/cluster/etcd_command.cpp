@@ -11,10 +11,11 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cli/run/cluster/operation.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "cluster/etcd/backups.h"
+#include "cluster/may_change.h"
 #include "node/etcd/snapshots.h"
 #include "records/etcd.h"
 
@@ -22,13 +23,12 @@ namespace terrace::cli {
 
 namespace {
 
-// Connects to a cluster that has etcd. Nodes that were made from another directory count, too. Returns false after
-// printing an error.
-bool open_etcd(Context& context, ClusterAccess& access) {
-  if (!access.connect()) return false;
-  if (access.was_created("etcd")) return true;
-  const auto report = cluster::unless_no_bucket(access.cluster().read(kEtcdReport, IfDamaged::kNoValue));
-  return context.check(report) && (!report->object.etag.empty() || access.never_created("etcd") == 0);
+// Connects to a cluster that has etcd. Nodes that were made from another directory count, too.
+Status<> open_etcd(cluster::Directory& directory) {
+  TRY(directory.connect());
+  if (directory.was_created("etcd")) return {};
+  const auto report = TRY(cluster::unless_no_bucket(directory.cluster().read(kEtcdReport, IfDamaged::kNoValue)));
+  return report.object.etag.empty() ? Failure{directory.never_created("etcd")} : Status<>();
 }
 
 std::string size_text(uint64_t bytes) {
@@ -72,7 +72,7 @@ cluster::Verdict etcd_verdict(const cluster::HealthFacts& facts) {
 }
 
 int check_etcd(Context& context, ClusterAccess& access, bool json) {
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   const cluster::Verdict verdict = etcd_verdict(read_etcd_facts(context, access));
   context.print(json ? json_text(nlohmann::ordered_json{{"health", verdict_json(verdict)}}, 2) + "\n"
                      : verdict_text(verdict, context.terminal.color()));
@@ -102,7 +102,7 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
   if (check) return check_etcd(context, access, json);
-  if (!open_etcd(context, access)) return 1;
+  if (!context.check(open_etcd(access))) return 1;
   // The table and the verdict show the same report. Without a verdict, the report alone is read.
   std::optional<cluster::HealthFacts> facts;
   if (!json && !members_only) facts = read_etcd_facts(context, access);
@@ -147,14 +147,12 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
   Flags flags("etcd backup [options]", "Takes a snapshot now and prints its location.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  ClusterAccess access(context);
-  if (!open_etcd(context, access)) return 1;
-  return run_operation(context, access, json,
-                       [&](const cluster::Cluster& opened, cluster::Reporter& reporter) -> Status<> {
-                         const std::string url = TRY(cluster::take_snapshot(opened, reporter));
-                         context.print((json ? json_text({{"snapshot", url}}, 2) : url) + "\n");
-                         return {};
-                       });
+  return run_change(context, json, [&](cluster::Directory& directory) -> Status<> {
+    TRY(open_etcd(directory));
+    const std::string url = TRY(cluster::take_snapshot(directory.cluster(), directory.reporter));
+    json ? context.print_json({{"snapshot", url}}) : context.print(url + "\n");
+    return {};
+  });
 }
 
 int snapshots_subcommand(Context& context, const Arguments& arguments) {
@@ -163,7 +161,7 @@ int snapshots_subcommand(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!open_etcd(context, access)) return 1;
+  if (!context.check(open_etcd(access))) return 1;
   const Result<std::vector<std::string>> keys = cluster::list_snapshots(access.cluster());
   if (!context.check(keys)) return 1;
   if (json) {
@@ -184,14 +182,12 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
               "after the snapshot is lost.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() > 1)
-    return context.fail("Too many command line arguments", "Usage: terrace etcd restore [options] [SNAPSHOT].");
-  ClusterAccess access(context);
-  if (!open_etcd(context, access) || !access.may_change()) return 1;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   if (!rest.empty()) options.snapshot = rest[0];
-  return run_operation(context, access, false, [&](const cluster::Cluster& opened, cluster::Reporter& reporter) {
-    return cluster::restore_etcd(opened, reporter, options);
+  return run_change(context, false, [&](cluster::Directory& directory) -> Status<> {
+    TRY(open_etcd(directory));
+    TRY(cluster::may_change(directory));
+    return cluster::restore_etcd(directory.cluster(), directory.reporter, options);
   });
 }
 

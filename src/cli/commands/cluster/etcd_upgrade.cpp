@@ -2,26 +2,26 @@
 #include <fmt/format.h>
 
 #include "aws/objects.h"
+#include "base/own_process.h"
 #include "cli/commands/cluster/etcd_command.h"
 #include "cli/commands/stack_commands.h"
-#include "cli/run/cluster/operation.h"
-#include "cli/run/own_process.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/run/signals.h"
 #include "cli/run/stacks/cluster_run.h"
 #include "cluster/etcd/upgrade.h"
+#include "cluster/may_change.h"
+#include "cluster/nodes/role_config.h"
 #include "lang/members.h"
 
 namespace terrace::cli {
 
 namespace {
 
-constexpr const char* kEtcdConfigurationAddress = "module.nodes.aws_s3_object.node_config";
-
 // Returns false after printing an error.
 bool are_files_applied(Context& context, ClusterAccess& access, const std::string& file_image) {
   const auto stored =
       context.loop.run(aws::read_object(access.aws(), access.bucket("cloudinit"), cluster::kEtcdConfiguration));
-  if (!stored) return access.refuse("Reading the configuration of etcd", stored.error());
+  if (!stored) return context.check(cluster::as_step("Reading the configuration of etcd", stored));
   RunFlags flags;
   flags.lock = false;
   ClusterAccess planning(context);
@@ -36,7 +36,7 @@ bool are_files_applied(Context& context, ClusterAccess& access, const std::strin
     if (plan == nullptr) continue;
     if (stack == "iam") has_iam_changes = plan::has_changes(*plan);
     for (const plan::ResourceChange& change : plan->changes) {
-      if (stack != "etcd" || plan->address_of(change) != kEtcdConfigurationAddress || !stored->has_value()) continue;
+      if (stack != "etcd" || plan->address_of(change) != cluster::kNodeConfigAddress || !stored->has_value()) continue;
       is_applied = cluster::differ_only_in_etcd_image((*stored)->body, lang::text_of(change.after, "content"));
     }
   }
@@ -65,25 +65,22 @@ class UpgradeOnAws final : public cluster::UpgradeEffects {
   }
 
   Result<cluster::SessionLock> take_session_lock(const cluster::SessionLock& wanted) override {
-    return access_.cluster().call("Locking the cluster",
-                                  cluster::take_session_lock(access_.aws(), access_.bucket("config"), wanted));
+    return cluster::take_session_lock(access_.cluster(), wanted);
   }
 
   Status<> remove_session_lock(const std::string& id) override {
-    TRY(access_.cluster().call("Unlocking the cluster",
-                               cluster::remove_session_lock(access_.aws(), access_.bucket("config"), id)));
-    return {};
+    return cluster::remove_session_lock(access_.cluster(), id);
   }
 
   Status<> require_applied_files(const std::string& file_image) override {
-    return shown_unless(are_files_applied(context_, access_, file_image));
+    return cluster::shown_unless(are_files_applied(context_, access_, file_image));
   }
 
   // Unlike apply_stacks(), this does not advise a roll.
   Status<> apply_configuration(const std::string& image) override {
     RunFlags flags;
     flags.only = true;
-    flags.targets = {kEtcdConfigurationAddress};
+    flags.targets = {cluster::kNodeConfigAddress};
     flags.warns_of_targets = false;
     flags.auto_approve = true;
     flags.json = json_;
@@ -91,18 +88,17 @@ class UpgradeOnAws final : public cluster::UpgradeEffects {
     Signals& signals = *context_.signals;
     ClusterAccess access(context_);
     ClusterRun run(context_, access, flags);
-    TRY(shown_unless(choose_stacks(context_, access, run, flags, {"etcd"})));
+    TRY(cluster::shown_unless(choose_stacks(context_, access, run, flags, {"etcd"})));
     run.plan("OperationTypeApply");
     int code = run.show_plans(Listing::kCompact);
-    if (code == 0 && run.has_changes()) code = run.apply(signals);
+    std::optional<cluster::ClusterLock> no_lock;  // the upgrade has it
+    if (code == 0 && run.has_changes()) code = run.apply(signals, no_lock);
     run.close();
     signals.is_changing = false;
-    return shown_unless(code == 0 && !signals.interrupt.requested);
+    return cluster::shown_unless(code == 0 && !signals.interrupt.requested);
   }
 
  private:
-  static Status<> shown_unless(bool is_ok) { return is_ok ? Status<>() : fail_with(Error::kShown, ""); }
-
   Context& context_;
   ClusterAccess& access_;
   bool json_;
@@ -129,14 +125,13 @@ int etcd_upgrade_command(Context& context, const Arguments& arguments) {
   if (!to.empty() && !options.to)
     return context.fail("Invalid value for -to", fmt::format("\"{}\" is not a release of etcd, such as {}.",
                                                              visible(to), cluster::platform_etcd_version().text()));
-  ClusterAccess access(context);
-  if (!access.connect() || (!options.dry_run && !access.may_change())) return 1;
-  if (!access.was_created("etcd")) return access.never_created("etcd");
-  options.directory = working_directory();
-  options.folder = access.folder_of("etcd");
-  UpgradeOnAws effects(context, access, json);
-  return run_operation(context, access, json, [&](const cluster::Cluster& opened, cluster::Reporter& reporter) {
-    return cluster::upgrade_etcd(opened, reporter, effects, options);
+  return run_change(context, json, [&](ClusterAccess& access) -> Status<> {
+    TRY(options.dry_run ? access.connect() : cluster::may_change(access));
+    if (!access.was_created("etcd")) return Failure{access.never_created("etcd")};
+    options.directory = working_directory();
+    options.folder = access.folder_of("etcd");
+    UpgradeOnAws effects(context, access, json);
+    return cluster::upgrade_etcd(access.cluster(), access.reporter, effects, options);
   });
 }
 

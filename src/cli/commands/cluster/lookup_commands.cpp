@@ -8,7 +8,6 @@
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
-#include "cli/run/cluster/nodes.h"
 #include "cli/views/table.h"
 #include "cluster/images.h"
 #include "cluster/state_values.h"
@@ -72,9 +71,9 @@ int elb_name_command(Context& context, const Arguments& arguments) {
               "Prints the DNS names of the cluster's load balancers, or of those in one stack.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);
-  if (!access.read()) return 1;
+  if (!context.check(access.read())) return 1;
   std::string only = rest.empty() ? "" : rest[0];
   std::vector<LoadBalancer> found = load_balancers(access, only);
   if (json) {
@@ -84,7 +83,7 @@ int elb_name_command(Context& context, const Arguments& arguments) {
     context.print(json_text(list, 2) + "\n");
     return 0;
   }
-  if (found.empty() && !only.empty() && !access.was_created(only)) return access.never_created(only);
+  if (found.empty() && !only.empty() && !access.was_created(only)) return context.fail(access.never_created(only));
   if (found.empty())
     return context.fail(
         only.empty() ? "The cluster has no load balancer" : "The stack " + only + " has no load balancer",
@@ -106,9 +105,9 @@ int vpc_id_command(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the ID and the CIDR block as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.read()) return 1;
+  if (!context.check(access.read())) return 1;
   nlohmann::json id = cluster::output_of(access.state("vpc"), "vpc_id");
-  if (!id.is_string()) return access.never_created("vpc");
+  if (!id.is_string()) return context.fail(access.never_created("vpc"));
   if (json) {
     Json object = {{"vpc_id", id}, {"vpc_cidr", cluster::output_of(access.state("vpc"), "vpc_cidr")}};
     context.print(json_text(object, 2) + "\n");
@@ -126,14 +125,14 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   std::vector<Database> found = databases(access);
   for (Database& one : found) {
     if (one.secret.empty()) continue;
     nlohmann::json params = {{"SecretId", one.secret}};
     aws::ApiResult secret =
         context.loop.run(access.aws().client().call("secretsmanager", "GetSecretValue", std::move(params)));
-    if (!secret) return access.fail("Reading the password of " + one.name, secret.error());
+    if (!secret) return context.fail(cluster::request_failed("Reading the password of " + one.name, secret.error()));
     const nlohmann::json value = checked_json(secret->value("SecretString", ""));
     if (!value.is_object() || !value.contains("password"))
       return context.fail(
@@ -156,7 +155,7 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
   }
   if (found.empty() && access.was_created("rds"))
     return context.fail("The cluster has no database", "Add an engine to rds_engines, and run \"terrace up rds\".");
-  if (found.empty()) return access.never_created("rds");
+  if (found.empty()) return context.fail(access.never_created("rds"));
   std::vector<std::vector<std::string>> rows = {{"DATABASE", "USER", "PASSWORD", "ENDPOINT"}};
   for (const Database& one : found)
     rows.push_back({one.name, one.user, one.secret.empty() ? "(in the configuration)" : one.password, one.endpoint});
@@ -179,7 +178,7 @@ int image_command(Context& context, const Arguments& arguments) {
              "The update channel, such as beta. Defaults to the cluster's update_channel.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   if (channel.empty()) channel = access.values().text("update_channel", "stable");
   const std::string key = access.values().text("os", "flatcar");
   const cluster::OperatingSystem* system = cluster::find_operating_system(key);
@@ -190,15 +189,15 @@ int image_command(Context& context, const Arguments& arguments) {
   if (std::find(system->channels.begin(), system->channels.end(), channel) == system->channels.end())
     return context.fail("Invalid channel", fmt::format("{} has no channel \"{}\". The channels are: {}.", system->name,
                                                        channel, fmt::join(system->channels, ", ")));
-  std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
-  if (!groups) return 1;
+  const Result<std::vector<cluster::Group>> groups = access.groups();
+  if (!context.check(groups)) return 1;
   std::map<Architecture, cluster::Image> images;
   for (const cluster::Group& group : *groups) images[group.architecture()];
   if (images.empty()) images[architecture_of_type(access.values().text("worker_instance_type"))];
   for (auto& [architecture, image] : images) {
     Result<std::optional<cluster::Image>, aws::ApiError> newest =
         context.loop.run(cluster::newest_image(access.aws(), *system, channel, architecture));
-    if (!newest) return access.fail("Searching for images", newest.error());
+    if (!newest) return context.fail(cluster::request_failed("Searching for images", newest.error()));
     if (!newest->has_value())
       return context.fail("No image found",
                           fmt::format("{} has no image of the channel \"{}\" in {} for {}.", system->name, channel,

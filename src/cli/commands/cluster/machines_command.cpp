@@ -7,9 +7,9 @@
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
-#include "cli/run/cluster/nodes.h"
 #include "cli/views/table.h"
 #include "cluster/health/health_facts.h"
+#include "cluster/may_change.h"
 
 namespace terrace::cli {
 
@@ -48,8 +48,8 @@ std::optional<Conditions> conditions_of(Context& context, ClusterAccess& access,
       cluster::unless_no_bucket(context.loop.run(cluster::read_member_conditions(*access.cluster().bucket)));
   if (!context.check(in_step("Reading the problems of etcd's nodes", stored))) return std::nullopt;
   if (stored->empty()) return conditions;
-  const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "etcd");
-  if (!groups) return std::nullopt;
+  const Result<std::vector<cluster::Group>> groups = access.groups("etcd");
+  if (!context.check(groups)) return std::nullopt;
   for (const cluster::Group& group : *groups) {
     for (const cluster::Node& each : group.nodes) {
       if (const auto found = stored->find(each.id); found != stored->end()) conditions[each.id] = found->second;
@@ -69,18 +69,18 @@ int machines_command(Context& context, const Arguments& arguments) {
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   const Result<Stored<Machines>> registry = cluster::unless_no_bucket(access.cluster().read(kMachines));
   if (!context.check(registry)) return 1;
   Machines machines = registry->value.value_or(Machines());
   if (!registry->value) {
-    std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
-    if (!groups) return 1;
+    const Result<std::vector<cluster::Group>> groups = access.groups();
+    if (!context.check(groups)) return 1;
     for (const cluster::Group& group : *groups) {
       for (const cluster::Node& each : group.nodes)
         machines.push_back(machine_of(each, access.values().name, access.values().region));
     }
-    if (!json && groups->empty()) return no_nodes(context, access, "");
+    if (!json && groups->empty()) return context.fail(cluster::no_nodes(access, ""));
   }
 
   const std::optional<Conditions> conditions = conditions_of(context, access, machines);

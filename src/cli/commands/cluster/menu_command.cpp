@@ -13,9 +13,9 @@
 
 #include "cli/commands/cluster/menu_model.h"
 #include "cli/commands/commands.h"
-#include "cli/run/child.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
+#include "cluster/child.h"
 
 namespace terrace::cli {
 
@@ -30,7 +30,7 @@ constexpr int kEscape = 27;
 std::vector<StackState> stack_states(Context& context) {
   ClusterAccess access(context);
   std::vector<StackState> states;
-  if (!access.read()) return states;
+  if (!context.check(access.read())) return states;
   (void)access.require_values();  // says what is wrong with them; states are read without
   for (const std::string& name : access.stacks().order()) {
     StackState one;
@@ -261,7 +261,7 @@ class Menu {
   // The chosen action, with the terminal for itself.
   void run_there() {
     context_.print("$ terrace " + running_ + "\n");
-    const int code = run_on_terminal(std::exchange(on_terminal_, std::nullopt)->arguments);
+    const int code = cluster::run_on_terminal(std::exchange(on_terminal_, std::nullopt)->arguments);
     context_.print(fmt::format("\n(exit code {}) Press Enter to return to the menu. ", code));
     (void)context_.terminal.read_line();
     ended(code);
@@ -342,7 +342,7 @@ class Menu {
     std::deque<std::string> lines;
     const std::optional<int> code = child_.read(lines, 0);
     for (std::string& line : lines) model_.log(std::move(line));
-    model_.hear(child_.question());
+    model_.hear(child_.question(kValuePrompt));
     if (!code) return;
     ended(*code);
   }
@@ -350,7 +350,7 @@ class Menu {
   Context& context_;
   std::string cluster_;
   MenuModel model_;
-  Child child_;
+  cluster::Child child_;
   std::optional<MenuAction> on_terminal_;  // chosen, and to be run at once
   std::string running_;
 };
@@ -361,7 +361,7 @@ int menu_command(Context& context, const Arguments& arguments) {
   Flags flags("menu",
               "Opens a full-screen menu with the cluster's stacks, the commands for each of them, and their output.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  if (!is_cluster_directory(context)) return not_a_cluster(context);
+  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
     return context.fail("The menu requires a terminal",
                         "Standard input and output must be a terminal. In scripts, use the other commands. To list "
@@ -371,7 +371,7 @@ int menu_command(Context& context, const Arguments& arguments) {
         "The menu does not support this terminal",
         "According to TERM, it can't move its cursor. Use the other commands. To list them, run \"terrace -help\".");
   ClusterAccess access(context);
-  if (!access.read() || !access.require_values()) return 1;
+  if (!context.check(access.read()) || !context.check(access.require_values())) return 1;
   return Menu(context, access.values().name).run();
 }
 

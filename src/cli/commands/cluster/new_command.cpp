@@ -6,8 +6,8 @@
 
 #include "aws/endpoint.h"
 #include "aws/provider/advice.h"
+#include "base/own_process.h"
 #include "cli/commands/commands.h"
-#include "cli/run/own_process.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/edits/prices.h"
 

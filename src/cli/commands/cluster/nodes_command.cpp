@@ -12,15 +12,17 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "base/process_setup.h"
 #include "base/stream.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster/nodes.h"
-#include "cli/run/own_process.h"
 #include "cli/views/table.h"
 #include "cluster/aws_cli.h"
 #include "cluster/console.h"
+#include "cluster/may_change.h"
+#include "cluster/secrets/stored_key.h"
 
 namespace terrace::cli {
 
@@ -50,8 +52,8 @@ const cluster::Node* choose(const std::vector<cluster::Group>& groups, const std
 // An instance that has left its group keeps its console for a while, so an id need not be in a group.
 int show_console(Context& context, ClusterAccess& access, std::string id, bool json) {
   if (!id.starts_with("i-")) {
-    const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
-    if (!groups) return 1;
+    const Result<std::vector<cluster::Group>> groups = access.groups();
+    if (!context.check(groups)) return 1;
     const cluster::Node* node = choose(*groups, id);
     if (node == nullptr || id.empty())
       return context.fail(fmt::format("There is no node \"{}\"", id),
@@ -63,7 +65,7 @@ int show_console(Context& context, ClusterAccess& access, std::string id, bool j
     return context.fail(fmt::format("There is no node \"{}\"", id),
                         fmt::format("EC2 has no such instance in {}. To list the nodes, run \"terrace nodes\".",
                                     access.values().region));
-  if (!console) return access.fail("Reading the console of " + id, console.error());
+  if (!console) return context.fail(cluster::request_failed("Reading the console of " + id, console.error()));
   if (json) {
     context.print(json_text(nlohmann::ordered_json{{"id", id}, {"output", *console}}, 2) + "\n");
   } else if (console->empty()) {
@@ -82,11 +84,11 @@ std::optional<std::string> tunnel_command(Context& context, ClusterAccess& acces
   const aws::ApiResult found =
       context.loop.run(access.aws().client().call_all("ec2", "DescribeInstanceConnectEndpoints", std::move(params)));
   if (!found) {
-    access.fail("Reading the Instance Connect Endpoint", found.error());
+    context.fail(cluster::request_failed("Reading the Instance Connect Endpoint", found.error()));
   } else if (list_at(*found, "InstanceConnectEndpoints").empty()) {
     context.fail("The cluster has no Instance Connect Endpoint",
                  "cluster.tfvars sets ssh_tunnel, but that change has not been applied. Run \"terrace up etcd\".");
-  } else if (find_program(context, "aws").empty()) {
+  } else if (find_program(context.environment.get("PATH"), "aws").empty()) {
     context.fail("The AWS CLI is not installed",
                  "With ssh_tunnel, ssh connects through the AWS CLI. Install version 2 of the AWS CLI.");
   } else {
@@ -129,11 +131,11 @@ int nodes_command(Context& context, const Arguments& arguments) {
   if (rest.size() > (console ? 0 : 1))
     return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE | -console ID].");
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
+  if (!context.check(access.connect())) return 1;
   if (console) return show_console(context, access, *console, json);
   std::string role = rest.empty() ? "" : rest[0];
-  std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, role);
-  if (!groups) return 1;
+  const Result<std::vector<cluster::Group>> groups = access.groups(role);
+  if (!context.check(groups)) return 1;
   if (json) {
     nlohmann::ordered_json list = nlohmann::ordered_json::array();
     for (const cluster::Group& group : *groups) {
@@ -142,7 +144,7 @@ int nodes_command(Context& context, const Arguments& arguments) {
     context.print(json_text(list, 2) + "\n");
     return 0;
   }
-  if (groups->empty()) return no_nodes(context, access, role);
+  if (groups->empty()) return context.fail(cluster::no_nodes(access, role));
   std::vector<std::vector<std::string>> rows = {
       {"ID", "ROLE", "PRIVATE", "PUBLIC", "ZONE", "TYPE", "STATE", "AGE", "IMAGE"}};
   int64_t now = whole_seconds(context.clock.wall());
@@ -180,18 +182,17 @@ int ssh_command(Context& context, const Arguments& arguments) {
       "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
   flags.boolean("tty", &has_terminal, "Allocate a terminal for the command, as ssh -t does.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty()) return context.fail("Node missing", "Give a role or an instance ID. For example: terrace ssh etcd");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);
-  if (!access.connect()) return 1;
-  std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, "");
-  if (!groups) return 1;
+  if (!context.check(access.connect())) return 1;
+  const Result<std::vector<cluster::Group>> groups = access.groups();
+  if (!context.check(groups)) return 1;
   const cluster::Node* node = choose(*groups, rest[0]);
   if (node == nullptr) {
     bool is_role =
         std::any_of(groups->begin(), groups->end(), [&](const auto& group) { return group.role == rest[0]; });
     if (groups->empty() || (!is_role && access.stacks().stacks().contains(rest[0])))
-      return no_nodes(context, access, rest[0]);
+      return context.fail(cluster::no_nodes(access, rest[0]));
     return context.fail(is_role ? "No node of " + rest[0] + " is running" : "There is no node " + rest[0],
                         fmt::format("To list all nodes, run \"terrace nodes\". The roles are: {}.", roles_of(*groups)));
   }
@@ -201,9 +202,9 @@ int ssh_command(Context& context, const Arguments& arguments) {
   if (address.empty())
     return context.fail("The node has no address", node->id + " is " + node->state + ". Wait until it is running.");
   if (is_in_lab && !accepts_ssh_in_lab(context, *node, Arguments(rest.begin() + 1, rest.end()))) return 1;
-  if (identity.empty() && context.files.exists(key_path(access.values().name)))
-    identity = key_path(access.values().name);
-  if (identity.empty() && context.files.exists(key_path(access.values().name) + ".pub"))
+  if (identity.empty() && context.files.exists(cluster::key_path(access.values().name)))
+    identity = cluster::key_path(access.values().name);
+  if (identity.empty() && context.files.exists(cluster::key_path(access.values().name) + ".pub"))
     context.terminal.print_error(
         "The cluster's SSH key is not on this machine. To download it, run \"terrace keys fetch\".\n");
 

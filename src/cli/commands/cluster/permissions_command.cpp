@@ -51,12 +51,11 @@ int permissions_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);
-  if (!access.read() || !access.require_values()) return 1;
-  Checked<std::vector<std::string>> selected = access.stacks().select(rest, only, false);
-  context.show(selected.diagnostics);
-  if (selected.diagnostics.has_errors()) return 1;
+  if (!context.check(access.read()) || !context.check(access.require_values())) return 1;
+  const Result<std::vector<std::string>> selected = access.select(rest, only);
+  if (!context.check(selected)) return 1;
   Checked<OrderedJson> policy =
-      cluster::operator_policy(access.stacks(), selected.value, names_of(access.values()),
+      cluster::operator_policy(access.stacks(), *selected, names_of(access.values()),
                                read_only ? cluster::Powers::kPlan : cluster::Powers::kEverything);
   context.show(policy.diagnostics);
   if (policy.diagnostics.has_errors()) return 1;

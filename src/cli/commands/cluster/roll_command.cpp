@@ -2,8 +2,8 @@
 #include <limits>
 
 #include "cli/commands/commands.h"
-#include "cli/run/cluster/nodes.h"
-#include "cli/run/cluster/operation.h"
+#include "cli/run/cluster/cluster_access.h"
+#include "cluster/may_change.h"
 #include "cluster/nodes/roll.h"
 
 namespace terrace::cli {
@@ -11,15 +11,12 @@ namespace terrace::cli {
 namespace {
 
 int run_roll(Context& context, cluster::RollOptions options, bool json) {
-  ClusterAccess access(context);
-  if (!access.connect() || (!options.dry_run && !access.may_change())) return 1;
-  // A role without a group may have no bucket for the lock.
-  const std::optional<std::vector<cluster::Group>> groups = groups_of(context, access, options.role);
-  if (!groups) return 1;
-  if (groups->empty()) return no_nodes(context, access, options.role);
-  options.folder = access.folder_of(options.role);
-  return run_operation(context, access, json, [&](const cluster::Cluster& opened, cluster::Reporter& reporter) {
-    return cluster::roll(opened, reporter, *cluster::roll_effects_on_aws(opened, reporter, options.role), options);
+  return run_change(context, json, [&](cluster::Directory& directory) -> Status<> {
+    TRY(options.dry_run ? directory.connect() : cluster::may_change(directory));
+    if (TRY(directory.groups(options.role)).empty()) return Failure{cluster::no_nodes(directory, options.role)};
+    options.folder = directory.folder_of(options.role);
+    const auto effects = cluster::roll_effects_on_aws(directory.cluster(), directory.reporter, options.role);
+    return cluster::roll(directory.cluster(), directory.reporter, *effects, options);
   });
 }
 
@@ -61,8 +58,7 @@ int roll_command(Context& context, const Arguments& arguments) {
   flags.duration("timeout", &timeout, "DURATION",
                  "How long to wait while nothing changes. Defaults to 10m for the first new node, then to 30m.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1) return context.fail("Role missing", "Give one role, for example: terrace roll worker.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   if (max_unavailable != kNotGiven) options.max_unavailable = max_unavailable;
   if (max_surge != kNotGiven) options.max_surge = max_surge;
   if (timeout >= Duration(0)) options.timeout = timeout;

@@ -6,27 +6,27 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/activity.h"
 #include "cli/commands/cluster/new_command.h"
-#include "cli/commands/cluster/selftest_checks.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
-#include "cli/run/own_process.h"
 #include "cli/run/signals.h"
-#include "cli/version.h"
 #include "cluster/console.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/edits/prices.h"
 #include "cluster/emulation.h"
+#include "cluster/selftest/selftest_checks.h"
+#include "cluster/version.h"
 
 namespace terrace::cli {
 
 namespace {
 
 using cluster::CheckResult;
+using cluster::SelftestChecks;
 using Outcome = CheckResult::Outcome;
 
 constexpr const char* kSelftestFolder = "terrace-selftest";
@@ -45,18 +45,23 @@ struct SelftestOptions {
 class Selftest {
  public:
   Selftest(Context& context, const SelftestOptions& options)
-      : context_(context), options_(options), signals_(context), cluster_(context, options.folder) {}
+      : context_(context),
+        options_(options),
+        signals_(context),
+        parent_(context, options.json),
+        cluster_(parent_, options.folder) {}
 
   int run() {
     std::optional<cluster::Values> values = choose_values();
     if (!values) return 1;
-    if (!cluster_.create_folder(std::move(*values))) {
+    if (!context_.check(cluster_.create_folder(std::move(*values), agent_archives(context_.files)))) {
       cluster_.remove();
       return 1;
     }
-    SelftestChecks checks(context_, cluster_, options_.image, options_.timeout);
+    SelftestChecks checks(parent_, cluster_, options_.image, options_.timeout);
     const bool may_begin = record("account", [&] { return checks.account(); });
-    if (!may_begin || !is_reported_ || !is_approved(checks.has_spare_node()) || !cluster_.begin_changes()) {
+    if (!may_begin || !is_reported_ || !is_approved(checks.has_spare_node()) ||
+        !context_.check(cluster_.begin_changes())) {
       cluster_.remove();
       if (!may_begin && !cluster_.is_interrupted()) return summarize();
       return context_.fail("Self-test cancelled", "Nothing was created.");
@@ -74,7 +79,7 @@ class Selftest {
       show({Outcome::kPassed, fmt::format("{} has no self-test. Nothing to remove", absolute_folder()), "", "remove"});
       return 0;
     }
-    if (!cluster_.open_folder()) return 1;
+    if (!context_.check(cluster_.open_folder())) return 1;
     const CheckResult result = timed("remove", [&] { return cluster_.remove(); });
     if (!cluster_.is_interrupted()) show(result);
     return result.outcome == Outcome::kPassed ? 0 : context_.fail("The self-test's cluster was not removed", advice());
@@ -86,15 +91,14 @@ class Selftest {
   // Chooses the cluster's values. In a cluster directory, uses that cluster's account, profile and region.
   std::optional<cluster::Values> choose_values() {
     cluster::Values values;
-    if (is_cluster_directory(context_)) {
-      ClusterAccess parent(context_);
-      if (!parent.read() || !parent.require_values()) return std::nullopt;
-      values.name = parent.values().name;
-      values.region = parent.values().region;
-      values.profile = parent.values().profile;
-      values.allowed_account_ids = parent.values().allowed_account_ids;
+    if (is_cluster_directory(context_.files)) {
+      if (!context_.check(parent_.read()) || !context_.check(parent_.require_values())) return std::nullopt;
+      values.name = parent_.values().name;
+      values.region = parent_.values().region;
+      values.profile = parent_.values().profile;
+      values.allowed_account_ids = parent_.values().allowed_account_ids;
     }
-    values.name = selftest_name(values.name, context_.random);
+    values.name = cluster::selftest_name(values.name, context_.random);
     if (!options_.region.empty()) values.region = options_.region;
     if (values.region.empty()) values.region = default_region(context_.environment);
     if (const std::optional<std::string> problem = cluster::region_problem(values.region)) {
@@ -127,8 +131,7 @@ class Selftest {
       return true;
     }
     context_.print("\n" + text + (options_.approved ? "\n" : ""));
-    return options_.approved ||
-           approve(context_, "Do you want to run the self-test?", "  Only 'yes' will be accepted to approve.");
+    return options_.approved || parent_.reporter.confirm({"Self-test", "Do you want to run the self-test?"}).ok();
   }
 
   void run_checks(SelftestChecks& checks) {
@@ -231,7 +234,8 @@ class Selftest {
   Context& context_;
   const SelftestOptions& options_;
   Signals signals_;
-  SelftestCluster cluster_;
+  ClusterAccess parent_;  // the cluster of the working directory, if there is one
+  cluster::SelftestCluster cluster_;
   std::vector<CheckResult> results_;
   bool is_reported_ = true;  // the report has all results so far
 };

@@ -8,13 +8,11 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "cli/commands/cluster/status_checks.h"
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
 #include "cli/error_causes.h"
 #include "cli/run/cluster/nodes.h"
-#include "cli/run/run_flags.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 
@@ -50,7 +48,7 @@ void print_groups(const Context& context, const ClusterStatus& status) {
     const std::size_t old = status.outdated_nodes(group);
     rows.push_back({group.role, std::to_string(group.desired), std::to_string(group.in_service()),
                     zones.empty() ? "-" : fmt::format("{}", fmt::join(zones, ", ")), ages(group, now),
-                    status.image_text(group.image_id, now), "v" + group.template_version,
+                    image_text(status.facts, group.image_id, now), "v" + group.template_version,
                     known ? config->second.version.substr(0, 8) + " of " + config->second.modified : "-",
                     old == 0 ? "-" : fmt::format("{} of {}", old, group.nodes.size())});
   }
@@ -180,10 +178,7 @@ int status_command(Context& context, const Arguments& arguments) {
   flags.text("html", &page, "FILE", "Also write the status to this file, as a web page.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  RunFlags run;
-  run.lock = false;
-  run.only = !rest.empty();
-  const std::optional<ClusterStatus> status = read_status(context, run, rest);
+  const std::optional<ClusterStatus> status = read_status(context, rest);
   if (!status) return 1;
   if (json) {
     print_json(context, *status);

@@ -7,7 +7,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
-#include "cli/commands/cluster/status_checks.h"
+#include "cli/commands/cluster/status_report.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
 #include "node/etcd/snapshots.h"
@@ -117,7 +117,7 @@ std::string groups_part(const ClusterStatus& status, int64_t now) {
   for (const cluster::Group& group : status.facts.groups) {
     const std::size_t old = status.outdated_nodes(group);
     groups.push_back({group.role, fmt::format("{} of {}", group.in_service(), group.desired),
-                      status.image_text(group.image_id, now), "v" + group.template_version,
+                      image_text(status.facts, group.image_id, now), "v" + group.template_version,
                       old == 0 ? "-" : fmt::format("{} of {}", old, group.nodes.size())});
     for (const cluster::Node& node : group.nodes)
       nodes.push_back({node.id, group.role, node.private_address, node.public_address, node.zone, node.instance_type,

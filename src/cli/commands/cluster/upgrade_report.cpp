@@ -30,7 +30,7 @@ std::vector<std::string> consequences_of(const std::vector<FileChange>& changes)
   for (const FileChange& change : changes) {
     changes_agent = changes_agent || (cluster::is_agent_path(change.path) && !change.is_new);
     if (change.is_new && change.path.starts_with("stacks/") && change.path.ends_with("/main.tf"))
-      new_stacks.push_back(unit_of(change.path));
+      new_stacks.push_back(cluster::unit_of(change.path));
     if (change.conflicts > 0)
       notes.push_back(fmt::format("{} gets conflict markers, because you changed the same lines.", change.path));
   }
@@ -52,7 +52,7 @@ std::string bullet_text(const std::string& note, int width) {
 std::string file_list_text(const std::vector<FileChange>& changes) {
   std::map<std::string, std::vector<const FileChange*>> units;
   for (const FileChange& change : changes) {
-    const std::string unit = unit_of(change.path);
+    const std::string unit = cluster::unit_of(change.path);
     units[unit.empty() ? change.path : unit].push_back(&change);
   }
   std::string text;
@@ -66,12 +66,6 @@ std::string file_list_text(const std::vector<FileChange>& changes) {
 }
 
 }  // namespace
-
-std::string unit_of(const std::string& path) {
-  const std::size_t first = path.find('/');
-  const std::size_t second = first == std::string::npos ? first : path.find('/', first + 1);
-  return second == std::string::npos ? std::string() : path.substr(0, second);
-}
 
 void print_upgrade_summary(Context& context, std::vector<std::string> notes, const std::vector<FileChange>& changes) {
   for (std::string& note : consequences_of(changes)) notes.push_back(std::move(note));

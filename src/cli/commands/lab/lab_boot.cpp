@@ -9,9 +9,9 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "base/own_process.h"
 #include "base/processes.h"
 #include "base/text.h"
-#include "cli/run/own_process.h"
 #include "cluster/directory/new_cluster.h"
 #include "lab/stand_in.h"
 
@@ -74,7 +74,7 @@ bool LabBoot::check(bool needs_pinned_etcd) {
     programs.insert(programs.end(), {{"qemu-system-x86_64", "qemu-system-x86"}, {"qemu-img", "qemu-utils"}});
   if (!context_.files.exists(stand_in())) programs.emplace_back("mmdebstrap", "mmdebstrap");
   for (const auto& [program, package] : programs) {
-    if (find_program(context_, program).empty())
+    if (find_program(context_.environment.get("PATH"), program).empty())
       return context_.refuse(
           program + " is not installed",
           fmt::format("A lab with -{} needs it. Install the package {}.", lab::kind_name(kind_), package));

@@ -10,12 +10,12 @@
 
 #include "base/age.h"
 #include "base/encoding.h"
+#include "base/own_process.h"
 #include "base/text.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
-#include "cli/run/own_process.h"
 #include "lab/clock.h"
 #include "lab/hub.h"
 #include "lab/stand_in.h"

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "base/text.h"
-#include "cli/run/own_process.h"
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"

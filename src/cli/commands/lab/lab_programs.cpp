@@ -8,14 +8,15 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "base/own_process.h"
 #include "base/processes.h"
-#include "cli/run/own_process.h"
 
 namespace terrace::cli {
 
 std::string find_psql(Context& context) {
   std::error_code error;
-  const std::filesystem::path server = std::filesystem::canonical(find_program(context, "postgres"), error);
+  const std::filesystem::path server =
+      std::filesystem::canonical(find_program(context.environment.get("PATH"), "postgres"), error);
   if (!error) return server.parent_path() / "psql";
   std::map<double, std::string> by_version;
   for (const auto& folder : std::filesystem::directory_iterator("/usr/lib/postgresql", error)) {

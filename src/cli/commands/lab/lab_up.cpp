@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "base/json_fields.h"
+#include "base/own_process.h"
 #include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_programs.h"
 #include "cli/commands/lab/lab_status.h"
-#include "cli/run/own_process.h"
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
@@ -49,7 +49,9 @@ constexpr size_t kMaxDirectoryLength = 107 - sizeof("/nodes/i-0123456789abcdef0/
 std::string python_with_moto(Context& context) {
   std::error_code error;
   const std::string sibling =
-      (std::filesystem::canonical(find_program(context, "moto_server"), error).parent_path() / "python3").string();
+      (std::filesystem::canonical(find_program(context.environment.get("PATH"), "moto_server"), error).parent_path() /
+       "python3")
+          .string();
   return !error && ::access(sibling.c_str(), X_OK) == 0 ? sibling : "python3";
 }
 
@@ -139,7 +141,9 @@ class Up {
     if (!check()) return 1;
     if (!make_directory()) return 1;
     print_versions();
-    if (options_.https && !add_image(node::kDefaultProxyImage, find_program(context_, "haproxy"))) return 1;
+    if (options_.https &&
+        !add_image(node::kDefaultProxyImage, find_program(context_.environment.get("PATH"), "haproxy")))
+      return 1;
     if (options_.emulator.applications && !add_image(node::kDefaultPsqlImage, find_psql(context_))) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
@@ -167,7 +171,7 @@ class Up {
 
   bool has_tools(const std::vector<std::string>& tools, const std::string& advice) {
     for (const std::string& tool : tools) {
-      if (!find_program(context_, tool).empty()) continue;
+      if (!find_program(context_.environment.get("PATH"), tool).empty()) continue;
       context_.fail(tool + " is not installed", advice);
       keep_ = true;
       return false;
@@ -282,7 +286,7 @@ class Up {
                      "lab",
                      "hub",
                      "-dir=" + lab_.directory(),
-                     "-terraced=" + find_program(context_, "terraced"),
+                     "-terraced=" + find_program(context_.environment.get("PATH"), "terraced"),
                      "-python=" + python_with_moto(context_)};
     if (options_.containers) hub.arguments.emplace_back("-containers");
     if (options_.emulator.applications) hub.arguments.emplace_back("-applications");

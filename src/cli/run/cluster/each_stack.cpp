@@ -53,7 +53,8 @@ void print_failed(Context& context, const std::vector<std::string>& failed, std:
 }
 
 int too_many_arguments(Context& context, const std::string& command, const std::string& argument) {
-  if (!has_configuration(context) && !is_cluster_directory(context)) return not_a_cluster(context);
+  if (!has_configuration(context) && !is_cluster_directory(context.files))
+    return context.fail(cluster::not_a_cluster());
   return context.fail("Too many command line arguments",
                       fmt::format("Unexpected argument \"{1}\": \"terrace {0}\" accepts names of stacks only in a "
                                   "cluster directory. To specify a working directory, use the global -chdir option.",

@@ -1,4 +1,4 @@
-// Waits until a cluster has formed: etcd has a quorum, the nodes have registered and the swarm has a leader.
+// Prints the wait of `up` for a cluster that forms.
 #pragma once
 
 #include <string>

@@ -7,7 +7,6 @@
 #include "base/processes.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/providers/stand_ins.h"
-#include "cli/run/root_state.h"
 #include "plan/uses.h"
 #include "plugins/external.h"
 #include "plugins/package.h"
@@ -33,7 +32,7 @@ struct DirectoryUses {
     RootState::Place place;
     place.root = &root;
     place.quiet = true;
-    state = RootState(context, aws, std::move(place)).read();
+    state = RootState(aws.host, std::move(place)).read();
     if (state) add(plan::uses_of(*state));
   }
 

@@ -2,8 +2,8 @@
 
 #include "base/processes.h"
 #include "cli/activity.h"
-#include "cli/run/cluster/stack_files.h"
 #include "cli/run/providers/stand_ins.h"
+#include "cluster/run/stack_files.h"
 #include "plan/uses.h"
 #include "plugins/external.h"
 #include "plugins/host.h"
@@ -55,7 +55,7 @@ struct Providers::Impl {
   providers::SiblingOutputs* siblings;
   std::unique_ptr<AwsAccess> own;
   AwsAccess& aws;
-  StackFiles stack_files{context, aws};
+  cluster::StackFiles stack_files{aws.host};
   CurlTlsPeer tls_peer;
   std::map<std::string, providers::Registry> registries;
   std::optional<Checked<plugins::CliConfig>> cli_config;       // read on first use

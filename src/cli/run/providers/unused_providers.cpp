@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "cli/run/aws_access.h"
-#include "cli/run/root_state.h"
 #include "plan/uses.h"
 #include "plugins/cli_config.h"
 #include "plugins/lock_file.h"
@@ -74,7 +73,7 @@ Diagnostics remove_unused_providers(Context& context, const apply::Operation& op
   RootState::Place place;
   place.root = &*operation.configuration().root;
   place.quiet = true;
-  const std::optional<state::State> state = RootState(context, aws, std::move(place)).read();
+  const std::optional<state::State> state = RootState(aws.host, std::move(place)).read();
   if (!state) return {};
   for (const schema::TypeUse& use : plan::uses_of(*state)) used.insert(use.source);
   const std::vector<std::string> unused = unused_in(locked.value, used);

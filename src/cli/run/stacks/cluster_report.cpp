@@ -7,11 +7,7 @@
 #include "base/text.h"
 #include "cli/activity.h"
 #include "cli/error_causes.h"
-#include "cli/run/cluster/data_loss.h"
-#include "cli/run/cluster/local_files.h"
-#include "cli/run/cluster/nodes.h"
 #include "cli/run/stacks/cluster_run.h"
-#include "cli/run/stacks/stack_run.h"
 #include "cli/views/plan_listing.h"
 #include "cli/views/plan_page.h"
 #include "cli/views/plan_text.h"
@@ -19,6 +15,8 @@
 #include "cli/views/table.h"
 #include "cluster/edits/node_changes.h"
 #include "cluster/edits/prices.h"
+#include "cluster/run/data_loss.h"
+#include "cluster/run/local_files.h"
 #include "cluster/state_values.h"
 #include "cluster/states/leftovers.h"
 
@@ -47,8 +45,7 @@ const Diagnostic* first_error_of(const Diagnostics& diagnostics) {
   return first == diagnostics.items().end() ? nullptr : &*first;
 }
 
-}  // namespace
-
+// Returns the first error as one line, with the number of further errors.
 std::string first_error(const Diagnostics& diagnostics) {
   const Diagnostic* first = first_error_of(diagnostics);
   if (first == nullptr) return {};
@@ -68,6 +65,8 @@ std::string first_error(const Diagnostics& diagnostics) {
   if (more > 0) text += fmt::format(" (and {} more error{})", more, more == 1 ? "" : "s");
   return text;
 }
+
+}  // namespace
 
 std::string stack_heading(const Context& context, const std::string& name) {
   std::string line = "──── " + name + " ";
@@ -98,12 +97,6 @@ bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& di
   }
   if (!flags.json) context.show(diagnostics);
   return diagnostics.has_errors();
-}
-
-std::size_t ClusterRun::changed_stacks() const {
-  std::size_t changed = 0;
-  for (const auto& [name, run] : runs_) changed += run->made && plan::has_changes(run->operation->run().plan()) ? 1 : 0;
-  return changed;
 }
 
 // Repeats the causes at the end of a failed run, because they may be thousands of lines above.
@@ -151,8 +144,8 @@ bool ClusterRun::show_json_plans() {
     if (!runs_.contains(name)) continue;
     StackRun& run = *runs_.at(name);
     if (run.made || empty_.contains(name))
-      run.view->planned(run.operation->run().plan(), registry(name), run.diagnostics.has_errors());
-    run.view->diagnostics(run.diagnostics);
+      view_of(name)->planned(run.operation->run().plan(), registry(name), run.diagnostics.has_errors());
+    view_of(name)->diagnostics(run.diagnostics);
     failed = failed || run.failed;
   }
   return failed;
@@ -218,7 +211,7 @@ int ClusterRun::show_plans(Listing listing) {
 std::string ClusterRun::costs_text() const {
   if (flags_.destroy || flags_.refresh_only) return {};
   const bool has_certificate =
-      std::ranges::count(selected_, "elb-dockerhub") > 0 && has_site_certificate(context_, access_);
+      std::ranges::count(selected_, "elb-dockerhub") > 0 && cluster::has_site_certificate(access_);
   return cluster::costs_text(cluster::monthly_costs(access_.values(), selected_, has_certificate));
 }
 
@@ -227,9 +220,8 @@ bool ClusterRun::show_node_changes() {
   const std::vector<cluster::NodeChange> changes = cluster::node_changes(plans());
   const std::set<std::string> removed = cluster::removed_groups(plans());
   if (changes.empty() && removed.empty()) return true;
-  if (!access_.connect()) return false;
-  std::optional<std::vector<cluster::Group>> groups = groups_of(context_, access_, "");
-  if (!groups) return false;
+  Result<std::vector<cluster::Group>> groups = access_.groups();
+  if (!context_.check(groups)) return false;
   node_changes_text_ = cluster::terminated_nodes_text(removed, *groups);
   std::erase_if(*groups, [&](const cluster::Group& group) { return removed.contains(group.name); });
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
@@ -239,9 +231,9 @@ bool ClusterRun::show_node_changes() {
 }
 
 bool ClusterRun::show_data_loss() {
-  const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
-  if (!losses) return false;
-  data_loss_ = flags_.destroy ? destroy_warning(plans()) : data_loss_warning(*losses);
+  const Result<cluster::PlannedLosses> losses = cluster::find_losses(access_, plans());
+  if (!losses) return check(Failure{losses.error()});
+  data_loss_ = flags_.destroy ? cluster::destroy_warning(plans()) : cluster::data_loss_warning(*losses);
   tell(first_stack(), data_loss_);
   return true;
 }
@@ -273,51 +265,34 @@ bool ClusterRun::write_page(const std::string& path) {
 }
 
 bool ClusterRun::approved() {
-  if (!flags_.auto_approve && (!flags_.input || flags_.json)) {
-    tell_error(
-        first_stack(), "Approval required",
+  if (!flags_.auto_approve && (!flags_.input || flags_.json))
+    return check(cluster::refuse(
+        "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
-                    flags_.json ? "-json" : "-input=false"));
-    return false;
-  }
-  const std::optional<PlannedLosses> losses = find_losses(context_, access_, plans());
-  if (!losses) return false;
-  if (!losses->empty()) {
-    Diagnostics diagnostics;
-    const bool is_approved = approve_data_loss(context_, access_, *losses, flags_, diagnostics);
-    tell(first_stack(), diagnostics);
-    return is_approved;
-  }
+                    flags_.json ? "-json" : "-input=false")));
+  const Result<cluster::PlannedLosses> losses = cluster::find_losses(access_, plans());
+  if (!losses) return check(Failure{losses.error()});
+  if (!losses->empty())
+    return check_all(cluster::approve_data_loss(access_, *losses, flags_.auto_approve, flags_.allow_data_loss));
   if (flags_.auto_approve) return true;
   std::vector<std::string> concerned = selected_;
-  std::erase_if(concerned, [this](const std::string& name) {
-    const auto run = runs_.find(name);
-    return flags_.destroy &&
-           (run == runs_.end() || !run->second->made || !plan::has_changes(run->second->operation->run().plan()));
-  });
+  std::erase_if(concerned,
+                [this](const std::string& name) { return flags_.destroy && !plan::has_changes(*plan_of(name)); });
   const std::string listed = joined(concerned);
-  std::string cluster = access_.values().name;
-  std::string expected = flags_.destroy && !cluster.empty() ? cluster : "yes";
-  std::string question =
-      flags_.destroy ? "Do you really want to destroy what is shown above?" : "Do you want to perform these actions?";
   const bool alone = concerned.size() == 1;
-  std::string detail =
-      flags_.destroy
-          ? fmt::format(
-                "  This destroys everything in the {} {}{}. There is no undo.\n  Enter the cluster's name, {}, to "
-                "confirm.",
-                alone ? "stack" : "stacks", listed, alone ? "" : ", in reverse order of dependency", expected)
-          : fmt::format(
-                "  terrace will perform the actions described above in {}.\n  Only 'yes' will be accepted to approve.",
-                alone ? "the stack " + listed : "all stacks (" + listed + ")");
-  if (approve(context_, question, detail, expected)) return true;
-  context_.print(flags_.destroy ? "Destroy cancelled. Nothing was changed.\n"
-                                : "Apply cancelled. Nothing was changed.\n");
-  return false;
+  if (flags_.destroy)
+    return check(access_.reporter.confirm(
+        {"Destroy", "Do you really want to destroy what is shown above?",
+         fmt::format("This destroys everything in the {} {}{}. There is no undo.", alone ? "stack" : "stacks", listed,
+                     alone ? "" : ", in reverse order of dependency"),
+         access_.values().name}));
+  return check(access_.reporter.confirm({"Apply", "Do you want to perform these actions?",
+                                         fmt::format("terrace will perform the actions described above in {}.",
+                                                     alone ? "the stack " + listed : "all stacks (" + listed + ")")}));
 }
 
 void ClusterRun::show_remaining() {
-  if (runs_.size() < access_.stacks().order().size() || !access_.connect()) return;
+  if (runs_.size() < access_.stacks().order().size() || !context_.check(access_.connect())) return;
   const auto remaining = context_.loop.run(cluster::remaining_text(access_.aws(), access_.values()));
   std::string text = remaining ? *remaining
                                : fmt::format("  perhaps a key pair and parameters, which could not be listed: {}\n",
@@ -379,14 +354,16 @@ int ClusterRun::summarize() {
                              elapsed_text(context_.clock.monotonic() - begun_)));
   // After a failure every stack keeps its line, which shows how far the run got.
   std::vector<std::string> unchanged;
-  std::ranges::copy_if(order, std::back_inserter(unchanged),
-                       [&](const std::string& name) { return !failed && runs_.at(name)->outcome == kStackUnchanged; });
+  std::ranges::copy_if(order, std::back_inserter(unchanged), [&](const std::string& name) {
+    return !failed && runs_.at(name)->outcome == cluster::kStackUnchanged;
+  });
   std::erase_if(order, [&](const std::string& name) { return std::ranges::count(unchanged, name) > 0; });
   std::size_t widest = 0;
   for (const std::string& name : order) widest = std::max(widest, name.size());
   for (const std::string& name : order) {
     const StackRun& run = *runs_.at(name);
-    context_.print(fmt::format("  {} {:<{}}  {}\n", run.not_applied ? "!" : "·", name, widest, visible(run.outcome)));
+    context_.print(fmt::format("  {} {:<{}}  {}\n", run.not_applied ? "!" : "·", name, widest,
+                               visible(run.outcome + first_error(run.outcome_errors))));
   }
   if (!unchanged.empty()) context_.print(fmt::format("  No changes in {}.\n", joined(unchanged)));
   if (!failed && flags_.destroy) show_remaining();

@@ -6,12 +6,11 @@
 #include <fmt/format.h>
 
 #include "base/encoding.h"
+#include "base/own_process.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/run/own_process.h"
-#include "cli/run/stacks/cluster_plan.h"
 #include "cli/run/stacks/cluster_run.h"
-#include "cli/run/stacks/stack_run.h"
+#include "cluster/run/cluster_plan.h"
 #include "plan/approval.h"
 
 namespace terrace::cli {
@@ -47,7 +46,8 @@ void add_variables(ClusterPlan& saved, const stacks::StackGraph& stacks, const E
   std::vector<config::VariableOption>& options = saved.flags.variables;
   for (const std::string& variable : ephemeral) {
     saved.environment.erase("TF_VAR_" + variable);
-    std::erase_if(options, [&](const config::VariableOption& option) { return variable_of(option) == variable; });
+    std::erase_if(options,
+                  [&](const config::VariableOption& option) { return cluster::variable_of(option) == variable; });
     // The apply reads such a file from the disk again.
     std::erase_if(saved.inputs.contents, [&](const auto& file) {
       const bool has_values = file.first.find(".tfvars") != std::string::npos ||
@@ -61,12 +61,12 @@ void add_variables(ClusterPlan& saved, const stacks::StackGraph& stacks, const E
 }  // namespace
 
 bool ClusterRun::save(const Arguments& names) {
-  if (!access_.connect()) return false;
+  if (!context_.check(access_.connect())) return false;
   ClusterPlan saved;
   saved.cluster = access_.values().name;
   saved.region = access_.values().region;
   saved.account = access_.account();
-  saved.directory = directory_cluster(inputs_, access_.stacks()).value;
+  saved.directory = cluster::directory_cluster(inputs_, access_.stacks()).value;
   saved.names = names;
   saved.flags = flags_;
   for (config::VariableOption& option : saved.flags.variables) {
@@ -95,11 +95,9 @@ bool ClusterRun::save(const Arguments& names) {
         providers_.selection(join_path(working_directory(), access_.stacks().at(name).directory));
     saved.stacks.push_back({name, plan::encode_plan(stack, registry(name))});
   }
-  const Status<FileError> written = context_.files.write_atomic(flags_.out, encode_cluster_plan(saved), 0600);
-  if (!written) {
-    tell_error(first_stack(), "Failed to write plan file", written.error().message + ". The plan was not saved.");
-    return false;
-  }
+  const Status<FileError> written = context_.files.write_atomic(flags_.out, cluster::encode_cluster_plan(saved), 0600);
+  if (!written)
+    return check(cluster::refuse("Failed to write plan file", written.error().message + ". The plan was not saved."));
   if (!flags_.json)
     context_.print(fmt::format("\nSaved the plan to {}. It holds secrets. To apply it:\n  terrace apply {}\n",
                                flags_.out, shell_word(flags_.out)));
@@ -108,7 +106,7 @@ bool ClusterRun::save(const Arguments& names) {
 
 bool ClusterRun::fits_saved_plan() {
   const ClusterPlan& saved = *flags_.saved;
-  if (!access_.connect()) return false;
+  if (!context_.check(access_.connect())) return false;
   Diagnostics diagnostics;
   if (access_.account() != saved.account) {
     diagnostics.error("The plan is for another AWS account",

@@ -1,0 +1,61 @@
+// What the subcommands of `terrace apps` share.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include "cli/run/cluster/cluster_access.h"
+#include "cluster/apps/deploy.h"
+
+namespace terrace::cli {
+
+using cluster::Apps;
+
+// The flags and the arguments of a subcommand, and the run of its operation.
+class AppsCommand {
+ public:
+  AppsCommand(Context& context, Flags& flags) : context_(context), flags_(flags) {}
+
+  // Adds -detach, -json and -timeout.
+  void add_wait_flags();
+  // Adds -cluster, and parses. An exit code means that the command is over.
+  std::optional<int> parse(const Arguments& arguments);
+
+  // Opens the cluster and calls `operation` with its Apps, as run_query() does.
+  template <typename Operation>
+  int run(bool changes, Operation operation) {
+    return run_query(context_, json, [&](cluster::Directory& directory) -> Result<int> {
+      Apps apps = TRY(Apps::open(directory, cluster_name, changes));
+      return context_.exit_code(operation(apps));
+    });
+  }
+  // Waits for a request and prints its result. Returns 0 if it succeeded, 1 if it failed or another request replaced
+  // it, and 2 if it is still running in the cluster.
+  Result<int> await(Apps& apps, const cluster::AppRequest& request) const;
+  // Prints the error of a wait, and returns such an exit code.
+  int end_wait(const Error& error) const;
+
+  Arguments rest;
+  std::optional<std::string> cluster_name;
+  bool detach = false;
+  bool json = false;
+  Duration timeout = std::chrono::minutes(10);
+
+ private:
+  Context& context_;
+  Flags& flags_;
+};
+
+int apps_check_command(Context& context, const Arguments& arguments);
+int apps_deploy_command(Context& context, const Arguments& arguments);
+int apps_rollback_command(Context& context, const Arguments& arguments);
+int apps_scale_command(Context& context, const Arguments& arguments);
+int apps_remove_command(Context& context, const Arguments& arguments);
+int apps_logs_command(Context& context, const Arguments& arguments);
+int apps_run_command(Context& context, const Arguments& arguments);
+int apps_exec_command(Context& context, const Arguments& arguments);
+int apps_secret_command(Context& context, const Arguments& arguments);
+int apps_login_command(Context& context, const Arguments& arguments);
+int apps_logout_command(Context& context, const Arguments& arguments);
+
+}  // namespace terrace::cli

@@ -1,0 +1,109 @@
+// terrace apps logs, run and exec.
+#include <fmt/format.h>
+#include <filesystem>
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/commands/apps/apps_commands.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster/nodes.h"
+#include "cluster/apps/run.h"
+
+namespace terrace::cli {
+
+int apps_logs_command(Context& context, const Arguments& arguments) {
+  cluster::LogOptions options;
+  Flags flags("apps logs [options] NAME [SERVICE|RUN]",
+              "Shows the logs of an application, or of one service or run. If the application is listed in "
+              "cluster.tfvars, its logs come from CloudWatch, even while its nodes are down.");
+  AppsCommand command(context, flags);
+  flags.integer("tail", &options.tail, "N", "The number of lines for each task. Defaults to 100.");
+  flags.duration("since", &options.since, "DURATION", "Only show lines newer than this, such as 10m.");
+  flags.boolean("follow", &options.follows, "Keep showing new lines until Ctrl-C.");
+  flags.boolean("from-nodes", &options.from_nodes,
+                "Read the logs from the nodes, even if they are also in CloudWatch.");
+  flags.boolean("json", &command.json, "Print each line as JSON.");
+  if (auto code = command.parse(arguments)) return *code;
+  if (options.tail < 1 || options.tail > cluster::kMaxLogLines)
+    return context.fail(fmt::format("Invalid number of lines {}", options.tail),
+                        fmt::format("-tail takes 1 to {}.", cluster::kMaxLogLines));
+  return command.run(false, [&](Apps& apps) {
+    const Signals signals(context);
+    const Status<> shown =
+        cluster::show_logs(apps, command.rest[0], command.rest.size() == 2 ? command.rest[1] : "", options);
+    return signals.interrupt.requested ? Status<>() : shown;
+  });
+}
+
+int apps_run_command(Context& context, const Arguments& arguments) {
+  constexpr size_t kMaxCommandBytes = 64U << 10U;
+  Flags flags("apps run [options] NAME SERVICE [-- COMMAND...]",
+              "Runs a one-off task of a service, with its image, variables, secrets, volumes and networks, and without "
+              "its ports. Shows the output, and exits with the task's exit code. The task has no input. Ctrl-C stops "
+              "waiting, but the task keeps running.");
+  AppsCommand command(context, flags);
+  flags.boolean("detach", &command.detach, "Don't wait for the result.");
+  flags.boolean("json", &command.json, "Print the result as JSON, instead of the output.");
+  if (auto code = command.parse(arguments)) return *code;
+  const Arguments words(command.rest.begin() + 2, command.rest.end());
+  const std::string line = joined(words, " ");
+  if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
+    return context.fail("Invalid command", fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    cluster::LogSources found;
+    cluster::LogSources* sources = command.detach || command.json ? nullptr : &found;
+    const Run requested = TRY(cluster::request_run(apps, command.rest[0], command.rest[1], words, sources));
+    if (command.detach) {
+      if (command.json) context.print_json({{"id", requested.id}, {"name", requested.app}});
+      apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\".",
+                                    requested.id, requested.app));
+      return 0;
+    }
+    const Signals signals(context);
+    const Result<Run> run = cluster::await_run(apps, requested, sources);
+    if (!run.ok()) return command.end_wait(run.error());
+    if (command.json) context.print(json_text(json_of(*run), 2) + "\n");
+    if (!command.json && run->exit_code.value_or(0) != 0)
+      apps.reporter.note(fmt::format("The run of {} failed: {}", run->service, run->why));
+    if (run->exit_code) return *run->exit_code;
+    return context.fail(
+        fmt::format("The run of {} {}", run->service, run->state == RunState::kLost ? "is lost" : "failed"),
+        run->why + ". It is not repeated.");
+  });
+}
+
+int apps_exec_command(Context& context, const Arguments& arguments) {
+  std::string instance;
+  std::string identity;
+  Flags flags("apps exec [options] NAME SERVICE [-- COMMAND...]",
+              "Opens a shell in a running task of a service, or runs a command there, and exits with its exit code. It "
+              "connects to the task's node as \"terrace ssh\" does.");
+  flags.passes_on();
+  flags.text("node", &instance, "ID", "The instance whose task is used. Defaults to that of the first task.");
+  with_identity(flags, &identity);
+  std::string cluster_name;
+  flags.text("cluster", &cluster_name, "NAME", "");
+  Arguments rest;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  if (!cluster_name.empty())
+    return context.fail("\"terrace apps exec\" needs the cluster directory",
+                        "It connects with the directory's ssh settings. Run it there without -cluster, or use "
+                        "\"terrace apps run\".");
+  return run_query(context, false, [&](cluster::Directory& directory) -> Result<int> {
+    TRY(directory.read());
+    Apps apps = TRY(Apps::open(directory, std::nullopt, false));
+    const auto [node, container] = TRY(cluster::find_task(apps, rest[0], rest[1], instance));
+    const bool has_terminal = context.terminal.input_is_terminal();
+    std::string line =
+        std::string("sudo docker exec ") + (has_terminal ? "-it -- " : "-i -- ") + shell_argument(container);
+    const Arguments command(rest.begin() + (rest.size() > 2 && rest[2] == "--" ? 3 : 2), rest.end());
+    for (const std::string& word : command.empty() ? Arguments{"sh"} : command) line += " " + shell_argument(word);
+    Arguments ssh = {"--", node, line};
+    if (has_terminal) ssh.insert(ssh.begin(), "-tty");
+    if (!identity.empty()) ssh.insert(ssh.begin(), "-identity=" + std::filesystem::absolute(identity).string());
+    return ssh_command(context, ssh);
+  });
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,302 @@
+#include "cluster/apps/apps.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+#include <algorithm>
+#include <map>
+#include <utility>
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "cluster/account/listed_applications.h"
+#include "cluster/health/health_facts.h"
+#include "cluster/may_change.h"
+#include "cluster/parameters.h"
+#include "cluster/wake_nodes.h"
+#include "node/apps/deploy/deployment.h"
+
+namespace terrace::cluster {
+
+Status<> check_cluster_name(const std::string& name) {
+  static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
+  if (RE2::FullMatch(name, kName)) return {};
+  return refuse(fmt::format("Invalid cluster name \"{}\"", name),
+                "Set -cluster to the value of cluster_name in cluster.tfvars.");
+}
+
+const AppReport* find_app(const AppsReport& report, const std::string& app) {
+  const auto found = std::ranges::find(report.applications, app, &AppReport::name);
+  return found == report.applications.end() ? nullptr : &*found;
+}
+
+Result<const ServiceView*> find_service(const AppReport& app, const std::string& service) {
+  const auto found = std::ranges::find(app.services, service, &ServiceView::name);
+  if (found == app.services.end()) return unknown_service(app.name, service);
+  return &*found;
+}
+
+Failure<Error> unknown_app(const std::string& app) {
+  return refuse("There is no application " + app, "To list the applications, run \"terrace apps\".");
+}
+
+Failure<Error> unknown_service(const std::string& app, const std::string& service) {
+  return refuse(fmt::format("{} has no service {}", app, service),
+                fmt::format("\"terrace apps status {}\" lists them.", app));
+}
+
+Failure<Error> agent_too_old(const std::string& feature) {
+  return refuse("The agent of the swarm's leader is too old for " + feature,
+                R"(Run "terrace upgrade" and "terrace up all", then "terrace roll etcd".)");
+}
+
+Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& name, bool changes) {
+  if (name) {
+    TRY(check_cluster_name(*name));
+    Values values;
+    values.name = *name;
+    const std::shared_ptr<aws::Backend> backend = TRY(directory.connect_to(values));
+    values.region = backend->region();
+    Apps apps(directory.open_cluster(*backend, values), directory.reporter, backend);
+    TRY(apps.check_bucket());
+    if (changes) TRY(require_no_session_lock(directory, apps.cluster));
+    return apps;
+  }
+  if (!is_cluster_directory(directory.files))
+    return refuse("Not a cluster directory",
+                  "This command needs a cluster. Change to its directory, which has a cluster.tfvars and a "
+                  "folder stacks/, or name it with -cluster=NAME.");
+  TRY(changes ? may_change(directory) : directory.connect());
+  if (directory.values().text("container_network").empty())
+    return refuse("Containers are not enabled",
+                  "Set container_network in cluster.tfvars, and apply iam, etcd, worker and admiral.");
+  return Apps(directory.cluster(), directory.reporter, nullptr);
+}
+
+// S3 answers for a bucket of any region, but images, secrets and logs would be looked for in the wrong one.
+Status<> Apps::check_bucket() const {
+  const Values& values = cluster.values;
+  nlohmann::json params{{"Bucket", cluster.bucket_name}};
+  const aws::ApiResult found = cluster.loop.run(cluster.aws().client().call("s3", "HeadBucket", std::move(params)));
+  if (found.ok()) {
+    const std::string region = text_at(*found, "BucketRegion");
+    if (region.empty() || region == values.region) return {};
+    return refuse(fmt::format("The cluster {} is not in {}", values.name, values.region),
+                  fmt::format("Set AWS_REGION to {}.", region));
+  }
+  const char* advice = "Check the name after -cluster, and which credentials are used.";
+  if (found.error().status == 404)
+    return refuse(fmt::format("The account {} has no cluster {}", cluster.aws().account_id, values.name),
+                  fmt::format("The bucket {} does not exist. {}", cluster.bucket_name, advice));
+  if (found.error().status == 403)
+    return refuse(fmt::format("These credentials have no access to the cluster {}", values.name),
+                  fmt::format("{} may not list the bucket {}. {}", text_at(cluster.aws().caller_identity, "Arn"),
+                              cluster.bucket_name, advice));
+  return failed("Finding the cluster", found.error());
+}
+
+bool Apps::is_known_as_unlisted(const std::string& app) const {
+  return !named_ && std::ranges::count(listed_entries(cluster.values), app, &ListedEntry::name) == 0;
+}
+
+std::string Apps::limits_of_caller() const {
+  const RE2 role(fmt::format(".*:assumed-role/({}-deploy-([^/]+))/.*", RE2::QuoteMeta(cluster.values.name)));
+  std::string name, app;
+  if (!RE2::FullMatch(text_at(cluster.aws().caller_identity, "Arn"), role, &name, &app)) return "";
+  return fmt::format(
+      "The role {} is only for the application {}, and has no access to secrets. Check the application's name, or ask "
+      "an operator to run this command.",
+      name, app);
+}
+
+Failure<Error> Apps::failed(const std::string& action, const Error& error) const {
+  const std::string limits = error.code == Error::kDenied ? limits_of_caller() : "";
+  if (limits.empty()) return {action_failed(action, error)};
+  return fail_with(Error::kDenied, action + " is not allowed", limits + "\n\n" + error.message);
+}
+
+Failure<Error> Apps::failed(const std::string& action, const aws::ApiError& error) const {
+  if (aws::code_of(error) == Error::kDenied && !limits_of_caller().empty()) return failed(action, advised(error));
+  return {request_failed(action, error)};
+}
+
+Status<> Apps::run(const std::string& action, Task<Status<>> request) const {
+  const Status<> done = cluster.loop.run(std::move(request));
+  return done.ok() ? done : failed(action, done.error());
+}
+
+Status<> Apps::read_settings() {
+  Result<node::StackSettings> read = run("Reading the cluster's settings", node::read_stack_settings(store()));
+  if (!read.ok() && read.error().code == Error::kDenied) return {};
+  settings_ = TRY(std::move(read));
+  return {};
+}
+
+Variables Apps::variables(const std::string& app) const {
+  const ListedApp* entry = listed(app);
+  return node::platform_variables(cluster.values.name, cluster.aws().account_id, cluster.values.region,
+                                  entry == nullptr ? "" : entry->bucket);
+}
+
+Result<AppsReport> Apps::report() const {
+  return TRY(run("Reading the state of the applications", kAppsReport.read(store()))).value.value_or(AppsReport());
+}
+
+Result<AppReport> Apps::report_of(const AppsReport& all, const std::string& app, bool may_wait) {
+  if (const AppReport* found = find_app(all, app)) return *found;
+  // A report that lacks it may be old. Only the request tells whether it exists.
+  Result<Stored<DesiredApp>> desired = Stored<DesiredApp>();
+  if (node::check_app_name(app).ok())
+    desired = run("Reading the desired state of " + app, kDesiredApp.of(app).read(store()));
+  const bool is_damaged = !desired.ok() && desired.error().code == Error::kDamaged;
+  has_request_ = desired.ok() && desired->value && !desired->value->is_removed;
+  if (may_wait && (has_request_ || is_damaged)) {
+    AppReport empty;
+    empty.name = app;
+    return empty;
+  }
+  if (!desired.ok() && desired.error().code != Error::kDenied) return Failure{desired.error()};
+  if (has_request_ || !desired.ok()) TRY(require_recent(all));
+  if (!has_request_) return unknown_app(app);
+  return refuse(app + " has not been deployed yet",
+                "Its request is stored. " + (all.blocked.empty() ? "The swarm leader has not begun it." : all.blocked));
+}
+
+bool Apps::is_recent(const AppsReport& report) const {
+  return is_recent_report(report.time, cluster.aws_time());
+}
+
+Status<> Apps::require_recent(const AppsReport& report) const {
+  if (is_recent(report)) return {};
+  std::string detail = report.time.empty() ? "No manager has reported yet. "
+                                           : fmt::format("No manager has reported since {}. ", report.time);
+  for (const std::string& each : report.problems) detail += each + " ";
+  if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
+  return fail_with(Error::kTimeout, "The swarm is not responding", detail + "To see why, run \"terrace status\".");
+}
+
+Result<DesiredApp> Apps::read_desired(const std::string& app, StoredObject* object) {
+  const Record<DesiredApp> record = kDesiredApp.of(app);
+  const std::string action = "Reading the desired state of " + app;
+  const Stored<DesiredApp> stored = TRY(run(action, record.read(store(), IfDamaged::kNoValue)));
+  if (object != nullptr) *object = stored.object;
+  if (stored.value) return *stored.value;
+
+  DesiredApp desired;
+  const bool is_missing = stored.object.etag.empty();
+  const Error loss = is_missing ? record.lost() : record.parse(stored.object.body).error();
+  const AppsReport all = TRY(report());
+  const AppReport* running = find_app(all, app);
+  if (is_missing && running == nullptr) return desired;
+  if (!is_recent(all))
+    return failed(action, Error(loss.code, loss.message,
+                                "No recent report tells what runs. Restore its previous version in S3."));
+  if (running != nullptr) {
+    desired.version = running->version;
+    desired.scales = running->scales;
+  }
+  if (!std::exchange(has_made_up_, true))
+    reporter.caution(loss.message + ". This command starts from the version and the scales that run.");
+  return desired;
+}
+
+Status<> Apps::follow_report(const std::string& app, DesiredApp& desired) {
+  const AppsReport all = TRY(report());
+  const AppReport* reported = find_app(all, app);
+  if (reported == nullptr || reported->request != desired.request) return {};
+  desired.looks_up = false;
+  if (reported->is_ended && reported->state != "failed") desired.migrates = false;
+  if (!std::exchange(has_warned_, true)) {
+    for (const ServiceView& service : reported->services)
+      reporter.caution(service.volume_loss);  // the next request clears it
+  }
+  if (reported->state != "rolled back") return {};
+  desired.version = reported->version;
+  desired.scales = reported->scales;
+  return {};
+}
+
+Result<std::string> Apps::update_desired(const std::string& app, const std::function<Status<>(DesiredApp&)>& change) {
+  constexpr int kAttempts = 5;
+  for (int i = 0; i < kAttempts; ++i) {
+    StoredObject before;
+    DesiredApp desired = TRY(read_desired(app, &before));
+    TRY(follow_report(app, desired));
+    if (desired.is_removed) desired.scales.clear();
+    desired.unlists = false;
+    TRY(change(desired));
+    desired.request = cluster.random.uuid();
+    desired.who = cluster.who;
+    desired.time = rfc3339(cluster.loop.clock().wall());
+    const Status<> written = run("Sending the request", kDesiredApp.of(app).update(store(), before, desired));
+    if (!written.ok() && written.error().code == Error::kConflict) continue;
+    TRY(written);
+    has_request_ = true;
+    TRY(notify_leader());
+    return desired.request;
+  }
+  return fail_with(Error::kConflict, "Failed to send the request",
+                   app + " is being changed by someone else. Try again.");
+}
+
+Status<> Apps::notify_leader() {
+  TRY(run("Sending the request", kAppsNotification.write(store(), {cluster.random.uuid()})));
+  // Once is enough: each notification keeps the leader awake.
+  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(cluster);
+  return {};
+}
+
+Result<std::vector<Apps::Version>> Apps::versions(const std::string& app) const {
+  const std::string prefix = kAppVersion.of(app).prefix();
+  nlohmann::json params = {{"Bucket", cluster.bucket_name}, {"Prefix", prefix}};
+  const nlohmann::json listed = TRY(
+      run("Listing the versions of " + app, cluster.aws().client().call_all("s3", "ListObjectsV2", std::move(params))));
+  std::vector<Version> versions;
+  std::map<std::string, std::string> deployed;  // times by name
+  for (const nlohmann::json& each : list_at(listed, "Contents")) {
+    const std::string key = each.value("Key", "");
+    Version version{key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")};
+    // An object is written again when its version is completed.
+    const std::optional<node::StoredVersion> stored = TRY(read_version(app, version.name));
+    if (stored) version.has_run = stored->version.has_run;
+    versions.push_back(std::move(version));
+    deployed[versions.back().name] = stored ? stored->version.time : "";
+  }
+  // An older agent does not record its successes.
+  if (std::ranges::none_of(versions, [](const Version& each) { return each.has_run == true; })) {
+    for (Version& each : versions) each.has_run.reset();
+  }
+  std::ranges::sort(versions, std::greater(), [&](const Version& each) { return deployed[each.name] + each.time; });
+  return versions;
+}
+
+Result<std::optional<node::StoredVersion>> Apps::read_version(const std::string& app, const std::string& name) const {
+  if (name.empty()) return std::optional<node::StoredVersion>();
+  return run(fmt::format("Reading version {} of {}", name, app), node::read_version(store(), app, name));
+}
+
+Result<std::string> Apps::add_version(const std::string& app, const std::string& name, AppVersion version) const {
+  version.who = cluster.who;
+  version.time = rfc3339(cluster.loop.clock().wall());
+  return run("Sending the application", node::add_version(store(), app, name, std::move(version)));
+}
+
+std::string Apps::parameter_of(const std::string& app, const std::string& key) const {
+  return node::secret_parameter(cluster.values.name, app, key);
+}
+
+Result<std::optional<node::SecretValue>> Apps::read_parameter(const std::string& parameter) const {
+  return run("Reading " + parameter, node::read_secret(cluster.aws().client(), parameter));
+}
+
+Result<std::string> Apps::write_parameter(const std::string& parameter, const std::string& value,
+                                          const std::string& description, bool exists) const {
+  const uint64_t number =
+      TRY(run("Writing " + parameter,
+              cluster::write_parameter(cluster.aws(), parameter, value, description, cluster.values.name, exists)));
+  // By its number, because somebody else may have written the next one.
+  const std::optional<node::SecretValue> written =
+      TRY(run("Reading " + parameter, node::read_secret(cluster.aws().client(), parameter, std::to_string(number))));
+  if (!written) return failed("Reading " + parameter, Error("it was removed in the meantime"));
+  return written->version;
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,131 @@
+// The operator's side of the applications: the cloudinit bucket, where the swarm leader reads the desired state and
+// publishes its report. The leader puts the requests in order, so they don't take the cluster's lock.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+#include "cluster/cluster_directory.h"
+#include "node/apps/state/parameters.h"
+#include "node/apps/state/report.h"
+#include "node/apps/versions/stack_settings.h"
+#include "node/apps/versions/versions.h"
+
+namespace terrace::cluster {
+
+// Turn the problem of an application's files into an error.
+inline Status<> checked(const Status<AppProblem>& done) {
+  return done.ok() ? Status<>() : refuse(done.error().summary, done.error().detail);
+}
+template <typename T>
+Result<T> checked(Result<T, AppProblem> result) {
+  if (!result.ok()) return refuse(result.error().summary, result.error().detail);
+  return std::move(*result);
+}
+
+// Fails if the value of -cluster can't be a cluster's name.
+Status<> check_cluster_name(const std::string& name);
+
+// Returns null if the report lacks the application.
+const AppReport* find_app(const AppsReport& report, const std::string& app);
+Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
+Failure<Error> unknown_app(const std::string& app);
+Failure<Error> unknown_service(const std::string& app, const std::string& service);
+Failure<Error> agent_too_old(const std::string& feature);
+
+class Apps {
+ public:
+  // Opens the cluster of the directory, or the one with that `name`. With `changes`, fails while another user holds the
+  // session lock. `directory` outlives the result.
+  static Result<Apps> open(Directory& directory, const std::optional<std::string>& name, bool changes);
+
+  // Without a directory, its values have only the name and the region.
+  const Cluster cluster;
+  Reporter& reporter;
+
+  // Returns whether the cluster directory shows that `app` is not under `applications`.
+  bool is_known_as_unlisted(const std::string& app) const;
+
+  // Reads what the stacks tell the cluster.
+  Status<> read_settings();
+  // These need read_settings(). The settings are nullopt if the credentials may not read them.
+  const std::optional<node::StackSettings>& settings() const { return settings_; }
+  const ListedApp* listed(const std::string& app) const { return settings_ ? settings_->find(app) : nullptr; }
+  Variables variables(const std::string& app) const;
+
+  // Returns the swarm leader's latest report.
+  Result<AppsReport> report() const;
+  // Returns an application's part of it. With `may_wait`, one whose first deploy still waits has an empty report.
+  Result<AppReport> report_of(const AppsReport& all, const std::string& app, bool may_wait = false);
+  // Returns whether the report is recent, which shows that the swarm still has a leader.
+  bool is_recent(const AppsReport& report) const;
+  // Otherwise fails with kTimeout, and names the nodes that are unreachable.
+  Status<> require_recent(const AppsReport& report) const;
+
+  // A request that is damaged or deleted is made up from what the swarm leader reports as running. `object` takes the
+  // object that was read.
+  Result<DesiredApp> read_desired(const std::string& app, StoredObject* object = nullptr);
+  // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
+  // look-up of tags, migrations, and a version or scale that was rolled back.
+  Status<> follow_report(const std::string& app, DesiredApp& desired);
+  // Updates the desired state of `app` and returns the ID of the request. `change` is called again after a concurrent
+  // write.
+  Result<std::string> update_desired(const std::string& app, const std::function<Status<>(DesiredApp&)>& change);
+  // Stores another kind of request.
+  template <typename T>
+  Status<> send(const Record<T>& record, T request) {
+    TRY(run("Sending the request", record.write(store(), std::move(request))));
+    return notify_leader();
+  }
+  // Makes the swarm leader reconcile at once.
+  Status<> notify_leader();
+
+  struct Version {
+    std::string name;
+    std::string time;                  // RFC 3339
+    std::optional<bool> has_run = {};  // nullopt if an older agent has deployed it
+  };
+  // Returns the stored versions, the last deployed one first.
+  Result<std::vector<Version>> versions(const std::string& app) const;
+  // Returns nullopt for one that is missing or damaged.
+  Result<std::optional<node::StoredVersion>> read_version(const std::string& app, const std::string& name) const;
+  // Stores a version as this user's, and returns its name.
+  Result<std::string> add_version(const std::string& app, const std::string& name, AppVersion version) const;
+
+  std::string parameter_of(const std::string& app, const std::string& key) const;
+  Result<std::optional<node::SecretValue>> read_parameter(const std::string& parameter) const;
+  // Returns the parameter's new version.
+  Result<std::string> write_parameter(const std::string& parameter, const std::string& value,
+                                      const std::string& description, bool exists) const;
+
+  // If the caller is a deploy role, returns sentences about its limits. Otherwise returns an empty string.
+  std::string limits_of_caller() const;
+  // Return "ACTION failed", with those limits if the request was denied.
+  Failure<Error> failed(const std::string& action, const Error& error) const;
+  Failure<Error> failed(const std::string& action, const aws::ApiError& error) const;
+  // Run a request, and fail like that.
+  template <typename T, typename E>
+  Result<T> run(const std::string& action, Task<Result<T, E>> request) const {
+    Result<T, E> result = cluster.loop.run(std::move(request));
+    if (!result.ok()) return failed(action, result.error());
+    return std::move(*result);
+  }
+  Status<> run(const std::string& action, Task<Status<>> request) const;
+
+  ErasingStore& store() const { return *cluster.bucket; }
+
+ private:
+  Apps(Cluster opened, Reporter& its_reporter, std::shared_ptr<aws::Backend> named)
+      : cluster(std::move(opened)), reporter(its_reporter), named_(std::move(named)) {}
+  Status<> check_bucket() const;
+
+  std::shared_ptr<aws::Backend> named_;  // null in a cluster directory
+  std::optional<node::StackSettings> settings_;
+  bool has_request_ = false;  // this command has stored a request
+  bool has_woken_ = false;
+  bool has_made_up_ = false;  // a request, and warned of it
+  bool has_warned_ = false;   // of lost data
+};
+
+}  // namespace terrace::cluster

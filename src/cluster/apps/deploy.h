@@ -1,0 +1,48 @@
+// Deploys, rolls back, scales and removes an application. Each stores a request for the swarm leader.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include "cluster/apps/apps.h"
+#include "cluster/apps/folder.h"
+
+namespace terrace::cluster {
+
+struct AppRequest {
+  std::string app;
+  std::string id;
+  std::string heading = {};  // says what has begun
+  std::string secret = {};   // the key whose new value it deploys
+};
+
+struct DeployedVersion {
+  node::StoredVersion stored;
+  node::Composition composition;
+};
+
+// What a deploy would do.
+struct DeployPlan {
+  LocalApp app;
+  std::string running_name;  // empty if the application is not deployed
+  std::optional<DeployedVersion> running;
+  std::map<std::string, node::SecretValue> stored_secrets;  // the current values in SSM, by key
+  std::set<std::string> changed_secrets;
+  bool awaits_database = false;
+  bool unlists = false;
+};
+
+// Only reads, and makes every check.
+Result<DeployPlan> plan_deploy(Apps& apps, const AppFolder& folder);
+Result<AppRequest> deploy(Apps& apps, DeployPlan plan);
+
+// Without a `version`, deploys the last earlier one that has run.
+Result<AppRequest> roll_back(Apps& apps, const std::string& app, const std::optional<std::string>& version);
+
+// A service without a number gets that of its file again.
+using ScaleChanges = std::map<std::string, std::optional<uint64_t>>;
+Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes);
+
+Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,232 @@
+#include "cluster/apps/logs.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+#include <algorithm>
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "cluster/wait.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+constexpr Duration kLogPollInterval = std::chrono::milliseconds(500);
+constexpr Duration kResponseTimeout = std::chrono::minutes(2);
+constexpr Duration kOverlap = std::chrono::seconds(5);
+constexpr Duration kGroupPollInterval = std::chrono::seconds(2);
+constexpr Duration kLastLinesDelay = std::chrono::seconds(6);  // until CloudWatch shows what Docker sent at the end
+constexpr Duration kClockTolerance = std::chrono::minutes(1);
+constexpr Duration kTaskOutputAge = std::chrono::hours(1);
+
+class LogListing {
+ public:
+  LogListing(Apps& apps, const LogOptions& options) : apps_(apps), options_(options) {}
+
+  Status<> run(const std::string& app, const std::string& name) {
+    TRY(open(app));
+    if (name.empty()) return show_all();
+    if (const auto service = std::ranges::find(app_.services, name, &ServiceView::name); service != app_.services.end())
+      return show(reader_of(name, sources_.is_in_group(name), {{name, service->desired}}));
+    for (const Run& each : app_.runs.value_or(std::vector<Run>())) {
+      if (each.id != name) continue;
+      return show(reader_of("run_" + name, sources_.is_in_group(each.service), {{"run_" + name, 1}}));
+    }
+    return show_unreported(name);
+  }
+
+ private:
+  // A listed application has logs also when the report does not have it.
+  Status<> open(const std::string& app) {
+    const AppsReport report = TRY(apps_.report());
+    const AppReport* found = find_app(report, app);
+    if (found != nullptr) app_ = *found;
+    app_.name = app;
+    if (!options_.from_nodes) sources_ = TRY(find_log_sources(apps_, app, app_.version));
+    return found != nullptr || !sources_.group.empty() ? Status<>() : unknown_app(app);
+  }
+
+  LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
+    LogRequest request{app_.name, service, static_cast<uint64_t>(options_.tail), ""};
+    if (options_.since > Duration{0}) request.since = rfc3339(apps_.cluster.loop.clock().wall() - options_.since);
+    LogReader reader(apps_, std::move(request));
+    if (is_in_group) reader.use_group(sources_.group, std::move(services));
+    return reader;
+  }
+
+  // Each service is read by itself, so that a busy one does not hide the others.
+  Status<> show_all() {
+    LogGroupReader::Services services;
+    for (const ServiceView& each : app_.services) {
+      if (sources_.is_in_group(each.name)) services[each.name] = each.desired;
+    }
+    const bool is_in_group = !sources_.group.empty() && (!services.empty() || app_.services.empty());
+    services[""] = app_.desired() + 1;
+    for (const std::string& each : is_in_group ? sources_.own_logging : std::set<std::string>())
+      apps_.reporter.note(
+          fmt::format("{} has its own logging. To read it, run \"terrace apps logs {} {}\".", each, app_.name, each));
+    return show(reader_of("", is_in_group, std::move(services)));
+  }
+
+  // The log group also has services that were removed, and runs that the report has dropped.
+  Status<> show_unreported(const std::string& name) {
+    static const RE2 kServiceName(R"([\w.-]+)");
+    for (const std::string& service : {name, "run_" + name}) {
+      if (sources_.group.empty() || !RE2::FullMatch(name, kServiceName)) break;
+      LogReader reader = reader_of(service, true, {{service, 1}});
+      LogResponse first = TRY(reader.next());
+      if (!first.lines.empty()) return show(reader, std::move(first));
+    }
+    return unknown_service(app_.name, name);
+  }
+
+  Status<> show(LogReader reader) {
+    LogResponse first = TRY(reader.next());
+    if (first.lines.empty() && reader.uses_group() && options_.since == Duration{0})
+      apps_.reporter.note(
+          fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
+                      "cluster.tfvars, add -from-nodes.",
+                      sources_.group, app_.name));
+    return show(reader, std::move(first));
+  }
+
+  Status<> show(LogReader& reader, LogResponse response) {
+    size_t width = 0;
+    while (true) {
+      for (const LogLine& line : response.lines) {
+        width = std::max(width, line.task.size());
+        apps_.reporter.event({{"task", line.task}, {"text", line.text}, {"time", line.time}},
+                             fmt::format("{:<{}} | {}", line.task, width, line.text));
+      }
+      // A node that is down must not end the following of the others.
+      if (!response.error.empty() && (!options_.follows || width == 0))
+        return fail_with(Error::kOther, fmt::format("Not all logs of {} can be read", app_.name), response.error + ".");
+      if (!options_.follows) return {};
+      if (reader.uses_group()) pause(apps_.cluster.loop, apps_.reporter, kGroupPollInterval);
+      response = TRY(reader.next());
+    }
+  }
+
+  Apps& apps_;
+  const LogOptions& options_;
+  AppReport app_;
+  LogSources sources_;
+};
+
+}  // namespace
+
+Status<> show_logs(Apps& apps, const std::string& app, const std::string& name, const LogOptions& options) {
+  return LogListing(apps, options).run(app, name);
+}
+
+Result<LogSources> find_log_sources(Apps& apps, const std::string& app, const std::string& version) {
+  TRY(apps.read_settings());
+  LogSources sources;
+  const ListedApp* listed = apps.listed(app);
+  if (listed == nullptr) return sources;
+  sources.group = listed->log_group;
+  const std::optional<node::StoredVersion> stored = TRY(apps.read_version(app, version));
+  if (!stored) return sources;
+  const Result<node::Composition, AppProblem> composition =
+      node::read_composition(app, stored->version.files, apps.variables(app));
+  if (!composition.ok()) return sources;
+  for (const auto& [name, service] : object_at(composition->document, "services").items()) {
+    if (service.contains("logging")) sources.own_logging.insert(name);
+  }
+  return sources;
+}
+
+LogReader run_output(Apps& apps, const LogSources& sources, const Run& run, uint64_t lines) {
+  LogRequest request{run.app, "run_" + run.id, lines, ""};
+  if (!sources.is_in_group(run.service)) return {apps, request};
+  request.since = rfc3339(std::chrono::seconds(run.started) - kClockTolerance);
+  LogReader reader(apps, request);
+  reader.use_group(sources.group, {{request.service, 1}});
+  return reader;
+}
+
+LogReader task_output(Apps& apps, const LogSources& sources, const std::string& app, const std::string& task,
+                      uint64_t lines) {
+  const LogRequest request{app, service_of_task(task), lines, rfc3339(apps.cluster.aws_time() - kTaskOutputAge), task};
+  LogReader reader(apps, request);
+  if (sources.is_in_group(request.service)) reader.use_group(sources.group, {{request.service, 1}});
+  return reader;
+}
+
+void LogReader::use_group(const std::string& group, LogGroupReader::Services services) {
+  const auto filter = [&apps = apps_, group](nlohmann::json params) -> aws::ApiResult {
+    if (!apps.reporter.check_interrupt().ok()) return Failure{aws::ApiError()};
+    params["logGroupName"] = group;
+    return apps.cluster.loop.run(apps.cluster.aws().client().call("logs", "FilterLogEvents", std::move(params)));
+  };
+  group_.emplace(filter, request_, std::move(services));
+}
+
+Result<LogResponse> LogReader::last(int64_t ended) {
+  const Duration left = std::chrono::seconds(ended) + kLastLinesDelay - apps_.cluster.aws_time();
+  if (group_) pause(apps_.cluster.loop, apps_.reporter, std::min(left, kLastLinesDelay));
+  return read(true);
+}
+
+Result<LogResponse> LogReader::read(bool is_last) {
+  if (!group_) return read_from_leader();
+  Result<std::vector<LogLine>, aws::ApiError> lines = group_->next(apps_.cluster.aws_time(), is_last);
+  if (lines.ok()) {
+    has_read_group_ = true;
+    return LogResponse{std::move(*lines), ""};
+  }
+  TRY(apps_.reporter.check_interrupt());
+  // The policy of an operator may be older than the log group. A deploy role can't ask the swarm leader.
+  if (has_read_group_ || aws::code_of(lines.error()) != Error::kDenied || !apps_.limits_of_caller().empty())
+    return apps_.failed("Reading the logs of " + request_.app, lines.error());
+  group_.reset();
+  return read_from_leader();
+}
+
+Result<LogResponse> LogReader::read_from_leader() {
+  LogResponse response = TRY(request_lines());
+  // Equal lines of one response are all new.
+  std::erase_if(response.lines, [&](const LogLine& each) {
+    return returned_.contains({each.time, each.task, each.text});
+  });
+  for (const LogLine& each : response.lines) returned_.emplace(each.time, each.task, each.text);
+  if (!returned_.empty()) continue_after(std::get<0>(*returned_.rbegin()));
+  return response;
+}
+
+Result<LogResponse> LogReader::request_lines() {
+  Loop& loop = apps_.cluster.loop;
+  const std::string id = apps_.cluster.random.uuid();
+  const Status<> put = apps_.run("Requesting the logs", kLogRequest.of(id).write(apps_.store(), request_));
+  if (!put.ok() && put.error().code == Error::kDenied)
+    return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
+  TRY(put);
+  TRY(apps_.notify_leader());
+  std::optional<LogResponse> response;
+  const WaitOptions wait{
+      .interval = kLogPollInterval,
+      .timeout = kResponseTimeout,
+      .timed_out = {Error::kTimeout, "The swarm is not responding",
+                    "No manager has sent the logs in two minutes. To see why, run \"terrace status\"."}};
+  pause(loop, apps_.reporter, kLogPollInterval);
+  const Status<> waited = wait_until(loop, apps_.reporter, wait, [&]() -> Result<Poll> {
+    response = TRY(apps_.run("Reading the logs", kLogResponse.of(id).read(apps_.store()))).value;
+    return response ? Poll::kDone : Poll::kWaiting;
+  });
+  // If this fails, the leader deletes it within an hour.
+  (void)loop.run(apps_.store().erase(response ? kLogResponse.of(id).key : kLogRequest.of(id).key));
+  if (!waited.ok() && waited.error().code == Error::kTimeout) TRY(apps_.require_recent(TRY(apps_.report())));
+  TRY(waited);
+  return std::move(*response);
+}
+
+// Starts the next request shortly before `newest`, because lines of other nodes may arrive late.
+void LogReader::continue_after(const std::string& newest) {
+  const std::optional<Duration> time = aws::parse_timestamp(newest);
+  if (!time) return;
+  request_.tail = kMaxLogLines;
+  request_.since = rfc3339(*time - kOverlap);
+  while (!returned_.empty() && std::get<0>(*returned_.begin()) < request_.since) returned_.erase(returned_.begin());
+}
+
+}  // namespace terrace::cluster

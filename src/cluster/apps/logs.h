@@ -1,0 +1,68 @@
+// Reads an application's logs: from its log group if it is listed, and else through the swarm leader.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include "cluster/apps/apps.h"
+#include "cluster/apps/log_group_reader.h"
+#include "node/apps/logs.h"
+
+namespace terrace::cluster {
+
+inline constexpr int kMaxLogLines = 10000;
+
+// Where the lines of an application's services are.
+struct LogSources {
+  std::string group;                  // empty if the application is not listed
+  std::set<std::string> own_logging;  // these services write nothing to the group
+
+  bool is_in_group(const std::string& service) const { return !group.empty() && !own_logging.contains(service); }
+};
+Result<LogSources> find_log_sources(Apps& apps, const std::string& app, const std::string& version);
+
+class LogReader {
+ public:
+  LogReader(Apps& apps, LogRequest request) : apps_(apps), request_(std::move(request)) {}
+
+  // Reads this log group instead of asking the swarm leader, unless the credentials may not read it.
+  void use_group(const std::string& group, LogGroupReader::Services services);
+  bool uses_group() const { return group_.has_value(); }
+
+  // Returns the lines that no earlier call has returned.
+  Result<LogResponse> next() { return read(false); }
+  // The same for a task that has ended at that Unix time. Waits for its last lines.
+  Result<LogResponse> last(int64_t ended);
+
+ private:
+  Result<LogResponse> read(bool is_last);
+  Result<LogResponse> read_from_leader();
+  Result<LogResponse> request_lines();
+  void continue_after(const std::string& newest);
+
+  Apps& apps_;
+  LogRequest request_;
+  std::optional<LogGroupReader> group_;
+  bool has_read_group_ = false;
+  std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
+};
+
+// Returns a reader of the output of a run, which begins with its last `lines` lines.
+LogReader run_output(Apps& apps, const LogSources& sources, const Run& run, uint64_t lines);
+// The same for a task that has exited lately. `task` is a name as in ServiceView::failed_task.
+LogReader task_output(Apps& apps, const LogSources& sources, const std::string& app, const std::string& task,
+                      uint64_t lines);
+
+struct LogOptions {
+  int tail = 100;
+  Duration since{0};
+  bool follows = false;
+  bool from_nodes = false;
+};
+
+// Reports each line. `name` is a service, the ID of a run, or empty. With `follows`, it ends only after an interrupt.
+Status<> show_logs(Apps& apps, const std::string& app, const std::string& name, const LogOptions& options);
+
+}  // namespace terrace::cluster

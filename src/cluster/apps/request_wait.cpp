@@ -1,0 +1,227 @@
+#include "cluster/apps/request_wait.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <set>
+#include "base/age.h"
+#include "cluster/apps/logs.h"
+#include "cluster/wait.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+constexpr Duration kReportGracePeriod = std::chrono::seconds(10);
+constexpr Duration kFirstReportGracePeriod = std::chrono::minutes(2);  // the swarm of a new cluster needs time to form
+constexpr uint64_t kLinesShown = 20;
+constexpr size_t kErrorsOfCrashLoop = 3;  // a task may fail once or twice while it waits for another service
+
+// Reports the last lines that `read` gets. Returns whether there is anything. The result of a deploy does not depend on
+// them.
+bool report_output(Apps& apps, const std::string& app, const std::string& version, const std::string& service,
+                   const std::function<Result<LogResponse>(const LogSources&)>& read) {
+  const Result<LogSources> sources = find_log_sources(apps, app, version);
+  const Result<LogResponse> output = sources.ok() ? read(*sources) : Failure{sources.error()};
+  if (!output.ok() && output.error().code != Error::kInterrupted)
+    apps.reporter.warn(output.error().message, output.error().detail);
+  if (!output.ok() || (output->lines.empty() && output->error.empty())) return false;
+  apps.reporter.say(output->lines.empty()
+                        ? fmt::format("\nThe last lines of {} can't be read: {}.", service, output->error)
+                        : fmt::format("\nThe last lines of {}:", service));
+  for (const LogLine& line : output->lines) apps.reporter.say("  " + line.text);
+  return true;
+}
+
+class RequestWait {
+ public:
+  RequestWait(Apps& apps, const AppRequest& request, bool shows_output)
+      : apps_(apps),
+        app_(request.app),
+        request_(request.id),
+        shows_output_(shows_output),
+        started_(apps.cluster.now()) {}
+
+  Result<Poll> poll() {
+    const AppsReport report = TRY(apps_.report());
+    const AppReport* app = find_app(report, app_);
+    if (app != nullptr && app->request == request_) {
+      show_services(*app);
+      if (shows_output_) show_failed_tasks(*app);
+      if (app->is_ended) ended = *app;
+      if (app->is_ended) return Poll::kDone;
+    } else {
+      const DesiredApp desired = TRY(apps_.run("Reading the desired state", kDesiredApp.of(app_).read(apps_.store())))
+                                     .value.value_or(DesiredApp());
+      if (desired.request != request_)
+        return fail_with(Error::kConflict,
+                         fmt::format("This request was superseded by {} from {}",
+                                     desired.is_removed ? "a removal" : desired.version, desired.who),
+                         fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
+      if (desired.is_removed && app == nullptr && !report.time.empty()) return Poll::kDone;
+    }
+    const Duration elapsed = apps_.cluster.now() - started_;
+    if (elapsed >= (report.time.empty() ? kFirstReportGracePeriod : kReportGracePeriod))
+      TRY(apps_.require_recent(report));
+    const std::string blocked = app != nullptr && app->has_lost_listing
+                                    ? kListedApps.lost().message + ". Run \"terrace up applications\"."
+                                    : report.blocked;
+    if (!blocked.empty() && elapsed >= kReportGracePeriod)
+      return fail_with(Error::kTimeout, fmt::format("The swarm leader can't change {} now", app_),
+                       blocked + " Your request is saved, and runs after that.");
+    apps_.reporter.progress("Waiting for " + (waiting_.empty() ? "the swarm" : waiting_));
+    return Poll::kWaiting;
+  }
+
+  std::optional<AppReport> ended;
+
+ private:
+  // Does not wait for the end of the rollback, which removes a new service and its output.
+  void show_failed_tasks(const AppReport& app) {
+    if (!app.failed.empty()) return show_output_once(app.failed_task, app.failed);
+    for (const ServiceView& each : app.services) {
+      if (!app.is_ended && each.errors.size() >= kErrorsOfCrashLoop) show_output_once(each.failed_task, app.version);
+    }
+  }
+
+  void show_output_once(const std::string& task, const std::string& version) {
+    const std::string service = service_of_task(task);
+    if (task.empty() || !printed_.insert("output of " + service).second) return;
+    needs_gap_ = report_output(apps_, app_, version, service, [&](const LogSources& sources) {
+      return task_output(apps_, sources, app_, task, kLinesShown).last(whole_seconds(apps_.cluster.aws_time()));
+    });
+  }
+
+  // Reports a line for each service that became ready and for each task that failed.
+  void show_services(const AppReport& app) {
+    waiting_.clear();
+    if (app.state == "removing") return;
+    if (app.state == "deploying" && !app.failed.empty())
+      say_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
+    for (const Run& run : app.runs.value_or(std::vector<Run>())) {
+      if (run.kind != RunKind::kMigration || run.version != app.version) continue;
+      if (run.is_active()) say_once(run.id, "Running the migration " + run.service);
+      if (run.is_active()) waiting_ = run.service;
+      if (run.state == RunState::kSucceeded && app.failed.empty()) say_once(run.id + " done", run.service + " is done");
+    }
+    if (!waiting_.empty()) return;
+    for (const ServiceView& each : app.services) {
+      if (each.phase == ServicePhase::kIdle) continue;
+      const bool is_ready =
+          each.version == app.version && (each.phase == ServicePhase::kRunning || each.phase == ServicePhase::kDone);
+      const std::string count = fmt::format("{} of {} tasks", each.running, each.desired);
+      if (is_ready) {
+        say_once(each.name + app.version,
+                 each.phase == ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
+      } else {
+        waiting_ += (waiting_.empty() ? "" : ", ") + fmt::format("{} ({})", each.name, count);
+        if (!each.why.empty()) say_once(each.name + each.why, each.name + ": " + each.why);
+      }
+    }
+  }
+
+  void say_once(const std::string& id, const std::string& line) {
+    if (printed_.insert(id).second) apps_.reporter.say((std::exchange(needs_gap_, false) ? "\n  " : "  ") + line);
+  }
+
+  Apps& apps_;
+  std::string app_;
+  std::string request_;
+  bool shows_output_;
+  Duration started_;
+  std::string waiting_;
+  std::set<std::string> printed_;
+  bool needs_gap_ = false;  // after the lines of a task
+};
+
+void report_success(Reporter& reporter, const AppReport& app) {
+  reporter.say(fmt::format("{} runs version {}: {} of {} tasks.", app.name, app.version, app.running(), app.desired()));
+  for (const std::string& host : app.hosts()) reporter.say(fmt::format("Its address: https://{}/", host));
+  for (const std::string& sentence : overrides_of(app)) reporter.say(sentence);
+  std::set<std::string> warnings;
+  for (const ServiceView& each : app.services) {
+    if (each.digest == "")
+      warnings.insert(
+          fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
+                      "during the deploy. Each node runs the image that it finds under that tag.",
+                      each.image));
+    if (each.phase != ServicePhase::kDone && each.running < each.desired)
+      warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
+                                  each.why.empty() ? "." : ": ", each.why));
+  }
+  for (const std::string& warning : warnings) reporter.caution(warning);
+}
+
+std::string state_after_failure(const AppReport& app, const std::string& secret) {
+  if (app.state != "failed" && app.rejected_secrets.contains(secret))
+    return app.name + " runs with the earlier value again.";
+  if (app.state == "rolled back") return fmt::format("{} is back at version {}.", app.name, app.version);
+  if (app.failed != app.version)
+    return fmt::format("{} is at version {}, which does not run either.", app.name, app.version);
+  return "There is no other version to roll back to, so this version stays deployed.";
+}
+
+// Returns the application's last migration, if the failure of the version came from it.
+const Run* failed_migration(const AppReport& app) {
+  if (!app.runs) return nullptr;
+  const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(),
+                                 [](const Run& each) { return each.kind == RunKind::kMigration; });
+  const bool is_cause = last != app.runs->rend() && last->version == app.failed && !last->is_active() &&
+                        last->state != RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
+  return is_cause ? &*last : nullptr;
+}
+
+}  // namespace
+
+Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& request, Duration timeout,
+                                               bool shows_output) {
+  const std::string continues = fmt::format(
+      "The change continues in the cluster. To see its progress, run \"terrace apps status {}\".", request.app);
+  const WaitOptions options{.timeout = timeout,
+                            .timed_out = {Error::kTimeout, request.app + " is not done yet", continues},
+                            .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
+  RequestWait wait(apps, request, shows_output);
+  TRY(wait_until(apps.cluster.loop, apps.reporter, options, [&] { return wait.poll(); }));
+  return std::move(wait.ended);
+}
+
+Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& app, bool shows_output) {
+  const std::string& secret = request.secret;
+  if ((app.state == "running" || app.state == "degraded") && !app.rejected_secrets.contains(secret)) {
+    report_success(apps.reporter, app);
+    return {};
+  }
+  const Run* migration = failed_migration(app);
+  if (migration != nullptr && shows_output)
+    report_output(apps, app.name, migration->version, migration->service, [&](const LogSources& sources) {
+      return run_output(apps, sources, *migration, kLinesShown).last(migration->ended);
+    });
+  const std::string why = app.why.empty() ? "" : app.why + "\n";
+  if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && secret.empty())
+    return fail_with(Error::kOther,
+                     fmt::format("Failed to {} {}", app.rejected_secrets.empty() ? "scale" : "change", app.name),
+                     fmt::format("{}The previous numbers of tasks{} were restored.", why,
+                                 app.rejected_secrets.empty() ? "" : " and values of secrets"));
+  return fail_with(
+      Error::kOther,
+      secret.empty() ? fmt::format("Version {} of {} failed", app.failed, app.name)
+                     : fmt::format("Failed to deploy the new value of {} to {}", secret, app.name),
+      fmt::format("{}{} For details, run \"terrace apps logs {}\".", why, state_after_failure(app, secret), app.name));
+}
+
+std::vector<std::string> overrides_of(const AppReport& app) {
+  std::vector<std::string> sentences;
+  for (const auto& [service, count] : app.scales) {
+    if (std::ranges::count(app.services, service, &ServiceView::name) == 0) continue;
+    sentences.push_back(fmt::format(
+        "{0} is scaled to {1}, whatever its file says. To undo that, run \"terrace apps scale {2} {0}=file\".", service,
+        count, app.name));
+  }
+  for (const std::string& key : app.rejected_secrets)
+    sentences.push_back(
+        fmt::format("The secret {0} has an earlier value, because the latest failed. To replace it, run \"terrace apps "
+                    "secret set {1} {0}\".",
+                    key, app.name));
+  return sentences;
+}
+
+}  // namespace terrace::cluster

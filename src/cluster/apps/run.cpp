@@ -1,0 +1,72 @@
+#include "cluster/apps/run.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <utility>
+#include "base/age.h"
+#include "cluster/wait.h"
+
+namespace terrace::cluster {
+
+Result<Run> request_run(Apps& apps, const std::string& app, const std::string& service,
+                        std::vector<std::string> command, LogSources* sources) {
+  const AppsReport all = TRY(apps.report());
+  const AppReport report = TRY(apps.report_of(all, app));
+  TRY(find_service(report, service));
+  TRY(apps.require_recent(all));
+  if (!report.runs) return agent_too_old("\"terrace apps run\"");
+  if (sources != nullptr) *sources = TRY(find_log_sources(apps, app, report.version));
+  Run run{app, apps.cluster.random.uuid().substr(0, 8), service};
+  run.command = std::move(command);
+  run.started = whole_seconds(apps.cluster.aws_time());
+  TRY(apps.send(kRunRequest.of(app).of(run.id), {run.service, run.command, run.started}));
+  return run;
+}
+
+Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
+  std::optional<LogReader> logs;
+  if (sources != nullptr) logs.emplace(run_output(apps, *sources, run, kMaxLogLines));
+  bool has_explained = false;
+  const Status<> waited =
+      wait_until(apps.cluster.loop, apps.reporter, {.timeout = Duration::max()}, [&]() -> Result<Poll> {
+        const AppsReport report = TRY(apps.report());
+        TRY(apps.require_recent(report));
+        const AppReport* app = find_app(report, run.app);
+        if (app == nullptr) return refuse(run.app + " was removed", "Removing an application stops its runs.");
+        for (const Run& each : app->runs.value_or(std::vector<Run>())) {
+          if (each.id == run.id) run = each;
+        }
+        if (!app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
+          apps.reporter.note("The run waits for the deploy that is in progress.");
+        if (logs && !run.instance.empty()) {
+          const LogResponse output = TRY(run.is_active() ? logs->next() : logs->last(run.ended));
+          for (const LogLine& line : output.lines) apps.reporter.output(line.text);
+          if (!output.error.empty() && run.exit_code)
+            apps.reporter.note("Cannot read all of the run's output: " + output.error);
+        }
+        return run.is_active() ? Poll::kWaiting : Poll::kDone;
+      });
+  if (waited.ok()) return run;
+  if (waited.error().code == Error::kRefused) return Failure{waited.error()};
+  const std::string continues = fmt::format(
+      "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
+  if (waited.error().code == Error::kInterrupted) return fail_with(Error::kInterrupted, "Interrupted", continues);
+  return fail_with(Error::kTimeout, waited.error().message, waited.error().detail + "\n\n" + continues);
+}
+
+Result<std::pair<std::string, std::string>> find_task(Apps& apps, const std::string& app, const std::string& service,
+                                                      const std::string& instance) {
+  const AppsReport all = TRY(apps.report());
+  const AppReport report = TRY(apps.report_of(all, app));
+  const auto& containers = TRY(find_service(report, service))->containers;
+  if (!report.runs) return agent_too_old("\"terrace apps exec\"");
+  const auto task = instance.empty() ? containers.begin() : containers.find(instance);
+  if (task == containers.end())
+    return refuse(fmt::format("No task of {} is running{}", service, instance.empty() ? "" : " on " + instance),
+                  fmt::format("To see why, run \"terrace apps status {}\".", app));
+  if (!apps.is_recent(all))
+    apps.reporter.caution(fmt::format("The last report is from {}. The task may have moved.", all.time));
+  return std::pair<std::string, std::string>(*task);
+}
+
+}  // namespace terrace::cluster

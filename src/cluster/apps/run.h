@@ -1,0 +1,23 @@
+// A one-off task of a service.
+#pragma once
+
+#include <string>
+#include <vector>
+#include "cluster/apps/logs.h"
+#include "records/runs.h"
+
+namespace terrace::cluster {
+
+// Stores the request. If `sources` is not null, it takes where the run's output will be.
+Result<Run> request_run(Apps& apps, const std::string& app, const std::string& service,
+                        std::vector<std::string> command, LogSources* sources);
+
+// Returns the run when it has ended. Reports its output, unless `sources` is null. After kTimeout and kInterrupted the
+// run continues in the cluster.
+Result<Run> await_run(Apps& apps, Run run, const LogSources* sources);
+
+// Returns the instance and the container of a running task. An empty `instance` stands for any.
+Result<std::pair<std::string, std::string>> find_task(Apps& apps, const std::string& app, const std::string& service,
+                                                      const std::string& instance);
+
+}  // namespace terrace::cluster

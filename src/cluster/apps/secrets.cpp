@@ -1,0 +1,136 @@
+#include "cluster/apps/secrets.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "cluster/apps/rotate.h"
+#include "cluster/parameters.h"
+#include "node/apps/registry/logins.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr size_t kMaxSharedLoginBytes = 3000;  // leaves room for the entries of long passwords
+
+// Returns the parameter's new version.
+Result<std::string> store_parameter(const Apps& apps, const std::string& parameter, const std::string& value,
+                                    const std::string& description) {
+  const bool exists = TRY(apps.read_parameter(parameter)).has_value();
+  return apps.write_parameter(parameter, value, description, exists);
+}
+
+// Returns whether there was one.
+Result<bool> delete_parameter(const Apps& apps, const std::string& parameter) {
+  return apps.run("Deleting " + parameter, remove_parameter(apps.cluster.aws(), parameter));
+}
+
+bool uses_secret(const Apps& apps, const std::string& app, const AppVersion& version, const std::string& key) {
+  const Result<node::Composition, AppProblem> composition =
+      node::read_composition(app, version.files, apps.variables(app));
+  return !composition.ok() ||
+         std::ranges::any_of(composition->secrets, [&](const auto& each) { return each.second.parameter == key; });
+}
+
+// Lets `change` edit the registry passwords, and stores them.
+Status<> change_logins(Apps& apps, const std::function<Status<>(Json&)>& change) {
+  const std::string parameter = node::logins_parameter(apps.cluster.values.name);
+  const std::optional<std::string> known =
+      TRY(apps.run("Reading " + parameter, read_parameter(apps.cluster.aws(), parameter)));
+  Json logins = checked_json(known.value_or("{}"));
+  if (!logins.is_object()) logins = Json::object();
+  TRY(change(logins["auths"]));
+  TRY(apps.write_parameter(parameter, json_text(logins), "Passwords of private registries", known.has_value()));
+  return apps.notify_leader();
+}
+
+// Deletes the parameter of a registry's long password, if its entry has one.
+Status<> remove_long_login(const Apps& apps, const Json& auths, const std::string& registry) {
+  if (flag_at(object_at(auths, registry.c_str()), "long"))
+    TRY(delete_parameter(apps, node::long_login_parameter(apps.cluster.values.name, registry)));
+  return {};
+}
+
+}  // namespace
+
+// If the running version holds the secret, the new value takes a new version.
+Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app, const std::string& key,
+                                             const std::string& value) {
+  const std::string stored =
+      TRY(store_parameter(apps, apps.parameter_of(app, key), value, "Secret of the application " + app));
+  DesiredApp before = TRY(apps.read_desired(app));
+  TRY(apps.follow_report(app, before));
+  std::optional<node::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
+  if (!running || !uses_secret(apps, app, running->version, key)) {
+    TRY(apps.notify_leader());
+    return std::optional<AppRequest>();
+  }
+  std::optional<std::string> holder;
+  if (running->version.secrets.contains(key)) {
+    running->version.secrets[key] = stored;
+    holder = TRY(apps.add_version(app, before.version, running->version));
+  }
+  const std::string id = TRY(apps.update_desired(app, [&](DesiredApp& desired) -> Status<> {
+    if (desired.is_removed || (holder && desired.request != before.request))
+      return refuse("Somebody else has changed " + app, "Set the secret again.");
+    if (holder) desired.version = *holder;
+    return {};
+  }));
+  return std::optional(
+      AppRequest{app, id, fmt::format("{} of {} is set. Deploying it to the services that use it", key, app), key});
+}
+
+Status<> remove_secret(Apps& apps, const std::string& app, const std::string& key) {
+  TRY(check_unmanaged(apps, app, key));
+  if (!TRY(delete_parameter(apps, apps.parameter_of(app, key))))
+    return refuse(fmt::format("{} has no secret {}", app, key),
+                  fmt::format("\"terrace apps secret list {}\" lists them.", app));
+  // The swarm leader may now create a managed one.
+  return key == node::kDatabaseSecret ? apps.notify_leader() : Status<>();
+}
+
+Result<std::vector<ListedSecret>> list_secrets(const Apps& apps, const std::string& app) {
+  const std::string prefix = apps.parameter_of(app, "");
+  Json params = {
+      {"ParameterFilters", Json::array({Json{{"Key", "Name"}, {"Option", "BeginsWith"}, {"Values", {prefix}}}})}};
+  const Json found = TRY(apps.run(
+      "Listing secrets", apps.cluster.aws().client().call_all("ssm", "DescribeParameters", std::move(params))));
+  std::vector<ListedSecret> secrets;
+  for (const Json& each : list_at(found, "Parameters"))
+    secrets.push_back({text_at(each, "Name").substr(prefix.size()), text_at(each, "LastModifiedDate")});
+  return secrets;
+}
+
+Status<> add_login(Apps& apps, const std::string& host, const std::string& credentials) {
+  const std::string registry = node::registry_key(host);
+  return change_logins(apps, [&](Json& auths) -> Status<> {
+    const Json before = auths;
+    const std::string id = apps.cluster.random.uuid().substr(0, 8);
+    auths[registry] = {{"auth", base64_encode(credentials)}, {"id", id}};
+    if (json_text(auths).size() <= kMaxSharedLoginBytes) return remove_long_login(apps, before, registry);
+    auths[registry] = {{"long", true}, {"id", id}};
+    if (credentials.size() > kMaxSecretBytes)
+      return refuse("The password is too long",
+                    fmt::format("The user name and password together can have up to {} bytes.", kMaxSecretBytes - 1));
+    if (json_text(Json{{"auths", auths}}).size() > kMaxSecretBytes)
+      return refuse("There are too many logins", "Remove one with \"terrace apps logout HOST\".");
+    TRY(store_parameter(apps, node::long_login_parameter(apps.cluster.values.name, registry), credentials,
+                        "Password of a private registry"));
+    return {};
+  });
+}
+
+Status<> remove_login(Apps& apps, const std::string& host) {
+  const std::string registry = node::registry_key(host);
+  return change_logins(apps, [&](Json& auths) -> Status<> {
+    TRY(remove_long_login(apps, auths, registry));
+    // Older commands kept a path after the host.
+    if (auths.is_object() && auths.erase(registry) + auths.erase(host) > 0) return {};
+    return refuse("There is no password for " + host, "Nothing was changed.");
+  });
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,50 @@
+// The lock that every command takes while it changes a cluster. It is a lease in the cloudinit bucket, so that it
+// excludes runs in other clones and on other machines, and a killed run needs no unlocking.
+#pragma once
+
+#include <memory>
+#include <string>
+#include "cluster/cluster.h"
+#include "cluster/reporter.h"
+
+namespace terrace::cluster {
+
+class ClusterLock {
+ public:
+  ClusterLock(const Cluster& cluster, Reporter& reporter);
+  ~ClusterLock() { release(); }
+  ClusterLock(const ClusterLock&) = delete;
+  ClusterLock& operator=(const ClusterLock&) = delete;
+
+  // Takes the lease, unless a run that may be alive has it for longer than `timeout`. It is then renewed whenever the
+  // loop runs. A cluster whose bucket does not exist has nothing to lock.
+  Status<> acquire(const std::string& command, Duration timeout = {});
+  // Call this before a change that follows a wait. Sends no request while the lease is fresh. Fails if another run has
+  // taken it over.
+  Status<> renew();
+  // Asks, and renews the lease: the question may have been open for long.
+  Status<> confirm(const Question& question);
+  // Returns whether the renewals have found that another run has taken it over.
+  bool is_lost() const;
+  // These only warn of a failure, because the lease expires.
+  void release();
+  Task<bool> release_in_task();
+
+  // Excludes the rolls of earlier releases in this directory. `folder` is that of the role's stack, or empty.
+  Status<> lock_folder(const std::string& role, const std::string& folder);
+
+ private:
+  struct Lease;
+  Result<bool> try_to_acquire(Stored<ClusterLease>& stored);
+
+  const Cluster& cluster_;
+  Reporter& reporter_;
+  std::shared_ptr<Lease> lease_;  // the task that renews it may outlive the lock
+  bool is_needed_ = false;
+  std::unique_ptr<FileLock> folder_lock_;
+};
+
+// Removes the lock of another run, if it still has this ID.
+Status<> remove_cluster_lock(const Cluster& cluster, const std::string& id);
+
+}  // namespace terrace::cluster
