@@ -67,7 +67,7 @@ class Lock(cluster.AppliedCase):
             with self.subTest(command):
                 self.proxy.clear()
                 self.assertIn("run-1", self.terrace(*command.split(), expect=1))
-                self.assertEqual([each.operation for each in self.proxy.requests if not READS.match(each.operation)], [])
+                self.assertEqual([each for each in self.proxy.requests if not READS.match(each.operation)], [])
 
     def test_the_list_has_each_command_that_asks(self) -> None:
         pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
