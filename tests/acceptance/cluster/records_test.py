@@ -82,7 +82,8 @@ class Records(cluster.AppliedCase):
                 self.assertEqual([key for key in keys if f"{key} is damaged" not in found], [], name)
             for pattern in group:
                 self.put(self.key_of(pattern), sample(pattern))
-            self.proxy.before = lambda _, request, keys=keys: DENIED if request.path.endswith(tuple(keys)) else None
+            paths = tuple(f"/{key}" for key in keys)
+            self.proxy.before = lambda _, request, paths=paths: DENIED if request.path.endswith(paths) else None
             found = self.problems()
             self.assertEqual([key for key in keys if f"{key} may not be read" not in found], [])
             self.proxy.before = None
