@@ -61,11 +61,12 @@ class Drill:
         history, now = self.scene.history, time.time()
         stored = {name: until(f"{name} answers", lambda n=name: self.scene.stored(n)) for name in ("rds", "store")}
         requests = self.scene.requests()
+        wanted = judges.not_removed(requests, history.outages)
         violations = [
             *(each for name in stored for each in judges.lost_writes(requests, name, stored[name], now)),
             *(each for log in self.scene.writers().values() for each in judges.second_writers(log)),
             *judges.failed_requests(requests, history.outages),
-            *judges.wrong_verdicts(requests, history.verdicts, history.faults, history.aws_lost),
+            *judges.wrong_verdicts(wanted, history.verdicts, history.faults, history.aws_lost),
             *judges.wrong_versions(requests, history.settled),
         ]
         if len(self.scene.writers()) != 1:

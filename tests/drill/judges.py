@@ -29,6 +29,10 @@ class Outage:
     streams: Collection[str]
     began: float
     ended: float = float("inf")
+    is_removal: bool = False  # the operator wants no answers
+
+    def covers(self, request: Request) -> bool:
+        return request.stream in self.streams and self.began <= request.ended and request.began <= self.ended
 
 
 @dataclasses.dataclass(frozen=True)
@@ -65,11 +69,13 @@ def second_writers(log: Sequence[str]) -> list[str]:
 
 
 def failed_requests(requests: Iterable[Request], outages: Sequence[Outage]) -> list[str]:
-    def is_allowed(request: Request) -> bool:
-        own = (each for each in outages if request.stream in each.streams)
-        return any(each.began <= request.ended and request.began <= each.ended for each in own)
+    failures = (each for each in requests if each.error)
+    return [f"a request failed: {each}" for each in failures if not any(outage.covers(each) for outage in outages)]
 
-    return [f"a request failed: {each}" for each in requests if each.error and not is_allowed(each)]
+
+def not_removed(requests: Iterable[Request], outages: Sequence[Outage]) -> list[Request]:
+    """A cluster is healthy without an application that its operator has removed."""
+    return [each for each in requests if not any(outage.is_removal and outage.covers(each) for outage in outages)]
 
 
 def wrong_verdicts(

@@ -84,7 +84,7 @@ class Operations:
         )
 
     def remove_and_deploy(self, step: Step) -> None:
-        with self.scene.outage(["shop"], 15):
+        with self.scene.outage(["shop"], 15, is_removal=True):
             self.check(step, self.scene.terrace("apps", "remove", "-auto-approve", "shop")[0], 0)
             version, folder = self.new_version("shop")
             while self.change(step, "shop", version, 0, "deploy", folder) != 0:

@@ -91,8 +91,8 @@ class Scene:
     # ---- What the manual promises --------------------------------------------------------------------------------
 
     @contextlib.contextmanager
-    def outage(self, streams: Collection[str], seconds_after: int) -> Iterator[None]:
-        outage = Outage(streams, time.time())
+    def outage(self, streams: Collection[str], seconds_after: int, is_removal: bool = False) -> Iterator[None]:
+        outage = Outage(streams, time.time(), is_removal=is_removal)
         self.history.outages.append(outage)
         yield
         outage.ended = time.time() + seconds_after

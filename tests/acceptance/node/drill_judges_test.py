@@ -44,6 +44,13 @@ class Judges(unittest.TestCase):
         self.assertTrue(is_wrong("critical", 330, failing(100, 200)))
         self.assertFalse(is_wrong("critical", 330, [], Outage([], 100, 300)))
 
+    def test_only_a_removal_takes_requests_from_the_verdict(self) -> None:
+        requests = failing(100, 200)
+        self.assertEqual(
+            judges.not_removed(requests, [Outage(["web"], 0), Outage(["db"], 0, is_removal=True)]), requests
+        )
+        self.assertEqual(judges.not_removed(requests, [Outage(["web"], 0, is_removal=True)]), [])
+
     def test_a_lost_aws_is_noticed_by_the_age_of_the_reports(self) -> None:
         for second, violations in (170, 0), (205, 1):
             verdicts = [Verdict(second, second + 1, "healthy")]
