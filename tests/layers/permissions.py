@@ -172,6 +172,7 @@ class PermissionsTest(unittest.TestCase):
         for path in [SRC / "aws" / "objects.cpp", *(path for folder in ("backends", "cluster", "cli", "records") for path in (SRC / folder).rglob("*.cpp"))]:
             if path.name not in ("operator_policy.cpp", "bucket_modules.cpp"):  # modules are in buckets that no cluster owns
                 sent |= set(re.findall(r'(?:call(?:_all)?|ask|list)\(\s*"([a-z0-9]+)",\s*"(\w+)"', path.read_text()))
+                sent |= set(re.findall(r'call\("[^"]*"[^,]*,\s*"([a-z0-9]+)",\s*"(\w+)"', path.read_text()))
                 sent |= {("s3", name) for name in re.findall(r'call_s3\([^,]+,\s*"(\w+)"', path.read_text())}
         sent |= {("iam", "ListRoles"), ("route53", "ListHostedZones"), ("s3", "ListBuckets")}  # doctor's table of trials
         sent -= {("rds", "DescribeDBInstances"), ("cloudtrail", "DescribeTrails")}  # selftest; these stacks' policies have them
