@@ -38,9 +38,7 @@ std::string obstacle_to_upgrade(const HealthFacts& facts) {
 }
 
 Result<std::string> read_image_file(FileSystem& files) {
-  Result<std::string, FileError> text = files.read(kEtcdImageFile);
-  if (!text) return fail_with(Error::kOther, "Cannot read etcd's image", text.error().message);
-  return std::move(*text);
+  return on_disk("Cannot read etcd's image", files.read(kEtcdImageFile));
 }
 
 Status<> write_image_file(FileSystem& files, const std::string& image) {
@@ -51,9 +49,7 @@ Status<> write_image_file(FileSystem& files, const std::string& image) {
   for (std::size_t at = text.find(old); !old.empty() && at != std::string::npos; at = text.find(old, at + 1)) {
     const std::string edited = std::string(text).replace(at, old.size(), image);
     if (node::image_in_environment(edited) != image) continue;
-    const Status<FileError> written = files.write_atomic(kEtcdImageFile, edited);
-    if (written.ok()) return {};
-    return fail_with(Error::kOther, "Cannot write etcd's image", written.error().message);
+    return on_disk("Cannot write etcd's image", files.write_atomic(kEtcdImageFile, edited));
   }
   return fail_with(Error::kOther, "Cannot write etcd's image",
                    fmt::format("Set ETCD_IMAGE={} in {}.", image, kEtcdImageFile));
@@ -91,10 +87,10 @@ class EtcdUpgrade {
     TRY(check_versions());
     const std::optional<std::string> image = image_with_version(file_image_, target_);
     if (!image)
-      return fail_with(Error::kRefused, "Cannot determine the image for etcd " + target_.text(),
-                       fmt::format("ETCD_IMAGE in {} has a digest, or no version. Nothing was changed. Set it to the "
-                                   "image with the tag v{}, and run the same command again.",
-                                   kEtcdImageFile, target_.text()));
+      return refuse("Cannot determine the image for etcd " + target_.text(),
+                    fmt::format("ETCD_IMAGE in {} has a digest, or no version. Nothing was changed. Set it to the "
+                                "image with the tag v{}, and run the same command again.",
+                                kEtcdImageFile, target_.text()));
     const bool continues = stored_.upgrade.image == stored_.image && !stored_.upgrade.previous_image.empty();
     request_ = {cluster_.random.uuid(), *image, continues ? stored_.upgrade.previous_image : stored_.image, ""};
     return {};
@@ -103,7 +99,7 @@ class EtcdUpgrade {
   Status<> check_versions() const {
     const Diagnostics refusal = check_upgrade(running_versions(report_), target_, platform_etcd_version());
     if (!refusal.has_errors()) return {};
-    return fail_with(Error::kRefused, refusal.items().front().summary, refusal.items().front().detail);
+    return refuse(refusal.items().front().summary, refusal.items().front().detail);
   }
 
   Status<> read_healthy_cluster() {

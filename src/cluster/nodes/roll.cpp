@@ -116,19 +116,19 @@ class Roll {
 
   Status<> check_way_back() const {
     if (!record_.before || *record_.before == next_launch())
-      return fail_with(Error::kRefused, "There is nothing to roll back to",
-                       fmt::format("The last roll of {} replaced no nodes, or was already rolled back. To choose an "
-                                   "image, set os_version or image_id in cluster.tfvars.",
-                                   role_));
+      return refuse("There is nothing to roll back to",
+                    fmt::format("The last roll of {} replaced no nodes, or was already rolled back. To choose an "
+                                "image, set os_version or image_id in cluster.tfvars.",
+                                role_));
     if (can_restore(*record_.before)) return {};
-    return fail_with(Error::kRefused, "Cannot roll back a change of CPU architecture",
-                     fmt::format("The previous nodes of {0} were {1}, and their agent is no longer in the bucket. Set "
-                                 "{0}_instance_type back in cluster.tfvars, and run \"terrace up -roll {0}\".",
-                                 role_, to_string(record_.before->architecture)));
+    return refuse("Cannot roll back a change of CPU architecture",
+                  fmt::format("The previous nodes of {0} were {1}, and their agent is no longer in the bucket. Set "
+                              "{0}_instance_type back in cluster.tfvars, and run \"terrace up -roll {0}\".",
+                              role_, to_string(record_.before->architecture)));
   }
 
   Failure<Error> refusal(const RollStep& step) const {
-    return fail_with(Error::kRefused, "The nodes of " + role_ + " cannot be rolled", step.why + ".");
+    return refuse("The nodes of " + role_ + " cannot be rolled", step.why + ".");
   }
 
   std::string why_outdated(const Node& node) const {
@@ -167,10 +167,10 @@ class Roll {
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
     const std::string& name = cluster_.values.name;
     if (!volumes.empty() && options_.approved && !options_.allow_data_loss && cluster_.values.flag("protect_data"))
-      return fail_with(Error::kRefused, "This roll deletes data, which needs -allow-data-loss",
-                       fmt::format("{}\nThe cluster {} has protect_data = true. No node was replaced.\n\nBack the data "
-                                   "up, and run the command again with -allow-data-loss.",
-                                   volume_lines(volumes), name));
+      return refuse("This roll deletes data, which needs -allow-data-loss",
+                    fmt::format("{}\nThe cluster {} has protect_data = true. No node was replaced.\n\nBack the data "
+                                "up, and run the command again with -allow-data-loss.",
+                                volume_lines(volumes), name));
     if (options_.approved) return {};
     if (!volumes.empty())
       return reporter_.confirm(

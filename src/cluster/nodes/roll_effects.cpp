@@ -134,8 +134,7 @@ std::unique_ptr<RollEffects> roll_effects_on_aws(const Cluster& cluster, Reporte
 
 Status<> terminate_node(const Cluster& cluster, const std::string& id, bool is_extra) {
   nlohmann::json params = {{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", is_extra}};
-  TRY(cluster.call("Terminating " + id, cluster.aws().client().call(
-                                            "autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params))));
+  TRY(cluster.call("Terminating " + id, "autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params)));
   return {};
 }
 
