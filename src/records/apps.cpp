@@ -72,6 +72,7 @@ void describe(Fields& fields, AppRecord& record) {
   });
   fields.optional("listing", record.listing);
   fields.optional("credentials_id", record.credentials_id);
+  fields.optional("retries", record.retries);
   fields.optional("kept_secrets", record.kept_secrets);
   fields.optional("fingerprints", record.fingerprints);
   fields.optional("excused", record.excused);

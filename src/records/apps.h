@@ -90,6 +90,7 @@ struct AppRecord {
   SecretVersions kept_secrets = {};  // earlier versions, in place of those in `secrets` with which a rollout failed
   std::map<std::string, std::string> fingerprints = {};  // Rendering::fingerprints
   std::set<std::string> excused = {};  // services that lacked tasks before this rollout, and that it has not changed
+  int64_t retries = 0;                 // of a rollout to `good` that has failed
 
   SecretVersions secrets_in_use() const;
   bool operator==(const AppRecord&) const = default;

@@ -187,6 +187,35 @@ TEST(AppsCrashLoop, IsAWarningAtEveryMomentUntilItIsOver) {
   }
 }
 
+TEST(AppsRollout, ToAVersionThatHasRunIsRetriedWhileItsTasksAreSteady) {
+  Swarm swarm;
+  swarm.add_service("web")["UpdateStatus"] = {{"State", "paused"}, {"StartedAt", at(0)}};
+  swarm.add_task("web", "rejected", 2, "no space left on device");
+  swarm.record.good = swarm.record.target;
+  swarm.record = swarm.step(10).next;
+  ASSERT_EQ(swarm.record.phase, AppPhase::kFailed);
+  EXPECT_EQ(swarm.step(100).move, AppMove::kNothing) << "a task is missing";
+  swarm.add_task("web", "running", 100);
+  EXPECT_EQ(swarm.step(110).move, AppMove::kNothing) << "it may crash again";
+  const AppRecord first = swarm.record;
+  int retries = 0;
+  for (int time = 120; time < 3600; time += 10) {
+    const AppStep step = swarm.step(time);
+    if (step.move != AppMove::kDeploy) continue;
+    ++retries;
+    swarm.record = from_text<AppRecord>(to_text(step.next)).value();
+    swarm.record.deploy = "d";
+    swarm.record = swarm.step(time).next;
+  }
+  EXPECT_EQ(retries, 3);
+
+  swarm.record = first;
+  swarm.record.failed = "v3";
+  EXPECT_EQ(swarm.step(120).next.phase, AppPhase::kRollingBack);
+  swarm.record.good.version.clear();
+  EXPECT_EQ(swarm.step(120).move, AppMove::kNothing) << "a version that never ran";
+}
+
 TEST(AppsRollout, IsNotBlamedForAnEarlierFailureOfAServiceThatItLeavesAlone) {
   const auto outcome = [](const char* web, const char* db) {
     Swarm swarm;

@@ -102,6 +102,7 @@ SecretVersions replaced_secrets(const AppRecord& record) {
 AppStep succeeded(AppRecord record, int64_t now) {
   const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
   AppPhase phase = AppPhase::kRolledBack;
+  record.retries = 0;
   if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
     phase = AppPhase::kRunning;
     record.good = record.target;
@@ -185,6 +186,31 @@ bool runs_after_all(const AppView& view) {
          });
 }
 
+// Docker pauses an update for good when a task fails, also if a full disk or a reboot was the cause. A version that has
+// run gets further tries, but only while all tasks are steady: the next step of the update may stop one.
+bool is_due_for_retry(const AppView& view) {
+  constexpr int64_t kMaxRetries = 3, kFirstDelaySeconds = 20;
+  const AppRecord& record = *view.record;
+  if (record.target != record.good || record.retries >= kMaxRetries || !is_in_docker(record, view.services))
+    return false;
+  const int64_t calm_since = view.now - (kFirstDelaySeconds << record.retries);
+  const auto is_steady = [&](const ServiceView& each) {
+    if (!is_rendered(record, each) || (runs(each) && each.alarm.empty())) return true;
+    return each.alarm.empty() && !each.has_ended_tasks && each.running >= each.desired &&
+           each.started <= std::chrono::seconds(calm_since);
+  };
+  return record.since <= calm_since &&
+         std::ranges::count(view.services, ServicePhase::kFailed, &ServiceView::phase) > 0 &&
+         std::ranges::all_of(view.services, is_steady);
+}
+
+AppStep retry(AppRecord record, int64_t now) {
+  const bool rolls_back = record.failed != record.good.version || !record.kept_secrets.empty();
+  ++record.retries;
+  const AppTarget target = record.good;
+  return deploy(std::move(record), target, rolls_back ? AppPhase::kRollingBack : AppPhase::kDeploying, now);
+}
+
 }  // namespace
 
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task) {
@@ -253,6 +279,7 @@ AppStep next_step(const AppView& view) {
     record.failed.clear();
     record.why.clear();
     record.failed_task.clear();
+    record.retries = 0;
     record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
     return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
   }
@@ -272,8 +299,9 @@ AppStep next_step(const AppView& view) {
     return watch(view);
   }
   if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
+  if (record.phase == AppPhase::kFailed && is_due_for_retry(view)) return retry(record, view.now);
   const bool has_new_listing = record.listing != view.listing;
-  // A failed version is not retried, unless it ran before, and the swarm or its listing is new.
+  // Otherwise a failed version is not retried, unless it ran before, and the swarm or its listing is new.
   if (record.phase == AppPhase::kFailed &&
       (record.good != record.target || (!view.services.empty() && !has_new_listing)))
     return {};
