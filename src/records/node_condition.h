@@ -41,7 +41,6 @@ struct NodeCondition {
   int64_t disk_percent = 0;           // of the fullest disk, rounded up to 5 so that it rarely changes; 0 if unknown
 
   bool has(std::string_view code) const;
-  bool cannot_use_disks() const { return has(problem_code::kDiskMissing) || has(problem_code::kDiskUnusable); }
   // Whether `version` is applied and all of it is in effect.
   bool runs_configuration(const std::string& version) const;
   bool operator==(const NodeCondition&) const = default;

@@ -244,7 +244,7 @@ Status<> Apps::notify_leader() {
   return {};
 }
 
-Result<std::vector<Apps::Version>> Apps::versions(const std::string& app) const {
+Result<std::vector<Apps::Version>> Apps::versions(const std::string& app, bool names_suffice) const {
   const std::string prefix = kAppVersion.of(app).prefix();
   nlohmann::json params = {{"Bucket", cluster.bucket_name}, {"Prefix", prefix}};
   const nlohmann::json listed = TRY(
@@ -255,7 +255,9 @@ Result<std::vector<Apps::Version>> Apps::versions(const std::string& app) const 
     const std::string key = each.value("Key", "");
     Version version{key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")};
     // An object is written again when its version is completed.
-    const std::optional<node::StoredVersion> stored = TRY(read_version(app, version.name));
+    Result<std::optional<node::StoredVersion>> read = read_version(app, version.name);
+    if (names_suffice && !read.ok() && read.error().code == Error::kDenied) read = std::optional<node::StoredVersion>();
+    const std::optional<node::StoredVersion> stored = TRY(std::move(read));
     if (stored) version.has_run = stored->version.has_run;
     versions.push_back(std::move(version));
     deployed[versions.back().name] = stored ? stored->version.time : "";

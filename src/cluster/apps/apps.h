@@ -87,7 +87,8 @@ class Apps {
     std::optional<bool> has_run = {};  // nullopt if an older agent has deployed it
   };
   // Returns the stored versions, the last deployed one first.
-  Result<std::vector<Version>> versions(const std::string& app) const;
+  // A reader may list the versions, but not read them. With `names_suffice`, it then does not learn which have run.
+  Result<std::vector<Version>> versions(const std::string& app, bool names_suffice = false) const;
   // Returns nullopt for one that is missing or damaged.
   Result<std::optional<node::StoredVersion>> read_version(const std::string& app, const std::string& name) const;
   // Stores a version as this user's, and returns its name.

@@ -7,10 +7,10 @@
 #include "base/text.h"
 #include "cluster/apps/rotate.h"
 #include "compose/stack.h"
+#include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/versions/changes.h"
-#include "node/apps/versions/confinement.h"
 
 namespace terrace::cluster {
 

@@ -1,5 +1,7 @@
 """`terrace apps check` reads Compose projects as docker compose does, and `apps deploy` checks before it writes."""
 
+import collections
+import contextlib
 import json
 import os
 import pathlib
@@ -14,7 +16,7 @@ import missing
 import world
 
 sys.path.append(str(world.ROOT / "tools" / "agree"))
-from compose import command, readers, schema  # noqa: E402
+from compose import command, generator, readers, schema  # noqa: E402
 
 TERRACE = pathlib.Path(os.environ["TERRACE"]).resolve()
 SEEDS = range(1, 25)
@@ -62,6 +64,65 @@ class Referees(InFolder):
         wrong = [f"{key}: {how}" for key, how in treatments.items() if how not in ("used", "warned of", "refused")]
         self.assertEqual(wrong, [], "\n".join(wrong))
         self.assertEqual(readers.docker_complaint(schema.as_one_stack(sweep.stacks), self.folder), "")
+
+
+def leaves_confinement(stack):
+    """Says from the manual's list alone whether a confined application may not have this stack."""
+    definitions = [each for part in ("networks", "volumes", "configs") for each in stack.get(part, {}).values()]
+    if any({"name", "external", "driver_opts"} & set(each) for each in definitions):
+        return True
+    if any(each.get("driver", "local") not in ("local", "overlay") for each in definitions):
+        return True
+    return any(
+        each.get("cap_add")
+        or any(not option.startswith("no-new-privileges") for option in each.get("security_opt", []))
+        or any(mount["type"] not in ("volume", "tmpfs") for mount in each.get("volumes", []))
+        or each.get("logging", {}).get("driver", "local") not in ("json-file", "local", "journald", "none")
+        or "driver_opts" in json.dumps(each.get("networks", []))
+        for each in stack["services"].values()
+    )
+
+
+class MostlyConfined(generator.Generator):
+    """Nearly all of the generator's projects leave confinement in several ways. This keeps few of those."""
+
+    def service(self, directory, port=None):
+        risky = {"cap_add", "logging", "security_opt", "volumes"}
+        return {
+            key: each for key, each in super().service(directory, port).items() if key not in risky or self.chance(0.3)
+        }
+
+    def resources(self, directory):
+        found = super().resources(directory)
+        if self.chance(0.8):
+            found["networks"]["back"].pop("name", None)
+            found["volumes"]["logs"].pop("external", None)
+        return found
+
+
+class Confined(InFolder):
+    def test_generated_projects_are_refused_if_and_only_if_they_leave_confinement(self):
+        moto = self.enterContext(contextlib.closing(world.Moto()))
+        values = "applications = { shop = {} }\n"
+        made = self.enterContext(
+            contextlib.closing(cluster.Cluster(moto.endpoint, values, ("s3", "iam", "applications")))
+        )
+        made.terrace("up", "-auto-approve", "applications")
+        terrace = world.Terrace(self.folder.parent, made.terrace.environment)
+        verdicts = collections.Counter()
+        for seed in range(1, 61):
+            shutil.rmtree(self.folder)
+            for path, text in MostlyConfined(seed).project().items():
+                (self.folder / path).parent.mkdir(parents=True, exist_ok=True)
+                (self.folder / path).write_bytes(text.encode())
+            reading = readers.read_with_terrace(TERRACE, self.folder)
+            if reading.document is None:
+                continue
+            output = terrace("apps", "deploy", "-cluster=harbor", "-dry-run", "-name=shop", "shop", expect=None)
+            is_refused = "is confined" in " ".join(output.replace("│", " ").split())
+            self.assertEqual(is_refused, leaves_confinement(reading.document), f"seed {seed}: {output}")
+            verdicts[is_refused] += 1
+        self.assertGreaterEqual(min(verdicts[True], verdicts[False]), 5, verdicts)
 
 
 class Check(InFolder):

@@ -25,10 +25,11 @@ WRONG = {
         f"{{ {'a' * 33} = {{}} }}",
     ),
     "must be an object": ("{ shop = null }",),
+    "PostgreSQL has or reserves": ("{ postgres = { database = true } }", "{ pg = { database = true } }"),
     "S3 reserves": ("{ shop-s3alias = { bucket = true } }",),
     "whole sub claim": tuple(
         f'{{ shop = {{ github = "{claim}" }} }}'
-        for claim in ("acme/shop", "repo:acme/shop:*", "repo:a/b:$${aws:x}", "")
+        for claim in ("acme/shop", "repo:acme/shop:*", "repo:a/b:$${aws:x}", "", "repo:a/b:c ", "repo:a/b:c\\n")
     ),
     "needs actions": tuple(
         f"{{ shop = {{ policy = [{statement}] }} }}"

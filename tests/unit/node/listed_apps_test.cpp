@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
+#include "node/apps/deploy/admission.h"
 #include "node/apps/registry/ecr_login.h"
-#include "node/apps/versions/confinement.h"
 #include "node/apps/versions/listing.h"
 #include "node/apps/versions/package.h"
 
@@ -71,6 +71,19 @@ TEST(ListedApps, AConfinedApplicationCannotReachItsNodeOrAnother) {
       {"{}", R"({"networks": {"a b": {"External": true}}})", "External"},
       {"{}", R"({"networks": {"a": {"name": "blog_default"}}})", "name"},
       {"{}", R"({"networks": {"a": {"driver": "host"}}})", "the driver host"},
+      {R"({"networks": {"https": {"aliases": ["blog_web.blog_https"]}}})", "{}", "aliases on the network https"},
+      {R"({"networks": {"HTTPS": {"aliases": ["a"]}}})", "{}", "aliases on the network HTTPS"},
+      {R"({"hostname": "tasks.blog_web.blog_https"})", "{}", "the hostname"},
+      {R"({"hostname": "tasks.blog{{printf \"%c\" 95}}web"})", "{}", "the hostname"},
+      {R"({"hostname": "tasks.my{{.Service.Name}}.my{{.Service.Name}}"})", "{}", "the hostname"},
+      {R"({"ports": ["9980:80"]})", "{}", "port 9980/tcp"},
+      {R"({"ports": [{"target": 1, "published": 65558}]})", "{}", "the port"},
+      {R"({"image": "sha256:ab"})", "{}", "the image sha256:ab"},
+      {R"({"labels": ["terrace.run=1"]})", "{}", "the label terrace.run"},
+      {R"({"deploy": {"labels": {"terrace.run-of": "1"}}})", "{}", "the label terrace.run-of"},
+      {"{}", R"({"services": {"blog_web.blog_https": {"image": "a"}}})", "the service name"},
+      {"{}", R"({"networks": {"Https": {"ipam": {"config": [{"subnet": "10.0.0.0/16"}]}}}})", "ipam"},
+      {"{}", R"({"networks": {"a": {"external": {}}}})", "external"},
       {"{}", R"({"configs": {"a": {"external": true}}})", "external"}};
   const ListedApp confined = listed_shop();
   ListedApp trusted = confined;
@@ -88,6 +101,7 @@ TEST(ListedApps, AnOrdinaryApplicationIsAccepted) {
           "security_opt": ["no-new-privileges:true"],
           "ports": ["80:80", "53:53/udp", "81", {"target": 1, "published": 82, "mode": "host"}], "configs": ["c"],
           "volumes": ["/cache", "d:/d", "s:/s"], "logging": {"driver": "local"}, "networks": ["back"],
+          "hostname": "web-{{.Task.Slot}}.example.com",
           "deploy": {"labels": {"terrace.https": "example.com:80"}}})",
       R"({"volumes": {"d": {}, "s": {"labels": {"terrace.shared": "True"}}}, "configs": {"c": {"content": "a"}},
           "networks": {"back": {"driver": "bridge", "internal": true}}})"));

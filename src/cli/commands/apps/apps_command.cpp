@@ -114,7 +114,7 @@ int status(Context& context, const Arguments& arguments) {
   return command.run(false, [&](Apps& apps) -> Status<> {
     const AppsReport report = TRY(apps.report());
     const AppReport app = TRY(apps.report_of(report, command.rest[0]));
-    const std::vector<Apps::Version> versions = TRY(apps.versions(app.name));
+    const std::vector<Apps::Version> versions = TRY(apps.versions(app.name, true));
     nlohmann::json document = json_of(app);
     for (const Apps::Version& each : versions) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});

@@ -7,6 +7,8 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/try.h"
+#include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/api_settings.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
@@ -19,7 +21,6 @@
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/versions/changes.h"
-#include "node/apps/versions/confinement.h"
 #include "node/apps/versions/migrations.h"
 #include "node/repair/volume_watch.h"
 
@@ -134,10 +135,13 @@ Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded
   if (!storage.ok()) co_return Failure{storage.error()};
   if (record.credentials_id.empty()) record.credentials_id = parts_.random.uuid();
   const Settings& settings = parts_.settings;
-  apply_listing(app,
-                {*loaded.listed, settings.region, settings.role_address, record.credentials_id,
-                 parts_.client.config().endpoint_url, *storage},
-                loaded.composition.document);
+  loaded.listing = Listing{*loaded.listed,
+                           settings.region,
+                           settings.role_address,
+                           record.credentials_id,
+                           parts_.client.config().endpoint_url,
+                           *storage};
+  apply_listing(app, *loaded.listing, loaded.composition.document);
   co_return Status<DeploymentError>();
 }
 
@@ -329,8 +333,8 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
   co_return Status<DeploymentError>();
 }
 
-Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering rendering, Logins logins,
-                                                    std::vector<std::string> services) {
+Task<Status<DeploymentError>> AppDeployment::deploy_stack(std::string app, Rendering rendering, Logins logins,
+                                                          std::vector<std::string> services) {
   const std::string folder = join_path(parts_.folder, app);
   AppFiles files = std::move(rendering.configs);
   files["compose.json"] = std::move(rendering.compose);
@@ -347,6 +351,16 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, Rendering r
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
   if (!done.ok()) co_return done;
   co_return co_await adjust_services(app, services, std::move(rendering), std::move(abandoned));
+}
+
+Task<Status<DeploymentError>> AppDeployment::submit(std::string app, const Loaded& loaded, Rendering rendering) {
+  if (loaded.listing) {
+    const Status<AppProblem> admitted = admit_rendering(app, *loaded.listing, rendering);
+    if (!admitted.ok()) co_return Failure{permanent(admitted.error())};
+  }
+  CO_TRY(co_await create_secrets(app, rendering.secrets));
+  CO_TRY(co_await free_volumes(app, loaded.composition, rendering.services));
+  co_return co_await deploy_stack(app, std::move(rendering), loaded.logins, service_names(loaded.composition));
 }
 
 ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
@@ -430,9 +444,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   Result<Rendering, AppProblem> rendering = render(app, name, part, scales, secrets, additions(app, *loaded, scales));
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   note_rendering(record, *rendering);
-  done = co_await create_secrets(app, rendering->secrets);
-  if (done.ok()) done = co_await free_volumes(app, composition, rendering->services);
-  if (done.ok()) done = co_await submit(app, std::move(*rendering), loaded->logins, service_names(composition));
+  done = co_await submit(app, *loaded, std::move(*rendering));
   if (!done.ok()) co_return Failure{done.error()};
   co_return record;
 }

@@ -53,6 +53,7 @@ class AppDeployment {
     Composition composition;
     std::optional<ListedApp> listed;
     Logins logins;
+    std::optional<Listing> listing = {};  // once it has been applied to the composition
   };
   // Both return a version; only load() checks it against its listing, and reads its logins.
   Task<Result<Loaded, DeploymentError>> read(std::string app, std::string version);
@@ -62,9 +63,11 @@ class AppDeployment {
   Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
   Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);
+  // Makes every change in Docker that a deploy has, and none unless the rendering is admitted.
+  Task<Status<DeploymentError>> submit(std::string app, const Loaded& loaded, Rendering rendering);
   // `services` are those of the whole version.
-  Task<Status<DeploymentError>> submit(std::string app, Rendering rendering, Logins logins,
-                                       std::vector<std::string> services);
+  Task<Status<DeploymentError>> deploy_stack(std::string app, Rendering rendering, Logins logins,
+                                             std::vector<std::string> services);
   Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
   Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services, Rendering rendering,
                                                 std::map<std::string, nlohmann::json> abandoned);

@@ -7,6 +7,7 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/confinement/confinement.h"
 #include "node/apps/runs/run_services.h"
 
 namespace terrace::node {
@@ -97,10 +98,48 @@ const nlohmann::json* RunKeeper::service_named(const std::string& name) const {
   return nullptr;
 }
 
-Task<Status<>> RunKeeper::create(Run run, Duration decided) {
+Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
   const nlohmann::json* service = service_named(run.app + "_" + run.service);
   if (service == nullptr) co_return Failure{run.service + " no longer exists"};
+  if (!parts_.stacks.was_read()) co_return Failure{std::string("it is not known whether the application is confined")};
   nlohmann::json spec = run_spec(run, *service);
+  const ListedApp* listed = parts_.stacks.settings().find(run.app);
+  if (!is_confined(listed)) co_return spec;
+  const AppRecord* record = parts_.observed.record(run.app);
+  // The services of such a version are from before its listing.
+  if (record != nullptr && record->phase == AppPhase::kFailed && record->target == record->good &&
+      record->deploy.empty())
+    co_return fail_with(Error::kRefused, "its version is refused: " + record->why);
+  nlohmann::json& dropped = spec["TaskTemplate"]["ContainerSpec"]["CapabilityDrop"];
+  if (std::ranges::count(dropped, "CAP_NET_RAW") == 0) dropped.push_back("CAP_NET_RAW");
+  Listing listing = parts_.cluster;
+  listing.app = *listed;
+  const std::string path = "/networks";
+  const DockerEngine::Response networks = co_await parts_.docker.get(path);
+  if (!networks.ok()) co_return Failure{networks.error().message};
+  const Status<AppProblem> checked = check_confined_run(run.app, run.service, listing, spec, *networks);
+  if (!checked.ok()) co_return fail_with(Error::kRefused, checked.error().summary + ". " + checked.error().detail);
+  co_return spec;
+}
+
+Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step) {
+  std::map<std::string, nlohmann::json> specs;
+  for (const Run& run : step.create) {
+    Result<nlohmann::json> spec = co_await admitted_spec(run);
+    warnings_.check("checking a run of " + run.app, spec);
+    if (spec.ok()) specs[run.name()] = std::move(*spec);
+    if (spec.ok() || spec.error().code != Error::kRefused) continue;
+    Run& refused = *std::ranges::find(step.book.runs, run.name(), &Run::name);
+    refused.state = RunState::kFailed;
+    refused.ended = whole_seconds(parts_.clock.wall());
+    refused.why = spec.error().message;
+  }
+  co_return specs;
+}
+
+Task<Status<>> RunKeeper::create(Run run, nlohmann::json spec, Duration decided) {
+  const nlohmann::json* service = service_named(run.app + "_" + run.service);
+  if (service == nullptr) co_return Failure{run.service + " no longer exists"};
   const Result<std::string> auth = co_await parts_.logins.auth_for(*service);
   if (!auth.ok()) co_return Failure{auth.error()};
   if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<>();
@@ -126,13 +165,15 @@ Task<Status<>> RunKeeper::reconcile() {
   if (lists_requests_) done = co_await read_requests();
   warnings_.check("reading the requests for runs", done);
   const Duration decided = parts_.clock.monotonic();
-  const RunStep step = next_run_step(RunPolicy{}, view(), book());
+  RunStep step = next_run_step(RunPolicy{}, view(), book());
+  const std::map<std::string, nlohmann::json> specs = co_await admit(step);
   if (step.book != book()) {
     done = co_await write(step.book);
     if (!done.ok()) co_return done;
   }
   for (const Run& run : step.create) {
-    done = co_await create(run, decided);
+    if (!specs.contains(run.name())) continue;
+    done = co_await create(run, specs.at(run.name()), decided);
     warnings_.check("starting a run of " + run.app, done);
   }
   for (const std::string& name : step.stop) {

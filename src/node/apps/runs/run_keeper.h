@@ -8,6 +8,7 @@
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/state/observed_state.h"
+#include "node/apps/versions/listing.h"
 #include "records/bucket_store.h"
 #include "records/cached_record.h"
 #include "records/catalog.h"
@@ -24,6 +25,8 @@ class RunKeeper {
     LoginUpdater& logins;
     Log& log;
     std::function<std::string()> swarm;  // returns RunView::swarm
+    const StackSettingsCache& stacks;
+    Listing cluster;  // what the listings of all applications have in common
   };
   explicit RunKeeper(Parts parts) : parts_(std::move(parts)), book_(parts_.store, kRunBook) {}
 
@@ -46,7 +49,11 @@ class RunKeeper {
   Task<Status<>> read_requests();
   Task<Status<>> write(RunBook next);
   Task<Status<>> delete_recorded_requests();
-  Task<Status<>> create(Run run, Duration decided);
+  // Returns the spec of the run's service. Fails with kRefused if the run must not start at all.
+  Task<Result<nlohmann::json>> admitted_spec(Run run);
+  // Returns the specs by the runs' names, and ends the refused runs in the step's book.
+  Task<std::map<std::string, nlohmann::json>> admit(RunStep& step);
+  Task<Status<>> create(Run run, nlohmann::json spec, Duration decided);
   Task<Status<>> end_service(std::string name, bool removes);
 
   Parts parts_;

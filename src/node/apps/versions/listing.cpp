@@ -44,27 +44,13 @@ void add_role(const Listing& listing, Json& service) {
   if (Json& dropped = service["cap_drop"]; dropped.is_null() || dropped.is_array()) dropped.push_back("NET_RAW");
 }
 
-// In blocking mode, a task would not start while CloudWatch is unreachable.
 void add_logging(const Listing& listing, Json& service) {
-  if (service.contains("logging")) return;
-  Json options{{"awslogs-group", listing.app.log_group},
-               {"awslogs-region", listing.region},
-               {"mode", "non-blocking"},
-               {"tag", "{{.Name}}"}};
-  if (!listing.logs_endpoint.empty()) options["awslogs-endpoint"] = listing.logs_endpoint;
-  service["logging"] = {{"driver", "awslogs"}, {"options", std::move(options)}};
+  if (!service.contains("logging")) service["logging"] = {{"driver", "awslogs"}, {"options", awslogs_options(listing)}};
 }
 
 void share_volume(const std::string& app, const std::string& name, const SharedStorage& storage, Json& volume) {
-  const std::string folder = shared_folder(app, name);
-  Json& options = volume["driver_opts"];
-  if (storage.folder.empty()) {
-    options = {
-        {"type", "nfs"}, {"device", ":" + folder}, {"o", fmt::format("addr={},{}", storage.file_system, kNfsOptions)}};
-  } else {
-    options = {{"type", "none"}, {"device", storage.folder + folder}, {"o", "bind"}};
-    volume["labels"][compose::kDisposableLabel] = "true";  // no node has to be kept for it
-  }
+  const Json options = volume["driver_opts"] = shared_volume_options(app, name, storage);
+  if (!storage.folder.empty()) volume["labels"][compose::kDisposableLabel] = "true";  // no node has to be kept for it
   // A node silently keeps its volume of the same name, whatever its options are.
   volume["name"] = fmt::format("{}_{}_{}", app, name, short_hash(json_text(options)).substr(0, kOptionsHashLength));
 }
@@ -77,6 +63,23 @@ std::vector<std::string> shared_folders(const std::string& app, const Compositio
     if (compose::is_shared_volume(volume)) folders.push_back(shared_folder(app, name));
   }
   return folders;
+}
+
+// In blocking mode, a task would not start while CloudWatch is unreachable.
+Json awslogs_options(const Listing& listing) {
+  Json options{{"awslogs-group", listing.app.log_group},
+               {"awslogs-region", listing.region},
+               {"mode", "non-blocking"},
+               {"tag", "{{.Name}}"}};
+  if (!listing.logs_endpoint.empty()) options["awslogs-endpoint"] = listing.logs_endpoint;
+  return options;
+}
+
+Json shared_volume_options(const std::string& app, const std::string& name, const SharedStorage& storage) {
+  const std::string folder = shared_folder(app, name);
+  if (!storage.folder.empty()) return {{"type", "none"}, {"device", storage.folder + folder}, {"o", "bind"}};
+  return {
+      {"type", "nfs"}, {"device", ":" + folder}, {"o", fmt::format("addr={},{}", storage.file_system, kNfsOptions)}};
 }
 
 void apply_listing(const std::string& app, const Listing& listing, Json& document) {

@@ -30,7 +30,11 @@ struct Listing {
 // Returns the folders of the application's shared volumes, from the root of the storage.
 std::vector<std::string> shared_folders(const std::string& app, const Composition& composition);
 
-// Changes the document of a composition that check_listed() has accepted.
+// Return the options of Docker's drivers: for the application's log group, and for one of its shared volumes.
+nlohmann::json awslogs_options(const Listing& listing);
+nlohmann::json shared_volume_options(const std::string& app, const std::string& name, const SharedStorage& storage);
+
+// Changes the document of a composition.
 void apply_listing(const std::string& app, const Listing& listing, nlohmann::json& document);
 
 }  // namespace terrace::node
