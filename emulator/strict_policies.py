@@ -12,6 +12,7 @@ from moto.iam import access_control
 
 from .strict_conditions import aws, listed
 from .strict_models import Rejected
+from .strict_tags import arn, new_in_ec2, of_ec2_id, tagged_resources
 
 PREFIXES = {
     "efs": "elasticfilesystem",
@@ -63,10 +64,6 @@ OF_RDS = (
 )
 
 
-def arn(call, service, resource, region=None):
-    return f"arn:aws:{service}:{call.region if region is None else region}:{DEFAULT_ACCOUNT_ID}:{resource}"
-
-
 def resources(call):
     """Returns the ARNs that an operation affects, or "*" if its action takes no resource or AWS chooses the name."""
     params, reads = call.asked, call.operation.startswith(("Describe", "List"))
@@ -75,11 +72,6 @@ def resources(call):
         if call.operation == "DeleteObjects":
             return [f"{name}/{one['Key']}" for one in params["Delete"]["Objects"]]
         return [f"{name}/{params['Key']}" if "Key" in params else name] if "Bucket" in params else ["*"]
-    if tags_instances(call):
-        return [arn(call, "ec2", f"instance/{each}") for each in params["Resources"]]
-    if call.service == "iam" and "OpenIDConnectProvider" in call.operation and not call.operation.endswith("Providers"):
-        created = "oidc-provider/" + params.get("Url", "").removeprefix("https://")
-        return [params.get("OpenIDConnectProviderArn") or arn(call, "iam", created, "")]
     if call.service in ("ecr", "logs") and "resourceArn" in params:
         return [params["resourceArn"]]
     if call.service == "ecr" and (params.get("repositoryName") or params.get("repositoryNames")):
@@ -115,8 +107,16 @@ def resources(call):
             params.get("Name") or params.get("TrailName") or params.get("ResourceId")
         ]
         return [name if name.startswith("arn:") else arn(call, "cloudtrail", f"trail/{name}") for name in names]
-    if call.operation == "SetAlarmState":
-        return [arn(call, "cloudwatch", f"alarm:{params['AlarmName']}")]
+    if call.service == "cloudwatch" and not reads and call.operation != "PutMetricData":
+        names = params.get("AlarmNames") or [params.get("AlarmName")]
+        return [params.get("ResourceARN") or arn(call, "cloudwatch", f"alarm:{name}") for name in names]
+    if call.service == "sns" and call.operation != "ListTopics":
+        named = params.get("TopicArn") or params.get("ResourceArn") or params.get("SubscriptionArn", "").rpartition(":")[0]
+        return [named or arn(call, "sns", params.get("Name", ""))]
+    if call.service == "elbv2" and not reads:
+        named = [params[each] for each in ("ListenerArn", "LoadBalancerArn", "TargetGroupArn") if each in params]
+        kind = "targetgroup" if call.operation == "CreateTargetGroup" else "loadbalancer/app"
+        return named or params.get("ResourceArns") or [arn(call, "elasticloadbalancing", f"{kind}/{params.get('Name')}/*")]
     if call.service == "ssm" and call.operation != "DescribeParameters":
         return [
             arn(call, "ssm", "parameter/" + name.lstrip("/"))
@@ -131,18 +131,6 @@ def resources(call):
             else arn(call, "secretsmanager", f"secret:{params['SecretId']}")
         ]
     return ["*"]
-
-
-def tags_instances(call):
-    is_tagging = (call.service, call.operation) == ("ec2", "CreateTags")
-    return is_tagging and all(each.startswith("i-") for each in call.asked.get("Resources") or [""])
-
-
-def tag_context(call, resource):
-    """Returns the condition keys of a request that tags this instance."""
-    tags = aws(call, "ec2").tags.get(resource.rpartition("/")[2], {})
-    keys = [each.get("Key") for each in call.asked.get("Tags", [])]
-    return {"aws:TagKeys": keys, **{f"aws:ResourceTag/{key}": value for key, value in tags.items()}}
 
 
 def secret_of(call):
@@ -172,9 +160,9 @@ def passed(service):
 def dependent_actions(call):
     """Yields (action, resource, context) for the dependent actions that this request needs."""
     params, name = call.asked, f"{call.service}:{call.operation}"
-    own = resources(call)[0]
+    own, interface = resources(call)[0], arn(call, "ec2", "network-interface/*")
     if call.service == "ec2" and params.get("TagSpecifications") and call.operation != "CreateLaunchTemplateVersion":
-        yield "ec2:CreateTags", "*", {}
+        yield from (("ec2:CreateTags", one, {"ec2:CreateAction": call.operation}) for one, _ in new_in_ec2(call))
     tagging = {
         "iam:CreateRole": "iam:TagRole",
         "iam:CreateInstanceProfile": "iam:TagInstanceProfile",
@@ -191,24 +179,27 @@ def dependent_actions(call):
         "secretsmanager:CreateSecret": "secretsmanager:TagResource",
     }
     if name in tagging and (params.get("Tags") or params.get("TagsList")):
-        yield tagging[name], own, {}
+        yield tagging[name], own, {f"{PREFIXES.get(call.service, call.service)}:CreateAction": call.operation}
     if name == "iam:AddRoleToInstanceProfile":
         yield "iam:PassRole", role(call, params["RoleName"]), passed("ec2")
     if name in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup") and (
         params.get("LaunchTemplate") or params.get("MixedInstancesPolicy")
     ):
-        yield "ec2:RunInstances", "*", {}
+        yield "ec2:RunInstances", arn(call, "ec2", "instance/*"), {}
+        subnets = filter(None, params.get("VPCZoneIdentifier", "").split(","))
+        yield from (("ec2:RunInstances", *of_ec2_id(call, each)) for each in subnets)
     if name == "rds:CreateDBInstance" and params.get("MonitoringRoleArn"):
         yield "iam:PassRole", params["MonitoringRoleArn"], passed("monitoring.rds")
     if name == "efs:CreateMountTarget":
-        yield from (
-            (f"ec2:{action}", "*", {})
-            for action in ("DescribeSubnets", "DescribeNetworkInterfaces", "CreateNetworkInterface")
-        )
+        yield from ((f"ec2:{action}", "*", {}) for action in ("DescribeSubnets", "DescribeNetworkInterfaces"))
+        yield "ec2:CreateNetworkInterface", interface, {}
+        yield "ec2:CreateNetworkInterface", *of_ec2_id(call, params["SubnetId"])
+    if name == "elbv2:CreateLoadBalancer":
+        yield "ec2:GetSecurityGroupsForVpc", arn(call, "ec2", "vpc/*"), {}
     if name == "efs:DescribeMountTargetSecurityGroups":
         yield "ec2:DescribeNetworkInterfaceAttribute", "*", {}
     if name == "efs:DeleteMountTarget":
-        yield "ec2:DeleteNetworkInterface", "*", {}
+        yield "ec2:DeleteNetworkInterface", interface, {}
     if name == "route53:CreateHostedZone" and params.get("VPC"):
         yield "ec2:DescribeVpcs", "*", {}
 
@@ -224,15 +215,14 @@ def needed(call):
             ]
         if "VersionId" in call.asked and action in ("DeleteObject", "GetObject"):
             action += "Version"
-    if tags_instances(call):
-        return [("ec2:CreateTags", one, tag_context(call, one)) for one in resources(call)]
     context = {"s3:prefix": call.asked["Prefix"]} if action == "ListBucket" and call.asked.get("Prefix") else {}
     if action == "PutMetricData":
         context = {"cloudwatch:namespace": call.asked["Namespace"]}
     if secret := secret_of(call):
         tags = secret.tags or []
         context = {f"{of}:ResourceTag/{tag['Key']}": tag["Value"] for tag in tags for of in ("aws", "secretsmanager")}
-    own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", one, context) for one in resources(call)]
+    named = tagged_resources(call) or [(one, context) for one in resources(call)]
+    own = [(f"{PREFIXES.get(call.service, call.service)}:{action}", *one) for one in named]
     return own + list(dependent_actions(call))
 
 
@@ -264,6 +254,9 @@ def condition_matches(condition, context, variables):
         for key, requested in keys.items():
             if operator == "ForAllValues:StringEquals":
                 if not set(context.get(key, [])) <= set(listed(requested)):
+                    return False
+            elif operator == "ForAllValues:StringLike":
+                if not all(fits(each, requested, variables) for each in context.get(key, [])):
                     return False
             elif key not in context:
                 if not operator.endswith("IfExists"):

@@ -33,11 +33,15 @@ Task<ApiResult> call_s3(S3Caller s3, std::string operation, Json params, bool ev
 
 Task<Result<std::optional<StoredObject>, ApiError>> read_object(S3Caller s3, std::string bucket, std::string key,
                                                                 Json more) {
-  Json params = request(std::move(bucket), std::move(key), std::move(more));
+  const bool is_current = !more.contains("VersionId");
+  Json params = request(bucket, key, std::move(more));
   ApiResult answer = co_await call_s3(s3, "GetObject", std::move(params));
   std::optional<StoredObject> found;
   if (!answer) {
-    if (!is_absent(answer.error())) co_return Failure<ApiError>{answer.error()};
+    if (is_absent(answer.error())) co_return found;
+    bool is_missing = false;
+    if (is_current) is_missing = co_await is_denied_as_missing(s3, bucket, key, answer.error());
+    if (!is_missing) co_return Failure<ApiError>{answer.error()};
     co_return found;
   }
   found.emplace();
@@ -146,6 +150,17 @@ Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::
   for (const Json& object : contents) keys.push_back(text_at(object, "Key"));
   std::sort(keys.begin(), keys.end());
   co_return keys;
+}
+
+Task<bool> is_denied_as_missing(S3Caller s3, std::string bucket, std::string key, ApiError error) {
+  if (error.code != "AccessDenied") co_return false;
+  Json params = Json::object();
+  params["Bucket"] = bucket;
+  params["MaxKeys"] = 1;
+  const ApiResult whole = co_await call_s3(s3, "ListObjectsV2", std::move(params));
+  if (whole.ok() || whole.error().code != "AccessDenied") co_return false;
+  const Result<std::vector<std::string>, ApiError> keys = co_await list_objects(s3, std::move(bucket), key);
+  co_return keys.ok() && !std::ranges::binary_search(*keys, key);
 }
 
 }  // namespace terrace::aws

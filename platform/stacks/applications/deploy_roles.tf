@@ -84,14 +84,14 @@ resource "aws_iam_role_policy" "deploy" {
         Resource  = concat([for key in local.readable_keys : "${local.cloudinit_arn}/${key}"], ["${local.config_arn}/session-lock.json"])
         Condition = local.own_buckets
       },
-      # S3 says that an object is missing only to callers that may list the bucket. That request names no prefix.
+      # S3 denies it a missing object, as it may not list the whole bucket. terrace then lists that key.
       {
         Sid      = "SeeWhatIsThere"
         Effect   = "Allow"
         Action   = ["s3:ListBucket"]
         Resource = [local.cloudinit_arn, local.config_arn]
         Condition = merge(local.own_buckets, {
-          StringLikeIfExists = { "s3:prefix" = concat(local.own_keys[each.key], local.readable_keys, ["session-lock.json"]) }
+          StringLike = { "s3:prefix" = concat(local.own_keys[each.key], local.readable_keys, ["session-lock.json"]) }
         })
       },
       {

@@ -52,6 +52,14 @@ variable "applications" {
   }
 
   validation {
+    condition = !anytrue([
+      for name, app in var.applications : try(app.database, false) &&
+      contains(["none", "pg", "postgres", "postgresadmin", "postgresdb", "public", "rdsadmin", "template0", "template1"], name)
+    ])
+    error_message = "An application with database = true must not be named none, pg, postgres, postgresadmin, postgresdb, public, rdsadmin, template0 or template1: PostgreSQL has or reserves these names."
+  }
+
+  validation {
     condition = local.room_for_databases >= sum(concat([0], [
       for name, app in var.applications : local.length_per_database + length(name) if try(app.database, false)
     ]))
@@ -67,9 +75,10 @@ variable "applications" {
   # IAM compares the claim as text, but would read $${...} as a variable.
   validation {
     condition = alltrue([
-      for app in var.applications : can(regex("^repo:[\\w.@-]+/[\\w.@-]+:[^*?$]+$", app.github)) if try(app.github, null) != null
+      for app in var.applications : can(regex("^repo:[\\w.@-]+/[\\w.@-]+:[^*?$\\pC]*[^*?$\\pC\\pZ]$", app.github))
+      if try(app.github, null) != null
     ])
-    error_message = "github must be the whole sub claim of the workflow's token, without wildcards, such as \"repo:acme@123/shop@456:ref:refs/heads/main\"."
+    error_message = "github must be the whole sub claim of the workflow's token, without wildcards or a space at its end, such as \"repo:acme@123/shop@456:ref:refs/heads/main\"."
   }
 
   validation {

@@ -351,7 +351,10 @@ class Examination {
       Json params;
     };
     std::vector<Trial> trials;
-    trials.push_back({"vpc", "ec2", "CreateVpc", {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}}});
+    Json vpc = {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}};
+    vpc["TagSpecifications"][0]["ResourceType"] = "vpc";
+    vpc["TagSpecifications"][0]["Tags"][0] = {{"Key", "Cluster"}, {"Value", values_.name}};
+    trials.push_back({"vpc", "ec2", "CreateVpc", std::move(vpc)});
     const std::map<std::string, std::set<std::string>> desired = desired_types();
     for (const auto& [type, roles] : desired) {
       const std::string image = images_[architecture_of_type(type)];

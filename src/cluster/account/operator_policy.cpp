@@ -8,7 +8,7 @@
 
 #include "aws/provider/table.h"
 #include "base/json_fields.h"
-#include "cluster/account/listed_applications.h"
+#include "cluster/directory/new_cluster.h"
 
 namespace terrace::cluster {
 
@@ -51,12 +51,11 @@ void add(const std::vector<std::string>& operations, std::set<aws::Permission>& 
   }
 }
 
-// The only secrets that a command reads are the passwords that RDS keeps, and the only logs those of applications.
+// The only secrets that a command reads are the passwords that RDS keeps.
 void add_commands(const char* operations, std::set<aws::Permission>& permissions) {
   for (const std::string& operation : aws::operations_in(operations)) {
     for (aws::Permission& permission : aws::permissions_of(operation)) {
       if (permission.service == "secretsmanager") permission.through = "rds";
-      permission.is_for_applications = true;
       permissions.insert(std::move(permission));
     }
   }
@@ -101,47 +100,64 @@ OrderedJson document(OrderedJson statements) {
   return OrderedJson{{"Version", "2012-10-17"}, {"Statement", std::move(statements)}};
 }
 
-// One statement a scope.
-OrderedJson statements_of(const std::set<aws::Permission>& permissions, const aws::PolicyNames& names) {
-  std::map<std::string, std::pair<aws::Scope, std::set<std::string>>> scopes;
-  for (const aws::Permission& permission : permissions) {
-    aws::Scope scope = aws::scope_of(permission, names);
-    auto& [held, actions] = scopes[scope.sid];
-    held = std::move(scope);
-    actions.insert(permission.action);
+// By the stack that needs them, if it is not the platform's, and otherwise under "".
+using Needs = std::map<std::string, std::set<aws::Permission>>;
+
+// The lists of a condition grow with the stacks.
+void merge_condition(nlohmann::json& condition, const nlohmann::json& more) {
+  if (condition.is_null()) condition = more;
+  if (more.is_object()) {
+    for (const auto& [key, value] : more.items()) merge_condition(condition[key], value);
+  } else if (more.is_array()) {
+    std::ranges::copy_if(more, std::back_inserter(condition),
+                         [&](const nlohmann::json& each) { return std::ranges::count(condition, each) == 0; });
   }
-  OrderedJson statements = OrderedJson::array();
+}
+
+// One statement a scope.
+Checked<OrderedJson> statements_of(const Needs& needs, const PolicyNames& names, Powers powers) {
+  Checked<OrderedJson> statements{OrderedJson::array(), {}};
+  std::map<std::string, std::pair<PolicyScope, std::set<std::string>>> scopes;
+  for (const auto& [stack, permissions] : needs) {
+    for (const aws::Permission& permission : permissions) {
+      std::vector<PolicyScope> found = scopes_of(permission, stack, names, powers);
+      if (found.empty())
+        statements.diagnostics.error(
+            "An action cannot be limited to the cluster",
+            fmt::format("terrace does not know the resources of {}. This is a bug in terrace.", permission.action));
+      for (PolicyScope& scope : found) {
+        if (scope.resources.empty()) continue;
+        auto& [held, actions] = scopes[scope.sid];
+        held.resources.merge(scope.resources);
+        merge_condition(held.condition, scope.condition);
+        actions.insert(permission.action);
+      }
+    }
+  }
   for (const auto& [sid, held] : scopes) {
     const auto& [scope, actions] = held;
     OrderedJson statement{{"Sid", sid}, {"Effect", "Allow"}, {"Action", actions}};
-    if (scope.resources.size() == 1) {
-      statement["Resource"] = scope.resources.front();
-    } else {
-      statement["Resource"] = scope.resources;
-    }
-    if (!scope.condition_key.empty()) {
-      OrderedJson& wanted = statement["Condition"]["StringEquals"][scope.condition_key];
-      wanted = scope.condition_value;
-      if (!scope.other_condition_value.empty())
-        wanted = OrderedJson::array({scope.condition_value, scope.other_condition_value});
-    }
-    statements.push_back(std::move(statement));
+    statement["Resource"] =
+        scope.resources.size() == 1 ? OrderedJson(*scope.resources.begin()) : OrderedJson(scope.resources);
+    if (!scope.condition.is_null()) statement["Condition"] = scope.condition;
+    statements.value.push_back(std::move(statement));
   }
   return statements;
 }
 
 // `statement`, in parts that each fit into a document of their own.
 std::vector<OrderedJson> parts_of(const OrderedJson& statement, std::size_t limit) {
-  if (policy_size(document(OrderedJson::array({statement}))) <= limit || statement["Action"].size() < 2)
-    return {statement};
+  const bool has_longer_resources = json_text(statement["Resource"]).size() > json_text(statement["Action"]).size();
+  const char* key = has_longer_resources && statement["Resource"].size() > 1 ? "Resource" : "Action";
+  const OrderedJson& list = statement[key];
+  if (policy_size(document(OrderedJson::array({statement}))) <= limit || list.size() < 2) return {statement};
   std::vector<OrderedJson> parts;
-  const OrderedJson& actions = statement["Action"];
-  std::ptrdiff_t middle = static_cast<std::ptrdiff_t>(actions.size() / 2);
+  std::ptrdiff_t middle = static_cast<std::ptrdiff_t>(list.size() / 2);
   for (int half = 0; half < 2; ++half) {
     OrderedJson part = statement;
     part["Sid"] = statement["Sid"].get<std::string>() + (half == 0 ? "A" : "B");
-    part["Action"] = OrderedJson(half == 0 ? std::vector<OrderedJson>(actions.begin(), actions.begin() + middle)
-                                           : std::vector<OrderedJson>(actions.begin() + middle, actions.end()));
+    part[key] = OrderedJson(half == 0 ? std::vector<OrderedJson>(list.begin(), list.begin() + middle)
+                                      : std::vector<OrderedJson>(list.begin() + middle, list.end()));
     for (OrderedJson& each : parts_of(part, limit)) parts.push_back(std::move(each));
   }
   return parts;
@@ -150,10 +166,11 @@ std::vector<OrderedJson> parts_of(const OrderedJson& statement, std::size_t limi
 }  // namespace
 
 Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std::vector<std::string>& names,
-                                     const aws::PolicyNames& policy_names, Powers powers) {
+                                     const PolicyNames& policy_names, Powers powers) {
   Checked<OrderedJson> result;
   const Tables tables;
-  std::set<aws::Permission> permissions;
+  Needs needs;
+  std::set<aws::Permission>& permissions = needs[""];
   add({kIdentity}, permissions);
   add_commands(kCommandReads, permissions);
   if (powers == Powers::kEverything) {
@@ -162,22 +179,28 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
     // The cluster's objects in S3 are encrypted with S3's own keys.
     erase_kms(permissions);
   }
-  std::set<std::string> seen;
+  std::set<std::pair<std::string, std::string>> seen;
   for (const std::string& name : names) {
+    const std::string owner = is_platform_stack(name) ? "" : name;
     for (const auto& [directory, module] : stacks.at(name).configuration->modules) {
-      if (!seen.insert(directory).second) continue;
+      if (!seen.emplace(owner, directory).second) continue;
       std::set<aws::Permission> needed;
       add_module(*module, tables, powers == Powers::kPlan, needed, result.diagnostics);
       // This module reads only the nodes' configuration, which needs no KMS.
       if (powers == Powers::kPlan && directory.ends_with("modules/node-group")) erase_kms(needed);
-      for (aws::Permission each : needed) {
-        each.is_for_applications = name == kApplicationsStack;
-        permissions.insert(std::move(each));
-      }
+      needs[owner].merge(needed);
     }
   }
-  result.value = document(statements_of(permissions, policy_names));
+  Checked<OrderedJson> statements = statements_of(needs, policy_names, powers);
+  result.diagnostics.append(std::move(statements.diagnostics));
+  result.value = document(std::move(statements.value));
   return result;
+}
+
+bool is_platform_stack(const std::string& name) {
+  return std::ranges::any_of(platform_files(), [prefix = "stacks/" + name + "/"](const EmbeddedFile& file) {
+    return std::string_view(file.path).starts_with(prefix);
+  });
 }
 
 std::size_t policy_size(const OrderedJson& policy) {

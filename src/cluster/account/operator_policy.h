@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "aws/provider/permissions.h"
+#include "cluster/account/policy_scopes.h"
 #include "diag/diagnostic.h"
 #include "stacks/stacks.h"
 
@@ -18,12 +18,14 @@ using OrderedJson = nlohmann::ordered_json;
 // The most characters that AWS takes in a managed policy, white space not counted.
 inline constexpr std::size_t kManagedPolicyLimit = 6144;
 
-enum class Powers : uint8_t { kPlan, kEverything };
-
 // An IAM policy document that lets its holder plan the named stacks and run the reading commands or, with kEverything,
-// also apply and destroy them and run all commands. A type that terrace does not have is an error.
+// also apply and destroy them and run all commands. A type that terrace does not have is an error, and so is an
+// action that cannot be limited.
 Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std::vector<std::string>& names,
-                                     const aws::PolicyNames& policy_names, Powers powers);
+                                     const PolicyNames& policy_names, Powers powers);
+
+// Returns whether the platform has a stack of this name. terrace knows the names of its resources.
+bool is_platform_stack(const std::string& name);
 
 // Characters as AWS counts them.
 std::size_t policy_size(const OrderedJson& policy);

@@ -1,4 +1,5 @@
 #include "cluster/health/record_checks.h"
+#include "cluster/account/policy_scopes.h"
 
 #include <fmt/format.h>
 #include <algorithm>
@@ -13,9 +14,10 @@ class RecordCheck {
  public:
   RecordCheck(BucketStore& bucket, const HealthFacts& facts) : bucket_(bucket), facts_(facts) {}
 
-  Task<std::vector<Error>> run(Loop& loop) {
+  Task<RecordChecks> run(Loop& loop) {
     const Result<std::vector<std::string>> keys = co_await bucket_.list_keys("");
-    if (!keys.ok()) co_return std::vector<Error>(keys.error().code == Error::kNotFound ? 0 : 1, keys.error());
+    if (!keys.ok())
+      co_return RecordChecks{std::vector<Error>(keys.error().code == Error::kNotFound ? 0 : 1, keys.error())};
     keys_.insert(keys->begin(), keys->end());
     if (keys_.contains(kAppRecords.key)) co_await read_applications();
     TaskGroup reads(loop);
@@ -30,13 +32,18 @@ class RecordCheck {
       const CatalogEntry* entry = catalog_entry_of(key);
       if (entry != nullptr && !keys_.contains(key)) co_await check(*entry, key);
     }
-    co_return first_errors();
+    // The read-only policy is denied all private records. Any other denial is a fault, which the nodes may share.
+    const size_t withheld = std::erase_if(errors_, [&](const auto& each) {
+      return !has_read_private_ && each.second.code == Error::kDenied && !is_open_to_readers(each.first);
+    });
+    co_return RecordChecks{first_errors(), withheld};
   }
 
  private:
   Task<void> read_applications() {
     const Result<Stored<AppRecords>> stored = co_await kAppRecords.read(bucket_);
     if (!stored.ok()) errors_[kAppRecords.key] = stored.error();
+    has_read_private_ = stored.ok();
     if (stored.ok() && stored->value) apps_ = *stored->value;
     for (const auto& [app, record] : apps_) {
       for (const std::string& version : {record.target.version, record.good.version}) {
@@ -69,6 +76,7 @@ class RecordCheck {
     RecordKind named = entry.kind;
     named.key = key;
     const Result<std::optional<StoredObject>> object = co_await bucket_.get(key, named.max_bytes);
+    has_read_private_ = has_read_private_ || (object.ok() && *object && !is_open_to_readers(key));
     if (!object.ok()) {
       errors_[key] = named.unreadable(object.error());
     } else if (!*object) {
@@ -94,11 +102,12 @@ class RecordCheck {
   AppRecords apps_;
   std::set<std::string> versions_;  // the keys of those in use
   std::map<std::string, Error> errors_;
+  bool has_read_private_ = false;
 };
 
 }  // namespace
 
-Task<std::vector<Error>> unusable_records(Loop& loop, BucketStore& bucket, const HealthFacts& facts) {
+Task<RecordChecks> check_records(Loop& loop, BucketStore& bucket, const HealthFacts& facts) {
   RecordCheck check(bucket, facts);
   co_return co_await check.run(loop);
 }

@@ -7,7 +7,12 @@
 
 namespace terrace::cluster {
 
+struct RecordChecks {
+  std::vector<Error> errors;
+  size_t withheld = 0;  // the records that were not checked, because the credentials are those of a reader
+};
+
 // Leaves out the records that `facts` were read from, those of nodes that are gone, and old versions of applications.
-Task<std::vector<Error>> unusable_records(Loop& loop, BucketStore& bucket, const HealthFacts& facts);
+Task<RecordChecks> check_records(Loop& loop, BucketStore& bucket, const HealthFacts& facts);
 
 }  // namespace terrace::cluster

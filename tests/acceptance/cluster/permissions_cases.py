@@ -216,7 +216,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("config push -auto-approve -now worker"),
     Case("roll -auto-approve worker"),
     Case("keys create"),
-    reads("keys exists"),
+    Case("keys exists"),
     Case("keys add"),
     Case("keys fetch"),
     Case("certs create"),

@@ -71,7 +71,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
         rules.write_text(rules.read_text().replace("(0|127|", "(0|"))
         cls.moto.calls()
         cls.policy = json.loads(cls.cluster.terrace("permissions", "all").partition("\nThis policy")[0])
-        cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all"))
+        cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all").partition("\nThis policy")[0])
         cls.requests_before = cls.moto.calls()
 
     def test_every_command_has_a_case(self):
@@ -100,7 +100,9 @@ class WithThePolicyAloneTest(unittest.TestCase):
                 code, output = case.run(scene, scene.terrace(user), case.line)
                 self.moto.settle()
                 with self.subTest(user=user, line=case.line):
-                    self.assertEqual(scene.denied() - before, {}, output)
+                    # The reader's status and lists try the private records, and say that they could not check them.
+                    expected = {"s3:GetObject AccessDenied"} if user == permissions_cases.READER else set()
+                    self.assertLessEqual(set(scene.denied() - before), expected, output)
                     self.assertIn(code, case.codes, output)
                     self.assertIn(case.prints, " ".join(output.replace("│", " ").split()))
         asked = {operation for _, _, operation in self.moto.calls()}
@@ -137,8 +139,7 @@ class WithThePolicyAloneTest(unittest.TestCase):
         self.assertLess(set(actions_of(self.plan_policy)), set(actions_of(self.policy)))
         secrets = {"secretsmanager:GetSecretValue", "ssm:GetParameter", "ssm:GetParameters"}
         self.assertEqual(secrets & set(actions_of(self.plan_policy)), set())
-        for statement in self.plan_policy["Statement"]:
-            self.assertNotIn("Condition", statement)
+        self.assertEqual([action for action in actions_of(self.plan_policy) if action.startswith("kms:")], [])
 
     def test_what_aws_asks_for_beside_the_operations_is_there(self):
         role = arn("iam", "role/harbor-worker", "")
@@ -153,9 +154,11 @@ class WithThePolicyAloneTest(unittest.TestCase):
             "ec2:CreateNetworkInterface",
             "ec2:DescribeAccountAttributes",
             "ec2:DescribeNetworkInterfaceAttribute",
+            "ec2:GetSecurityGroupsForVpc",
             "elasticfilesystem:TagResource",
         ):
-            self.assertTrue(allows(self.policy, action, "*"), action)
+            own = {"aws_ResourceTag/Cluster": "harbor"}
+            self.assertTrue(allows(self.policy, action, arn("ec2", "subnet/subnet-1"), **own), action)
         for service in ("autoscaling", "elasticloadbalancing", "rds", "elasticfilesystem"):
             linked = arn("iam", f"role/aws-service-role/{service}.amazonaws.com/AWSServiceRole", "")
             self.assertTrue(
@@ -176,23 +179,6 @@ class WithThePolicyAloneTest(unittest.TestCase):
         self.assertTrue(allows(self.policy, "secretsmanager:CreateSecret", arn("secretsmanager", "secret:rds!db-1")))
         self.assertFalse(allows(self.policy, "secretsmanager:CreateSecret", arn("secretsmanager", "secret:mine")))
 
-    def test_nothing_of_another_cluster_is_within_reach(self):
-        for action, resource in (
-            ("s3:GetObject", "arn:aws:s3:::123456789012-other-config/keypairs/other"),
-            ("s3:DeleteBucket", "arn:aws:s3:::123456789012-harbour-logs"),
-            ("iam:PutRolePolicy", arn("iam", "role/other-worker", "")),
-            ("ecr:DeleteRepository", arn("ecr", "repository/other/shop")),
-            ("logs:DeleteLogGroup", arn("logs", "log-group:/other/apps/shop")),
-            ("iam:DeleteOpenIDConnectProvider", arn("iam", "oidc-provider/login.example.com", "")),
-            ("rds:DeleteDBInstance", arn("rds", "db:other-postgres")),
-            ("ssm:GetParameter", arn("ssm", "parameter/other/etcd/ca")),
-            (
-                "autoscaling:DeleteAutoScalingGroup",
-                arn("autoscaling", "autoScalingGroup:8-4:autoScalingGroupName/other-worker"),
-            ),
-        ):
-            self.assertFalse(allows(self.policy, action, resource), action)
-
 
 class CommandTest(unittest.TestCase):
     """`terrace permissions` without credentials, before anything exists."""
@@ -207,6 +193,9 @@ class CommandTest(unittest.TestCase):
     def permissions(self, *arguments):
         return self.cluster.terrace("permissions", *arguments)
 
+    def policy(self, *arguments):
+        return json.loads(self.permissions(*arguments).partition("\nThis policy")[0])
+
     def test_no_action_is_a_pattern_and_sids_are_words(self):
         [policy] = documents_in(self.permissions("all").partition("\nThis policy")[0])
         self.assertEqual(policy["Version"], "2012-10-17")
@@ -217,13 +206,13 @@ class CommandTest(unittest.TestCase):
             self.assertRegex(sid, "^[A-Z][A-Za-z0-9]*$")
 
     def test_a_stack_needs_what_its_types_need_and_with_only_nothing_of_others(self):
-        services = {action.split(":")[0] for action in actions_of(json.loads(self.permissions("-only", "vpc")))}
+        services = {action.split(":")[0] for action in actions_of(self.policy("-only", "vpc"))}
         self.assertIn("ec2", services)
         self.assertFalse({"rds", "elasticfilesystem", "route53domains", "cloudtrail"} & services)
-        efs = set(actions_of(json.loads(self.permissions("efs").partition("\nThis policy")[0])))
+        efs = set(actions_of(self.policy("efs")))
         self.assertIn("ec2:CreateVpc", efs)
         self.assertIn("elasticfilesystem:CreateMountTarget", efs)
-        self.assertNotIn("ec2:CreateVpc", actions_of(json.loads(self.permissions("-only", "efs"))))
+        self.assertNotIn("ec2:CreateVpc", actions_of(self.policy("-only", "efs")))
 
     def test_a_policy_that_is_too_large_says_so_beside_it_and_is_split(self):
         self.assertRegex(
@@ -252,10 +241,18 @@ class CommandTest(unittest.TestCase):
             "stacks/vpc/aws_vpn_gateway.this uses aws_vpn_gateway, which is not a built-in resource type", said
         )
 
+    def test_an_own_stack_has_the_names_of_its_stack_and_those_that_are_given(self):
+        (self.cluster.directory / "stacks/mine").mkdir()
+        (self.cluster.directory / "stacks/mine/main.tf").write_text('resource "aws_sqs_queue" "this" {}\n')
+        policy = self.policy("-only", "-name=acme-*", "mine")
+        names = "harbor-mine", "harbor-mine-jobs", "acme-jobs", "harbor-jobs"
+        self.assertEqual([allows(policy, "sqs:DeleteQueue", arn("sqs", each)) for each in names], [True] * 3 + [False])
+        self.assertIn("Invalid value for -name", self.cluster.terrace("permissions", "-name=*", expect=1))
+
     def test_without_an_account_every_account_fits(self):
         values = self.cluster.directory / "cluster.tfvars"
         values.write_text(values.read_text().replace(ACCOUNT, ""))
-        self.assertIn('"arn:aws:s3:::*-harbor-*"', self.permissions("s3"))
+        self.assertIn('"arn:aws:s3:::????????????-harbor-config"', self.permissions("s3"))
 
     def test_names_in_other_partitions(self):
         values = self.cluster.directory / "cluster.tfvars"

@@ -171,6 +171,15 @@ services:
         self.apps(job, "list")
         self.assertEqual(self.account.keys("etcd/apps/versions/"), stored)
 
+    def test_no_run_starts_from_a_service_that_leaves_confinement(self):
+        job = self.job("news")
+        self.deploy(job, "news", "services: {web: {image: web}}")
+        with self.engine.lock:  # as if it were from before the listing
+            (spec,) = (each["Spec"] for each in self.engine.services.values() if each["Spec"]["Name"] == "news_web")
+            spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = [{"Type": "bind", "Source": "/", "Target": "/host"}]
+        self.assertIn("can't use the bind mount /", self.apps(job, "run", "news", "web", expect=1))
+        self.assertEqual([each for each in self.engine.services.values() if "news_run" in each["Spec"]["Name"]], [])
+
     def test_wrong_clusters_are_explained(self):
         owner = world.Terrace(self.folder, self.operator.environment)
         for words, error in [

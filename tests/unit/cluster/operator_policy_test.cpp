@@ -1,9 +1,12 @@
-// Policies in documents of the size that AWS takes.
+// The resources of each action, and policies in documents of the size that AWS takes.
 #include "cluster/account/operator_policy.h"
 
 #include <set>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "aws/provider/table.h"
 
 namespace terrace::cluster {
 namespace {
@@ -24,6 +27,56 @@ std::multiset<std::string> actions_of(const OrderedJson& document) {
     for (const OrderedJson& action : each["Action"]) actions.insert(action.get<std::string>());
   }
   return actions;
+}
+
+const PolicyNames kHarbor{"aws", "amazonaws.com", "us-west-2", {"123456789012"}, "harbor"};
+
+PolicyScope only_scope(const aws::Permission& permission, const PolicyNames& names, const std::string& stack = "") {
+  const std::vector<PolicyScope> scopes = scopes_of(permission, stack, names, Powers::kPlan);
+  EXPECT_EQ(scopes.size(), 1U) << permission.action;
+  return scopes.at(0);
+}
+
+TEST(PolicyScopes, ResourcesHaveTheirExactNamesInTheClustersAccountsAndPartition) {
+  using testing::ElementsAre;
+  const aws::Permission user{"iam", "iam:GetUser", ""};
+  EXPECT_THAT(only_scope(user, kHarbor).resources,
+              testing::Contains("arn:aws:iam::123456789012:user/harbor-deployment"));
+  const aws::Permission bucket{"s3", "s3:GetBucketTagging", ""};
+  EXPECT_THAT(only_scope(bucket, {"aws-cn", "amazonaws.com.cn", "cn-north-1", {"1", "2"}, "harbor"}, "mine").resources,
+              ElementsAre("arn:aws-cn:s3:::1-harbor-mine", "arn:aws-cn:s3:::1-harbor-mine-*",
+                          "arn:aws-cn:s3:::2-harbor-mine", "arn:aws-cn:s3:::2-harbor-mine-*"));
+  // An action whose name begins as another's is not that one.
+  EXPECT_EQ(only_scope({"iam", "iam:ListRoles", ""}, kHarbor).sid, "AnyDescription");
+}
+
+TEST(PolicyScopes, WhatAServiceDoesForTheCallerIsBoundToIt) {
+  const auto wanted = [](const aws::Permission& permission, const char* key, const PolicyNames& names = kHarbor) {
+    return only_scope(permission, names).condition.at("StringEquals").at(key);
+  };
+  EXPECT_EQ(wanted({"iam", "iam:PassRole", "ec2"}, "iam:PassedToService"), "ec2.amazonaws.com");
+  EXPECT_EQ(wanted({"iam", "iam:PassRole", "ec2"}, "iam:PassedToService",
+                   {"aws-cn", "amazonaws.com.cn", "cn-north-1", {}, "harbor"}),
+            nlohmann::json::array({"ec2.amazonaws.com", "ec2.amazonaws.com.cn"}));
+  EXPECT_EQ(wanted({"kms", "kms:CreateGrant", "rds"}, "kms:ViaService"), "rds.us-west-2.amazonaws.com");
+  EXPECT_EQ(wanted({"iam", "iam:CreateServiceLinkedRole", "rds"}, "iam:AWSServiceName"), "rds.amazonaws.com");
+}
+
+TEST(PolicyScopes, EveryActionOfEveryTypeHasOneAndAnUnknownActionHasNone) {
+  std::vector<std::string> operations;
+  for (const aws::ResourceType& type : aws::resource_types()) {
+    std::ranges::copy(aws::operations_of(type, false), std::back_inserter(operations));
+    for (const aws::ArgumentCalls& calls : type.argument_calls)
+      std::ranges::copy(aws::operations_in(calls.reads + " " + calls.changes), std::back_inserter(operations));
+  }
+  for (const aws::DataSource& source : aws::data_sources())
+    std::ranges::copy(aws::operations_in(source.reads), std::back_inserter(operations));
+  for (const std::string& operation : std::set(operations.begin(), operations.end())) {
+    for (const aws::Permission& permission : aws::permissions_of(operation))
+      EXPECT_FALSE(scopes_of(permission, "mine", kHarbor, Powers::kEverything).empty()) << permission.action;
+  }
+  EXPECT_TRUE(scopes_of({"iam", "iam:CreateAccountAlias", ""}, "", kHarbor, Powers::kEverything).empty());
+  EXPECT_TRUE(scopes_of({"lambda", "lambda:DeleteFunction", ""}, "", kHarbor, Powers::kEverything).empty());
 }
 
 TEST(SplitPolicy, OneThatFitsStaysWhole) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "aws/provider/table.h"
+#include "aws/types/iam/key_digest.h"
 #include "aws/types/s3/s3.h"
 #include "base/text.h"
 
@@ -32,11 +33,20 @@ Json named(const std::string& name) {
   return params;
 }
 
+// The states of a cluster are open to its read-only policy, so they get only the key's digest.
+bool hides_key(const Json& object) {
+  const Json& tags = object_at(object, "tags_all");
+  return tags.contains("Cluster") && tags.contains("Stack");
+}
+
 Task<bool> create(Context& c) {
+  const std::string key(trim(text_at(c.config, "private_key")));
+  if (hides_key(c.planned) && key == key_digest(key))
+    co_return c.fail("creating", "this machine does not have the private key. Run \"terrace certs fetch\"");
   std::string name = name_or_generated(c, "name", "name_prefix", "terraform-");
   Json params = named(name);
   params["CertificateBody"] = c.planned["certificate_body"];
-  params["PrivateKey"] = c.planned["private_key"];
+  params["PrivateKey"] = key;
   put_if_set(params, "CertificateChain", c, "certificate_chain");
   put_if_set(params, "Path", c, "path");
   Json tags = tag_list(c.planned["tags_all"]);
@@ -69,6 +79,8 @@ Task<bool> read(Context& c) {
     c.state[attribute] = same ? before[attribute] : text.empty() ? Json(nullptr) : Json(text);
   }
   c.state["tags_all"] = tag_map(certificate.value("Tags", Json::array()));
+  if (hides_key(c.state) && c.state["private_key"].is_string())
+    c.state["private_key"] = key_digest(text_at(c.state, "private_key"));
   co_return true;
 }
 
@@ -140,6 +152,10 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
     std::string text = text_at(config, name);
     if (!text.empty()) planned[name] = trim(text);
   }
+  if (const std::string digest = key_digest(text_at(config, "private_key")); !digest.empty()) {
+    if (hides_key(planned)) planned["private_key"] = digest;
+    if (key_digest(text_at(prior, "private_key")) == digest) planned["private_key"] = prior["private_key"];
+  }
   if (prior.is_object() && (prior["name"] != planned["name"] || prior["path"] != planned["path"]))
     unknown.emplace_back("arn");
 }
@@ -147,7 +163,7 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
 }  // namespace
 
 ResourceType iam_server_certificate() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_server_certificate";
   type.table = kTable;
   type.service = "iam";

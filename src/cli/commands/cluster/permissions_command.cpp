@@ -1,11 +1,13 @@
 // permissions: what IAM has to allow the operator, derived from the stacks.
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "aws/endpoint.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/account/operator_policy.h"
+#include "stacks/state_places.h"
 
 namespace terrace::cli {
 
@@ -13,10 +15,18 @@ namespace {
 
 using cluster::OrderedJson;
 
-aws::PolicyNames names_of(const cluster::Values& values) {
+cluster::PolicyNames names_of(const cluster::Directory& directory, std::vector<std::string> more) {
+  const cluster::Values& values = directory.values();
   const aws::Partitions partitions;
   const aws::Partition& partition = partitions.of_region(values.region);
-  return {partition.id, partition.dns_suffix, values.region, values.allowed_account_ids, values.name};
+  cluster::PolicyNames names{partition.id, partition.dns_suffix, values.region, values.allowed_account_ids,
+                             values.name};
+  for (const char* variable : {"domain", "internal_domain"}) {
+    if (const std::string domain = values.text(variable); !domain.empty()) names.domains.push_back(domain);
+  }
+  names.state_bucket = stacks::written_place(directory.files).bucket;
+  names.more = std::move(more);
+  return names;
 }
 
 // DIR/CLUSTER-operator-1.json and so on. Gives the exit code.
@@ -39,10 +49,14 @@ int write_documents(Context& context, const std::string& directory, const std::s
 int permissions_command(Context& context, const Arguments& arguments) {
   bool json = false, only = false, read_only = false, split = false;
   std::string out;
+  std::vector<std::string> more;
   Flags flags("permissions [options] [STACK...|all]",
               "Prints the minimal IAM policy to plan, apply and destroy stacks and their dependencies, and to run all "
               "commands on the cluster. It reads only the configurations and needs no credentials.");
   flags.boolean("json", &json, "Has no effect: the policy is always JSON.");
+  flags.list("name", &more, "NAME",
+             "Also allow the resources of this name, which may end with *. Can be repeated. Without it, the resources "
+             "of your own stack must be named CLUSTER-STACK or CLUSTER-STACK-*.");
   flags.boolean("only", &only, "Only the named stacks, without their dependencies.");
   flags.boolean("read-only", &read_only,
                 "Only the permissions to plan, and to run the commands that change nothing and show no secret.");
@@ -50,12 +64,17 @@ int permissions_command(Context& context, const Arguments& arguments) {
   flags.text("out", &out, "DIR", "Write the documents, split, into files of this directory, and print their names.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  for (const std::string& name : more) {
+    if (!RE2::FullMatch(name, R"([\w./+=,@-]+\*?)"))
+      return context.fail("Invalid value for -name",
+                          fmt::format("\"{}\" is not a resource's name. Write one such as uploads or acme-*.", name));
+  }
   ClusterAccess access(context);
   if (!context.check(access.read()) || !context.check(access.require_values())) return 1;
   const Result<std::vector<std::string>> selected = access.select(rest, only);
   if (!context.check(selected)) return 1;
   Checked<OrderedJson> policy =
-      cluster::operator_policy(access.stacks(), *selected, names_of(access.values()),
+      cluster::operator_policy(access.stacks(), *selected, names_of(access, more),
                                read_only ? cluster::Powers::kPlan : cluster::Powers::kEverything);
   context.show(policy.diagnostics);
   if (policy.diagnostics.has_errors()) return 1;
