@@ -27,8 +27,8 @@ container_network = "@CONTAINER_NETWORK@"
 # AWS's default, which still accepts TLS 1.0.
 load_balancer_tls_policy = "@TLS_POLICY@"
 
-# If true, -auto-approve also needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's
-# Auto Scaling group, the VPC, or nodes with volumes.
+# If true, -auto-approve and saved plans also need -allow-data-loss to delete or replace data, such as a bucket, a
+# database, the file system, etcd's Auto Scaling group, or nodes with volumes. "down" and "destroy" do not.
 protect_data = "@PROTECT_DATA@"
 
 # ---- Recommended before production use ----------------------------------------------------------------------------

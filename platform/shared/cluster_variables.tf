@@ -75,7 +75,7 @@ variable "tags" {
 
 # No stack uses it: terrace reads it.
 variable "protect_data" {
-  description = "If true, -auto-approve also needs -allow-data-loss to delete or replace a bucket, a database, the file system, etcd's Auto Scaling group, the VPC, or nodes with volumes. terrace new sets it to true. Changes a running cluster: not at all."
+  description = "If true, -auto-approve and saved plans also need -allow-data-loss to delete or replace data, such as a bucket, a database, the file system, etcd's Auto Scaling group, or nodes with volumes. down and destroy do not. terrace new sets it to true. Changes a running cluster: not at all."
   type        = bool
   default     = false
   nullable    = false

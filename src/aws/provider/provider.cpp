@@ -331,7 +331,7 @@ class AwsProvider final : public schema::Provider {
     schema::DataResponse response;
     const DataInfo& info = tables().data.find(request.type)->second;
     Json config = to_json(amended(info.rows(), request.config, request.config));
-    static const ResourceType kNoType;
+    static const ResourceType kNoType(kNoData);
     Context context{*backend_, kNoType, info.rows(), region_of(config), config, nullptr, nullptr, nullptr, "", 0, {}};
     context.state = with_defaults(info.rows());
     for (const auto& [name, value] : config.items()) context.state[name] = value;

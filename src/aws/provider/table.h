@@ -140,7 +140,19 @@ struct ArgumentCalls {
   std::string changes;
 };
 
+// What is lost when an object is deleted, and that no configuration brings back. A cluster's guards ask for it.
+struct HeldData {
+  std::string_view kind;             // "the bucket"; empty if nothing is lost
+  const char* name = "id";           // the attribute that names the object
+  const char* protection = nullptr;  // the flag with which AWS refuses to delete it
+};
+inline constexpr HeldData kNoData{};
+
 struct ResourceType {
+  // There is no default, so that a new type cannot leave the question out.
+  explicit ResourceType(HeldData its_data) : data(its_data) {}
+
+  HeldData data;
   std::string name;
   int64_t schema_version = 0;  // of hashicorp/aws: states are written with it, and those of older versions are read
   bool empty_is_null =

@@ -341,7 +341,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType cloudtrail() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_cloudtrail";
   type.schema_version = 1;
   type.table = kTable;

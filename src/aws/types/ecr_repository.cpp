@@ -110,7 +110,7 @@ std::string filter_problem(const Json& config) {
 }  // namespace
 
 ResourceType ecr_repository() {
-  ResourceType type;
+  ResourceType type(HeldData{"the image repository"});
   type.name = "aws_ecr_repository";
   type.table = kTable;
   type.service = "ecr";

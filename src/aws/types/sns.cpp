@@ -413,7 +413,7 @@ std::string scope_problem(const Json& config) {
 }  // namespace
 
 ResourceType sns_topic() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_sns_topic";
   type.table = kTopicTable;
   type.service = "sns";
@@ -433,7 +433,7 @@ ResourceType sns_topic() {
 }
 
 ResourceType sns_topic_subscription() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_sns_topic_subscription";
   type.table = kSubscriptionTable;
   type.service = "sns";

@@ -268,7 +268,7 @@ Task<bool> recover_policy(Context& c) {
 }  // namespace
 
 ResourceType sqs_queue() {
-  ResourceType type;
+  ResourceType type(HeldData{"the queue", "name"});
   type.name = "aws_sqs_queue";
   type.table = kTable;
   type.service = "sqs";
@@ -287,7 +287,7 @@ ResourceType sqs_queue() {
 }
 
 ResourceType sqs_queue_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_sqs_queue_policy";
   type.schema_version = 1;
   type.table = kPolicyTable;

@@ -198,7 +198,7 @@ std::string secret_problem(const Json& config) {
 }  // namespace
 
 ResourceType ssm_parameter() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_ssm_parameter";
   type.table = kTable;
   type.service = "ssm";

@@ -8,6 +8,8 @@
 #include "base/age.h"
 #include "base/own_process.h"
 #include "base/text.h"
+#include "cli/commands/commands.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
 #include "state/value_json.h"
 
@@ -126,8 +128,13 @@ Diagnostics BackendSetup::migrate(const state::BackendChoice& before, const stat
     diagnostics.append(migration.conflicts(std::filesystem::path(working_directory()).filename().string()));
   if (diagnostics.has_errors()) return diagnostics;
   bool moved = true;
+  StackGuard guard(context_, running_command());
   if (migration.copied() > 0) {
     moved = approved(before, desired, migration, diagnostics);
+    if (moved && !guard.may_edit_state(flags_.lock, flags_.lock_timeout)) {
+      diagnostics.error("The states were not copied", "Fix the error above, and run the same command again.");
+      return diagnostics;
+    }
     if (moved) diagnostics.append(migration.copy(flags_.lock, flags_.lock_timeout));
   }
   const bool failed = diagnostics.has_errors();

@@ -7,6 +7,7 @@
 #include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
@@ -125,6 +126,8 @@ int import_command(Context& context, const Arguments& arguments) {
   Diagnostics diagnostics = operation.load();
   context.show(diagnostics);
   if (diagnostics.has_errors()) return 1;
+  StackGuard guard(context, running_command());
+  if (!guard.may_edit_state(run.lock, run.lock_timeout)) return 1;
   diagnostics = context.loop.run(open_and_import(context, operation, wanted));
   context.show(diagnostics);
   context.show(context.loop.run(operation.close()));

@@ -89,6 +89,7 @@ class RootRun {
     start();
     bool planned = make_plan("OperationTypePlan");
     if (planned && !flags_.out.empty()) planned = write_plan();
+    if (planned) planned = passes([&](auto& plan, auto& said) { return guard_.show_losses(plan, said); });
     close();
     if (!planned) return 1;
     view_->saved(operation_->run().plan(), flags_.out);
@@ -103,9 +104,7 @@ class RootRun {
     Signals signals(context_);
     start();
     bool good = make_plan("OperationTypeApply");
-    if (good && plan::applyable(operation_->run().plan()) && !flags_.auto_approve) good = approved();
-    if (good) good = is_safe_for_cluster();
-    if (good) good = carry_out(signals);
+    if (good) good = approve_and_apply(signals);
     close();
     return good ? 0 : 1;
   }
@@ -138,8 +137,7 @@ class RootRun {
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
     flags_.auto_approve = true;  // a saved plan is applied without a question
-    if (good) good = is_safe_for_cluster();
-    if (good) good = carry_out(signals);
+    if (good) good = approve_and_apply(signals);
     close();
     return good ? 0 : 1;
   }
@@ -241,11 +239,18 @@ class RootRun {
     return yes;
   }
 
-  bool is_safe_for_cluster() {
+  // Runs a guard on the plan, and shows what it says.
+  bool passes(const std::function<bool(const plan::Plan&, Diagnostics&)>& guard) {
     Diagnostics said;
-    const bool is_safe = guard_.approve(operation_->run().plan(), flags_, said);
+    const bool has_passed = guard(operation_->run().plan(), said);
     view_->diagnostics(said);
-    return is_safe;
+    return has_passed;
+  }
+
+  bool approve_and_apply(Signals& signals) {
+    if (!passes([&](auto& plan, auto& said) { return guard_.review(plan, flags_, said); })) return false;
+    if (plan::applyable(operation_->run().plan()) && !flags_.auto_approve && !approved()) return false;
+    return passes([&](auto& plan, auto& said) { return guard_.approve(plan, flags_, said); }) && carry_out(signals);
   }
 
   bool carry_out(Signals& signals) {
@@ -281,7 +286,7 @@ class RootRun {
   std::unique_ptr<RunView> view_;
   FileSystem* files_ = nullptr;  // with generated configuration; null for the disk alone
   std::unique_ptr<apply::Operation> operation_;
-  StackGuard guard_{context_};
+  StackGuard guard_{context_, running_command()};
 };
 
 }  // namespace

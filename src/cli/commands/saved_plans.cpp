@@ -11,8 +11,8 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/views/plan_view.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/run/cluster_plan.h"
-#include "cluster/run/data_loss.h"
 #include "cluster/run/local_files.h"
 #include "json_format/plan_json.h"
 #include "plan/plan_file.h"
@@ -203,8 +203,9 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
   context.print(fmt::format("Plan of the cluster {} in {}, account {}, made at {}.\n", saved.cluster, saved.region,
                             saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s))));
   context.print(text + total_text(context, plans));
-  context.show(saved.flags.destroy ? cluster::destroy_warning(plans)
-                                   : cluster::data_loss_warning({cluster::data_losses(plans)}));
+  // The volumes are on the nodes, which `apply` asks.
+  context.show(cluster::loss_warnings(
+      {.objects = cluster::data_losses(plans), .vanished = cluster::vanished_holders(plans)}, saved.flags.destroy));
   return 0;
 }
 

@@ -15,6 +15,7 @@
 #include "cli/run/stacks/cluster_run.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"
+#include "cluster/cluster_lock.h"
 #include "cluster/may_change.h"
 #include "cluster/run/cluster_plan.h"
 #include "cluster/run/folderless_states.h"
@@ -64,6 +65,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   ClusterAccess access(context);
   ClusterRun run(context, access, flags);
   if (!choose_stacks(context, access, run, flags, names)) return 1;
+  if (!flags.json) context.show(cluster::check_states_are_shared(access, run.selected(), Severity::kWarning));
   run.plan("OperationTypePlan");
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
@@ -89,7 +91,9 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   Signals signals(context);
   ClusterRun run(context, access, flags);
   if (!choose_stacks(context, access, run, flags, names)) return 1;
-  if (!context.check(access.check_session_lock())) return 1;
+  if (show_refusal(context, flags, cluster::check_states_are_shared(access, run.selected(), Severity::kError)) ||
+      !context.check(access.check_session_lock()))
+    return 1;
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
   std::optional<cluster::ClusterLock> lock;
@@ -98,7 +102,12 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
        !run.approved()))
     code = 1;
   const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
-  if (applies) code = run.apply(signals, lock);
+  // Without changes, it still saves what the refresh has found.
+  if (applies && !run.has_changes() && cluster::has_shared_states(access.stacks()) &&
+      !run.lock_cluster(lock, running_command()))
+    code = 1;
+  else if (applies)
+    code = run.apply(signals, lock);
   run.close();
   applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
   if (code == 0 && flags.saved == nullptr && !context.check(cluster::share_local_files(access, context.files)))
@@ -171,6 +180,9 @@ int import_stacks(Context& context, const RunFlags& flags, const Arguments& name
     const std::vector<std::string> selected = TRY(access.select(names, flags.only));
     TRY(cluster::may_change_states(access));
     TRY(cluster::require_current_states(access));
+    TRY(access.reporter.check(cluster::check_states_are_shared(access, selected, Severity::kError)));
+    cluster::ClusterLock lock(access.cluster(), access.reporter);
+    if (flags.lock && cluster::has_shared_states(access.stacks())) TRY(lock.acquire("import", flags.lock_timeout));
     cluster::StackImporter importer(access);
     Providers providers(context, &importer, &access.aws_access);
     const int total = TRY(importer.run(selected, [&](const std::string& stack) {

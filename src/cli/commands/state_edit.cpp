@@ -6,6 +6,7 @@
 
 #include "base/age.h"
 #include "base/text.h"
+#include "cli/commands/commands.h"
 
 namespace terrace::cli {
 
@@ -40,6 +41,7 @@ StateEdit::StateEdit(Context& context, const StateEditFlags& flags, std::string 
     : context_(context),
       flags_(flags),
       operation_(std::move(operation)),
+      guard_(context, running_command()),
       aws_(context),
       root_(aws_.host, state_location(context, flags)) {}
 
@@ -52,7 +54,7 @@ bool StateEdit::show(const Diagnostics& diagnostics) const {
   return !diagnostics.has_errors();
 }
 
-bool StateEdit::open() {
+bool StateEdit::open_second() {
   if (!root_.open()) return false;
   session_ = std::make_unique<state::StateSession>(root_.store(), context_.files, context_.loop, context_.random,
                                                    "errored.tfstate",

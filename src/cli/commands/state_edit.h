@@ -8,6 +8,7 @@
 #include "cli/context.h"
 #include "cli/flags.h"
 #include "cli/run/aws_access.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "state/session.h"
 
 namespace terrace::cli {
@@ -31,7 +32,9 @@ class StateEdit {
   ~StateEdit();
 
   // Locks and reads the state. Prints the error and returns false on failure.
-  bool open();
+  bool open() { return guard_.may_edit_state(flags_.lock, flags_.lock_timeout) && open_second(); }
+  // The same while another state of this command is open.
+  bool open_second();
   state::State& state() { return session_->edit(); }
   // Returns whether `path` leads to the file of this state.
   bool is_file(const std::string& path) const;
@@ -48,6 +51,7 @@ class StateEdit {
   Context& context_;
   StateEditFlags flags_;
   std::string operation_;
+  StackGuard guard_;
   AwsAccess aws_;
   RootState root_;
   std::unique_ptr<state::StateSession> session_;

@@ -163,7 +163,7 @@ int state_mv(Context& context, const Arguments& arguments) {
     out.lock = edit.lock;
     out.lock_timeout = edit.lock_timeout;
     other = std::make_unique<StateEdit>(context, out, "state-mv");
-    if (!other->open()) return 1;
+    if (!other->open_second()) return 1;
   }
   StateEdit& destination = other ? *other : source;
   const Planned moves = MovePlan(source.state(), destination.state(), *from, *to).make();

@@ -5,6 +5,7 @@
 
 #include "cli/commands/commands.h"
 #include "cli/run/aws_access.h"
+#include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
 #include "state/session.h"
 
@@ -56,6 +57,8 @@ class Workspaces {
 
   // Writes the new workspace's state, a copy of `text` or an empty one, so that the backend knows it.
   bool make(const std::string& name, const std::optional<std::string>& text) {
+    StackGuard guard(context_, running_command());
+    if (!guard.may_edit_state(true, Duration{0})) return false;
     std::unique_ptr<state::StateStore> store = backend().store(name);
     state::StateSession session(*store, context_.files, context_.loop, context_.random);
     Diagnostics diagnostics = context_.loop.run(session.open());
@@ -176,6 +179,8 @@ int workspace_delete(Context& context, const Arguments& arguments) {
   if (name == state::kDefaultWorkspace)
     return context.fail("Cannot delete the default workspace",
                         "The default workspace always exists. Nothing was deleted.");
+  StackGuard guard(context, running_command());
+  if (!guard.may_edit_state(lock, lock_timeout)) return 1;
   std::unique_ptr<state::StateStore> store = workspaces.backend().store(name);
   Diagnostics diagnostics;
   if (lock) diagnostics = context.loop.run(store->lock("workspace-delete", lock_timeout));

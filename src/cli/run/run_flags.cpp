@@ -64,8 +64,8 @@ void RunFlags::add_to(Flags& flags, bool planning, bool applying) {
 
 void RunFlags::add_data_loss_to(Flags& flags) {
   flags.boolean("allow-data-loss", &allow_data_loss,
-                "In a cluster with protect_data, let -auto-approve delete or replace a bucket, a database, the file "
-                "system, etcd's group, the VPC, or nodes with volumes.");
+                "In a cluster with protect_data, let -auto-approve or a saved plan delete data, such as a bucket, a "
+                "database, the file system, etcd's group, or nodes with volumes.");
 }
 
 Diagnostics RunFlags::check(Context& context) {

@@ -34,10 +34,12 @@ struct RunFlags : cluster::PlanFlags {
   std::string out;
   std::string html;         // the file of -html
   std::string generated;    // the file of -generate-config-out
-  bool is_destroy = false;  // the command is `destroy`, which has its own summary
+  bool is_destroy = false;  // the command is `destroy` or `down`, whose name says that it deletes data
   std::string state;
   std::string state_out;
   std::string backup;
+
+  bool allows_data_loss() const { return allow_data_loss || is_destroy; }
 
   void add_to(Flags& flags, bool planning, bool applying);
   void add_variables_to(Flags& flags);    // only -var and -var-file

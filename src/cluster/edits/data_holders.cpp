@@ -1,9 +1,10 @@
 #include "cluster/edits/data_holders.h"
 
 #include <algorithm>
-#include <map>
+#include <array>
+#include <optional>
 
-#include "cluster/account/listed_applications.h"
+#include "aws/provider/table.h"
 #include "cluster/edits/uses.h"
 #include "lang/members.h"
 #include "plan/provider_table.h"
@@ -24,12 +25,53 @@ bool has_dependents(const state::State& state, const state::ResourceAddress& res
   return false;
 }
 
-// An automatic group has no desired capacity of its own, and is held below its maximum.
-bool shrinks(const plan::ResourceChange& change) {
-  if (change.action != plan::Action::kUpdate) return removes(change);
+// A failed creation taints its object, but so does `terrace taint`. Only a stack that was never complete shows the
+// first: it has no recorded values, and lacks outputs. Nodes can start before that.
+bool is_unfinished(const plan::Plan& plan, const state::ResourceAddress& resource) {
+  const bool lacks_outputs = std::ranges::any_of(
+      plan.outputs, [](const auto& output) { return output.second.action == plan::Action::kCreate; });
+  return plan.prior_state.applied_values.empty() && lacks_outputs && !has_dependents(plan.prior_state, resource);
+}
+
+// Returns how many nodes a group keeps. An automatic group has no desired capacity, and is held below its maximum.
+int64_t nodes_after(const plan::ResourceChange& change) {
   const int64_t before = lang::number_of(change.before, "desired_capacity");
-  return lang::number_of(change.after, "desired_capacity", before) < before ||
-         lang::number_of(change.after, "max_size", before) < before;
+  return std::min(lang::number_of(change.after, "desired_capacity", before),
+                  lang::number_of(change.after, "max_size", before));
+}
+
+bool terminates_nodes(const plan::ResourceChange& change) {
+  if (change.action != plan::Action::kUpdate) return removes(change);
+  const lang::Value refresh = change.after.attribute("instance_refresh");
+  return nodes_after(change) < lang::number_of(change.before, "desired_capacity") ||
+         (refresh.has_content() && refresh.length() > 0) || lang::number_of(change.after, "max_instance_lifetime") > 0;
+}
+
+bool is_etcd_group(const std::string& stack, const std::string& type) {
+  return stack == "etcd" && type == "aws_autoscaling_group";
+}
+
+aws::HeldData held_data(const std::string& stack, const std::string& type) {
+  // What these providers make is in the state, or in a file that the configuration writes.
+  constexpr std::array kLocalProviders = {"archive_", "local_", "null_", "random_", "terraform_", "time_", "tls_"};
+  if (is_etcd_group(stack, type)) return {"etcd's group"};
+  const std::vector<aws::ResourceType>& types = aws::resource_types();
+  if (const auto found = std::ranges::find(types, type, &aws::ResourceType::name); found != types.end())
+    return found->data;
+  const bool is_local = std::ranges::any_of(kLocalProviders, [&](const char* each) { return type.starts_with(each); });
+  return is_local ? aws::kNoData : aws::HeldData{"any data in"};
+}
+
+std::optional<DataLoss> loss_of(const std::string& stack, const state::ResourceAddress& resource,
+                                const state::InstanceKey& key, const lang::Value& object) {
+  const aws::HeldData data = held_data(stack, resource.type);
+  if (data.kind.empty() || resource.mode != state::Mode::kManaged) return std::nullopt;
+  return DataLoss{.stack = stack,
+                  .address = resource.instance_text(key),
+                  .kind = data.kind,
+                  .name = lang::text_of(object, data.name),
+                  .is_database = resource.type == "aws_db_instance",
+                  .is_etcd_group = is_etcd_group(stack, resource.type)};
 }
 
 }  // namespace
@@ -37,9 +79,11 @@ bool shrinks(const plan::ResourceChange& change) {
 std::vector<std::string> shrinking_groups(const Plans& plans) {
   std::vector<std::string> names;
   for (const auto& [stack, plan] : plans) {
-    if (plan->mode != plan::Mode::kNormal || stack == "etcd") continue;
+    if (stack == "etcd") continue;
     for (const plan::ResourceChange& change : plan->changes) {
-      if (plan->resource_of(change).address.type == "aws_autoscaling_group" && shrinks(change))
+      const state::ResourceAddress& resource = plan->resource_of(change).address;
+      if (resource.type == "aws_autoscaling_group" && resource.mode == state::Mode::kManaged &&
+          terminates_nodes(change))
         names.push_back(lang::text_of(change.before, "id"));
     }
   }
@@ -47,42 +91,44 @@ std::vector<std::string> shrinking_groups(const Plans& plans) {
 }
 
 std::string_view data_holder(const std::string& stack, const std::string& type) {
-  static const std::map<std::string, std::string_view> kinds = {{"aws_db_instance", "the database"},
-                                                                {"aws_dynamodb_table", "the table"},
-                                                                {"aws_ebs_volume", "the volume"},
-                                                                {"aws_efs_file_system", "the file system"},
-                                                                {"aws_rds_cluster", "the database"},
-                                                                {"aws_s3_bucket", "the bucket"},
-                                                                {"aws_vpc", "the VPC"}};
-  if (stack == "etcd" && type == "aws_autoscaling_group") return "etcd's group";
-  if (stack == kApplicationsStack && type == "aws_ecr_repository") return "the image repository";
-  if (stack == kApplicationsStack && type == "aws_cloudwatch_log_group") return "the log group";
-  return kinds.contains(type) ? kinds.at(type) : std::string_view();
+  return held_data(stack, type).kind;
 }
 
-std::vector<DataLoss> data_losses(const Plans& plans, plan::Mode mode) {
+std::vector<DataLoss> data_losses(const Plans& plans) {
   std::vector<DataLoss> losses;
   for (const auto& [stack, plan] : plans) {
-    if (plan->mode != mode) continue;
     for (const plan::ResourceChange& change : plan->changes) {
       const state::ResourceAddress& resource = plan->resource_of(change).address;
-      if (!removes(change) || data_holder(stack, resource.type).empty()) continue;
-      DataLoss loss;
-      loss.stack = stack;
-      loss.address = plan->address_of(change);
-      loss.kind = data_holder(stack, resource.type);
-      loss.name = lang::text_of(change.before, resource.type == "aws_db_instance" ? "identifier" : "id");
-      loss.is_replaced = plan::is_replace(change.action);
-      loss.is_etcd_group = resource.type == "aws_autoscaling_group";
-      loss.is_requested = std::ranges::count(plan->replaces, loss.address) > 0;
-      loss.is_tainted = change.reason == plan::ActionReason::kReplaceBecauseTainted && !loss.is_requested;
-      // A state records its values when the stack is first complete. Nodes can start before that.
-      const bool is_unfinished = loss.is_tainted && !loss.is_etcd_group && plan->prior_state.applied_values.empty() &&
-                                 !has_dependents(plan->prior_state, resource);
-      if (!is_unfinished) losses.push_back(std::move(loss));
+      const bool empties_etcd = is_etcd_group(stack, resource.type) && change.action == plan::Action::kUpdate &&
+                                nodes_after(change) == 0 && terminates_nodes(change);
+      if (!removes(change) && !empties_etcd) continue;
+      std::optional<DataLoss> loss = loss_of(stack, resource, change.key, change.before);
+      if (!loss) continue;
+      loss->is_replaced = plan::is_replace(change.action);
+      loss->is_requested = std::ranges::count(plan->replaces, loss->address) > 0;
+      loss->is_tainted = change.reason == plan::ActionReason::kReplaceBecauseTainted && !loss->is_requested;
+      if (!loss->is_tainted || loss->is_etcd_group || !is_unfinished(*plan, resource))
+        losses.push_back(std::move(*loss));
     }
   }
   return losses;
+}
+
+std::vector<DataLoss> vanished_holders(const Plans& plans) {
+  std::vector<DataLoss> losses;
+  for (const auto& [stack, plan] : plans) {
+    if (plan->mode == plan::Mode::kDestroy) continue;
+    for (const plan::Drift& drift : plan->drift) {
+      if (drift.action != plan::Action::kDelete || !drift.deposed.empty()) continue;
+      if (auto loss = loss_of(stack, plan->resources[drift.resource].address, drift.key, drift.before))
+        losses.push_back(std::move(*loss));
+    }
+  }
+  return losses;
+}
+
+bool may_lose_data(const Plans& plans) {
+  return !data_losses(plans).empty() || !vanished_holders(plans).empty() || !shrinking_groups(plans).empty();
 }
 
 }  // namespace terrace::cluster

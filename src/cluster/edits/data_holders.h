@@ -1,4 +1,4 @@
-// The objects that hold data or etcd's quorum, and the plans that delete them.
+// The objects that hold data or etcd's quorum, and what plans do to them.
 #pragma once
 
 #include <string>
@@ -9,7 +9,8 @@
 
 namespace terrace::cluster {
 
-// Returns the name of the kind, such as "the bucket", or nothing if objects of `type` hold no data.
+// Returns the name of the kind, such as "the bucket", or nothing if objects of `type` hold no data. A type that terrace
+// does not know counts as holding data.
 std::string_view data_holder(const std::string& stack, const std::string& type);
 
 struct DataLoss {
@@ -17,17 +18,23 @@ struct DataLoss {
   std::string address;
   std::string_view kind;  // from data_holder()
   std::string name;       // in AWS
-  bool is_replaced = false;
+  bool is_database = false;
   bool is_etcd_group = false;
+  bool is_replaced = false;
   bool is_requested = false;  // by -replace
   bool is_tainted = false;    // and not requested
 };
 
-// Returns the data holders that the plans of `mode` delete or replace. An object whose creation failed holds nothing
-// yet.
-std::vector<DataLoss> data_losses(const Plans& plans, plan::Mode mode = plan::Mode::kNormal);
+// Returns the data holders that the plans delete or replace. An object whose creation failed holds nothing yet.
+std::vector<DataLoss> data_losses(const Plans& plans);
 
-// Returns the names of the groups of workers and admiral nodes that the plans make smaller, replace or delete.
+// Returns the data holders that the states have, and AWS no longer has.
+std::vector<DataLoss> vanished_holders(const Plans& plans);
+
+// Returns false if the plans alone show that they lose nothing.
+bool may_lose_data(const Plans& plans);
+
+// Returns the names of the groups of workers and admiral nodes of which the plans terminate nodes.
 std::vector<std::string> shrinking_groups(const Plans& plans);
 
 }  // namespace terrace::cluster

@@ -4,12 +4,19 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <map>
 #include <nlohmann/json.hpp>
 
+#include "aws/provider/table.h"
+#include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "cluster/account/listed_applications.h"
+#include "cluster/edits/uses.h"
 #include "lang/members.h"
 #include "records/catalog.h"
+#include "state/address.h"
 #include "state/session.h"
 
 namespace terrace::cluster {
@@ -18,16 +25,30 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Calls `found(stack, object)` for each object of a type that the plans destroy.
-template <typename Found>
-void each_destroyed(const Destructions& plans, const std::string& type, const Found& found) {
+constexpr const char* kIdentityProvider = "aws_iam_openid_connect_provider";
+
+struct Removed {
+  std::string stack;
+  std::string address;
+  lang::Value object;
+
+  Protection protection(Protection::Kind kind, const char* name, std::string why) const {
+    return {kind, stack, address, text_of(object, name), std::move(why)};
+  }
+};
+
+// Returns the objects of a type that the plans delete or replace.
+std::vector<Removed> removed_objects(const Plans& plans, const std::string& type) {
+  std::vector<Removed> found;
   for (const auto& [stack, plan] : plans) {
     for (const plan::ResourceChange& change : plan->changes) {
-      if (change.action == plan::Action::kDelete && plan->resource_of(change).address.type == type &&
+      const state::ResourceAddress& resource = plan->resource_of(change).address;
+      if (removes(change) && resource.type == type && resource.mode == state::Mode::kManaged &&
           change.before.has_content())
-        found(stack, change.before);
+        found.push_back({stack, plan->address_of(change), change.before});
     }
   }
+  return found;
 }
 
 // The keys in a bucket that no stack manages. `more` is set if only a part of the bucket was listed.
@@ -36,14 +57,16 @@ struct Contents {
   bool more = false;
 };
 
-Task<Contents> contents_of(aws::Backend& backend, std::string bucket, const std::set<std::string>& known) {
+Task<Result<Contents, aws::ApiError>> contents_of(aws::Backend& backend, std::string bucket,
+                                                  const std::set<std::string>& known) {
   Contents contents;
   Json params = Json::object({{"Bucket", bucket}});
   const std::string service = "s3", operation = "ListObjectVersions";
   do {
     Json page = params;
     const aws::ApiResult listed = co_await backend.client().call(service, operation, std::move(page));
-    if (!listed) co_return contents;
+    if (!listed && listed.error().code == "NoSuchBucket") co_return contents;
+    if (!listed) co_return Failure{listed.error()};
     for (const char* member : {"Versions", "DeleteMarkers"}) {
       for (const Json& version : listed->value(member, Json::array())) {
         std::string key = version.value("Key", "");
@@ -57,62 +80,133 @@ Task<Contents> contents_of(aws::Backend& backend, std::string bucket, const std:
   co_return contents;
 }
 
-}  // namespace
-
-Task<std::vector<Protection>> find_protections(aws::Backend& backend, Destructions plans, std::set<std::string> known) {
-  std::vector<Protection> found;
-  each_destroyed(plans, "aws_db_instance", [&](const std::string& stack, const lang::Value& database) {
-    if (truth_of(database, "deletion_protection"))
-      found.push_back(
-          {Protection::Kind::kDatabase, stack, text_of(database, "identifier"), "is protected from deletion"});
-  });
-  each_destroyed(plans, "aws_s3_object", [&](const std::string&, const lang::Value& object) {
-    known.insert(text_of(object, "bucket") + "/" + text_of(object, "key"));
-  });
-  std::vector<Protection> buckets;
-  each_destroyed(plans, "aws_s3_bucket", [&](const std::string& stack, const lang::Value& bucket) {
-    if (!truth_of(bucket, "force_destroy"))
-      buckets.push_back({Protection::Kind::kBucket, stack, text_of(bucket, "bucket"), ""});
-  });
-  for (Protection& bucket : buckets) {
-    if (bucket.id.ends_with("-cloudinit")) known.insert(bucket.id + "/" + kClusterLease.key);
-    const Contents contents = co_await contents_of(backend, bucket.id, known);
-    if (contents.keys.empty()) continue;
-    bucket.why =
-        fmt::format("contains {}{} object{} that no stack created, such as {}", contents.more ? "more than " : "",
-                    contents.keys.size(), contents.keys.size() == 1 ? "" : "s", *contents.keys.begin());
-    found.push_back(std::move(bucket));
+void add_flagged_objects(const Plans& plans, std::vector<Protection>& found) {
+  for (const aws::ResourceType& type : aws::resource_types()) {
+    if (type.data.protection == nullptr) continue;
+    for (const Removed& each : removed_objects(plans, type.name)) {
+      if (!truth_of(each.object, type.data.protection) || truth_of(each.object, "force_destroy")) continue;
+      found.push_back(type.name == "aws_db_instance"
+                          ? each.protection(Protection::Kind::kDatabase, type.data.name, "is protected from deletion")
+                          : each.protection(Protection::Kind::kFlag, type.data.name,
+                                            fmt::format("has {} = true", type.data.protection)));
+    }
   }
-  co_return found;
 }
 
-std::vector<Protection> application_records(const Destructions& plans) {
+Status<> add_filled_buckets(Directory& directory, const Plans& plans, std::set<std::string> known,
+                            std::vector<Protection>& found) {
+  for (const Removed& each : removed_objects(plans, "aws_s3_object"))
+    known.insert(text_of(each.object, "bucket") + "/" + text_of(each.object, "key"));
+  for (const Removed& each : removed_objects(plans, "aws_s3_bucket")) {
+    if (truth_of(each.object, "force_destroy")) continue;
+    const std::string bucket = text_of(each.object, "bucket");
+    if (bucket.ends_with("-cloudinit")) known.insert(bucket + "/" + kClusterLease.key);
+    TRY(directory.connect());
+    const Contents contents =
+        TRY(directory.query("Listing the bucket " + bucket, contents_of(directory.aws(), bucket, known)));
+    if (contents.keys.empty()) continue;
+    found.push_back(each.protection(
+        Protection::Kind::kBucket, "bucket",
+        fmt::format("contains {}{} object{} that no stack created, such as {}", contents.more ? "more than " : "",
+                    contents.keys.size(), contents.keys.size() == 1 ? "" : "s", *contents.keys.begin())));
+  }
+  return {};
+}
+
+// Returns whether the plans end a role's trust in `provider`, an ARN.
+bool ends_trust(const Plans& plans, const std::string& role, const std::string& provider) {
+  for (const auto& [stack, plan] : plans) {
+    for (const plan::ResourceChange& change : plan->changes) {
+      if (plan->resource_of(change).address.type != "aws_iam_role" || text_of(change.before, "name") != role) continue;
+      if (removes(change) || change.action == plan::Action::kUpdate)
+        return text_of(change.after, "assume_role_policy").find(provider) == std::string::npos;
+    }
+  }
+  return false;
+}
+
+// An account has one identity provider for each URL, so all its clusters use the same.
+Status<> add_shared_objects(Directory& directory, const Plans& plans, std::vector<Protection>& found) {
+  for (const Removed& each : removed_objects(plans, kIdentityProvider)) {
+    TRY(directory.connect());
+    const Json roles = TRY(directory.query("Listing the roles that may trust " + text_of(each.object, "url"),
+                                           directory.aws().client().call_all("iam", "ListRoles", Json::object())));
+    const std::string arn = text_of(each.object, "arn");
+    std::vector<std::string> users;
+    for (const Json& role : list_at(roles, "Roles")) {
+      const std::string name = text_at(role, "RoleName");
+      const bool trusts = percent_decode(text_at(role, "AssumeRolePolicyDocument")).find(arn) != std::string::npos;
+      if (trusts && !ends_trust(plans, name, arn)) users.push_back(name);
+    }
+    if (!users.empty())
+      found.push_back(
+          each.protection(Protection::Kind::kShared, "url", "is the identity provider of the roles " + joined(users)));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<Protection>> find_protections(Directory& directory, const Plans& plans,
+                                                 const std::set<std::string>& known) {
+  std::vector<Protection> found;
+  add_flagged_objects(plans, found);
+  TRY(add_filled_buckets(directory, plans, known, found));
+  TRY(add_shared_objects(directory, plans, found));
+  return found;
+}
+
+std::string protection_lines(const std::vector<Protection>& protections) {
+  std::string lines;
+  for (const Protection& each : protections) lines += fmt::format("  {}: {} {}\n", each.stack, each.id, each.why);
+  return lines;
+}
+
+Status<> refuse_protected(const std::vector<Protection>& protections) {
+  if (protections.empty()) return {};
+  const auto shared = std::ranges::find(protections, Protection::Kind::kShared, &Protection::kind);
+  if (shared != protections.end())
+    return refuse("This plan deletes an object that others in the account use",
+                  fmt::format("{}\nNothing was changed. To leave it in AWS, remove it from the state, and run the "
+                              "command again:\n  terrace -chdir=stacks/{} state rm {}",
+                              protection_lines({*shared}), shared->stack, shell_word(shared->address)));
+  std::set<std::string> settings;
+  for (const Protection& each : protections) {
+    if (each.kind == Protection::Kind::kDatabase) settings.insert("rds_deletion_protection = false");
+    if (each.kind == Protection::Kind::kBucket) settings.insert("buckets_force_destroy = true");
+  }
+  const std::string how = settings.empty() ? "set that argument to false in the present configuration, and apply it"
+                                           : fmt::format(
+                                                 "apply {} to the present configuration. In a stack of your own, set "
+                                                 "deletion_protection or force_destroy instead",
+                                                 joined({settings.begin(), settings.end()}, " and "));
+  return refuse("This plan deletes objects that are protected",
+                fmt::format("{}\nNothing was changed. To delete them, first {}.", protection_lines(protections), how));
+}
+
+std::vector<Protection> application_records(const Plans& plans) {
   std::vector<Protection> found;
   const auto add = [&](const char* type, const char* why) {
-    each_destroyed(plans, type, [&](const std::string& stack, const lang::Value& object) {
-      if (stack == kApplicationsStack)
-        found.push_back({Protection::Kind::kRecords, stack, text_of(object, "name"), why});
-    });
+    for (const Removed& each : removed_objects(plans, type)) {
+      if (each.stack == kApplicationsStack) found.push_back(each.protection(Protection::Kind::kRecords, "name", why));
+    }
   };
   add("aws_ecr_repository", "is an application's image repository");
   add("aws_cloudwatch_log_group", "is an application's log group");
   return found;
 }
 
-bool destroys_bucket(const Destructions& plans, const std::string& bucket) {
-  bool found = false;
-  each_destroyed(plans, "aws_s3_bucket", [&](const std::string&, const lang::Value& each) {
-    found = found || text_of(each, "bucket") == bucket;
-  });
-  return found;
+bool destroys_bucket(const Plans& plans, const std::string& bucket) {
+  return std::ranges::any_of(removed_objects(plans, "aws_s3_bucket"),
+                             [&](const Removed& each) { return text_of(each.object, "bucket") == bucket; });
 }
 
-std::vector<std::string> final_snapshots(const Destructions& plans) {
+std::vector<std::string> final_snapshots(const Plans& plans) {
   std::vector<std::string> names;
-  each_destroyed(plans, "aws_db_instance", [&](const std::string&, const lang::Value& database) {
-    std::string name = text_of(database, "final_snapshot_identifier");
-    if (!truth_of(database, "skip_final_snapshot") && !name.empty()) names.push_back(std::move(name));
-  });
+  for (const Removed& each : removed_objects(plans, "aws_db_instance")) {
+    std::string name = text_of(each.object, "final_snapshot_identifier");
+    if (!truth_of(each.object, "skip_final_snapshot") && !name.empty()) names.push_back(std::move(name));
+  }
   return names;
 }
 
@@ -151,8 +245,22 @@ bool set_force_destroy(state::State& state, const std::vector<Protection>& prote
   return changed;
 }
 
-Task<Diagnostics> mark_buckets(state::StateSession& session, const std::vector<Protection>& protections,
-                               std::optional<Duration> lock_timeout) {
+// Returns false if the state has none of the shared objects.
+bool forget_shared_objects(state::State& state, const std::vector<Protection>& protections) {
+  bool changed = false;
+  for (const Protection& each : protections) {
+    const Result<state::Address, std::string> address = state::parse_instance_address(each.address);
+    if (each.kind != Protection::Kind::kShared || !address || state.find(address->resource, address->key) == nullptr)
+      continue;
+    state.resources.at(address->resource).instances[address->key] = {};
+    state.prune(address->resource, address->key);
+    changed = true;
+  }
+  return changed;
+}
+
+Task<Diagnostics> edit_protections(state::StateSession& session, const std::vector<Protection>& protections,
+                                   std::optional<Duration> lock_timeout) {
   Diagnostics diagnostics;
   if (lock_timeout) {
     std::string operation = "OperationTypeApply";
@@ -161,7 +269,9 @@ Task<Diagnostics> mark_buckets(state::StateSession& session, const std::vector<P
   if (diagnostics.has_errors()) co_return diagnostics;
   Diagnostics opened = co_await session.open();
   diagnostics.append(std::move(opened));
-  if (diagnostics.has_errors() || !set_force_destroy(session.edit(), protections)) co_return diagnostics;
+  if (diagnostics.has_errors()) co_return diagnostics;
+  const bool has_forgotten = forget_shared_objects(session.edit(), protections);
+  if (!set_force_destroy(session.edit(), protections) && !has_forgotten) co_return diagnostics;
   Diagnostics saved = co_await session.save();
   diagnostics.append(std::move(saved));
   co_return diagnostics;
@@ -173,15 +283,16 @@ Status<> remove_protections(Directory& directory, const std::vector<Protection>&
                             std::optional<Duration> lock_timeout) {
   TRY(directory.cluster().call("Removing the deletion protection of a database",
                                unprotect_databases(directory.aws(), protections)));
-  std::set<std::string> stacks;
+  std::map<std::string, std::vector<Protection>> stacks;
   for (const Protection& each : protections) {
-    if (each.kind == Protection::Kind::kBucket) stacks.insert(each.stack);
+    if (each.kind == Protection::Kind::kBucket || each.kind == Protection::Kind::kShared)
+      stacks[each.stack].push_back(each);
   }
-  for (const std::string& stack : stacks) {
+  for (const auto& [stack, own] : stacks) {
     RootState root = directory.root_state(stack);
     TRY(shown_unless(root.open()));
     state::StateSession session(root.store(), directory.files, directory.loop, directory.random);
-    Diagnostics diagnostics = directory.loop.run(mark_buckets(session, protections, lock_timeout));
+    Diagnostics diagnostics = directory.loop.run(edit_protections(session, own, lock_timeout));
     diagnostics.append(directory.loop.run(session.unlock()));
     TRY(directory.reporter.check(diagnostics));
   }

@@ -71,8 +71,9 @@ class FactReader {
   }
 
   Task<void> check_records() {
-    const std::vector<Error> errors = co_await unusable_records(backend_.loop(), bucket_, facts);
-    for (const Error& error : errors) add_unreadable(Part::kRecords, error);
+    const RecordChecks checks = co_await cluster::check_records(backend_.loop(), bucket_, facts);
+    for (const Error& error : checks.errors) add_unreadable(Part::kRecords, error);
+    facts.withheld_records = checks.withheld;
   }
 
   Task<void> read_images() {

@@ -68,6 +68,7 @@ struct FolderlessState {
 struct HealthFacts {
   int64_t now_s = 0;  // by AWS's clock
   std::vector<Unreadable> unreadable;
+  size_t withheld_records = 0;  // that the read-only policy does not cover
 
   std::vector<Group> groups;
   std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
@@ -102,7 +103,8 @@ struct HealthFacts {
   };
   std::vector<Message> refused_edits;  // why `plan` refuses the files
   std::vector<FolderlessState> folderless_states;
-  std::vector<Message> unread_states;  // where the search for those failed
+  std::vector<Message> unread_states;        // where the search for those failed
+  std::vector<std::string> unshared_stacks;  // with local states, while the others are shared
   Additions additions;
   std::string additions_skipped;  // why nothing was searched for; empty if it was
 

@@ -138,6 +138,9 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
                     "  {}\nTo destroy them:",
                     each.place, count_text(static_cast<int64_t>(each.objects), "object"), each.name, each.keep_command),
         each.destroy_command);
+  for (const std::string& name : facts.unshared_stacks)
+    add(Problem::Level::kWarning, "state_not_shared", fmt::format("The stack {} keeps its state on one machine", name),
+        "The cluster's other states are shared. On the machine that has this one, run:", "terrace backend s3");
   for (const HealthFacts::Message& each : facts.unread_states)
     add(Problem::Level::kUnknown, "unreadable", each.summary, each.detail, "terrace doctor");
   for (const Addition& each : facts.additions.found)
@@ -149,6 +152,11 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
   for (const Additions::Unchecked& each : facts.additions.unchecked)
     add(Problem::Level::kUnknown, "unreadable", each.what + " cannot be checked for manual additions", each.why,
         each.is_denied ? "terrace permissions -read-only" : "terrace status");
+  if (facts.withheld_records > 0)
+    add(Problem::Level::kNotice, "records_unchecked",
+        count_text(static_cast<int64_t>(facts.withheld_records), "private record") + " in the bucket went unchecked",
+        "These credentials may not read applications' files or the swarm's token. With an operator's, run:",
+        "terrace status");
   if (!facts.additions_skipped.empty())
     add(Problem::Level::kNotice, "additions_unchecked",
         "Security groups, route tables and roles were not checked for manual additions",

@@ -113,19 +113,18 @@ Status<> resume_autorepair(Directory& directory, const std::string& target) {
   return {};
 }
 
-Status<> replace_failed_node(Directory& directory, const std::string& id, bool is_approved) {
+Status<> replace_failed_node(Directory& directory, const std::string& id, Consent consent) {
   TRY(may_change(directory));
   ClusterLock lock(directory.cluster(), directory.reporter);
   TRY(lock.acquire("autorepair replace"));
   const RepairView view = TRY(check_replaceable(directory, id));
-  const auto volumes = view.record.volumes.find(id);
-  const std::string loss = volumes == view.record.volumes.end()
-                               ? "Its disks are deleted."
-                               : fmt::format("Its disks are deleted, with the data in {}.",
-                                             joined({volumes->second.begin(), volumes->second.end()}));
-  if (!is_approved) {
-    TRY(lock.confirm(
-        {"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id), loss}));
+  const Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}}));
+  TRY(require_consent(directory.values(), losses, consent, "replacement"));
+  if (!losses.empty()) directory.reporter.say("This replacement deletes data.\n" + loss_list(losses));
+  const std::string loss = "Its disks are deleted.";
+  if (!consent.auto_approve) {
+    TRY(lock.confirm({"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id),
+                      loss, losses.empty() ? "" : directory.values().name}));
     TRY(may_change(directory));  // the question may have been open for long
     TRY(check_replaceable(directory, id));
   }

@@ -3,6 +3,7 @@
 
 #include <string>
 #include "cluster/cluster_directory.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/health/health.h"
 
 namespace terrace::cluster {
@@ -23,6 +24,6 @@ Result<RepairView> read_repairs(Directory& directory);
 Status<> pause_autorepair(Directory& directory, const std::string& target, const std::string& why);
 Status<> resume_autorepair(Directory& directory, const std::string& target);
 
-Status<> replace_failed_node(Directory& directory, const std::string& id, bool is_approved);
+Status<> replace_failed_node(Directory& directory, const std::string& id, Consent consent);
 
 }  // namespace terrace::cluster

@@ -6,7 +6,7 @@
 #include "aws/provider/advice.h"
 #include "base/age.h"
 #include "cluster/cluster_lock.h"
-#include "cluster/nodes/node_volumes.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/nodes/roll_observer.h"
 #include "cluster/wait.h"
 
@@ -160,17 +160,13 @@ class Roll {
                                        options_.back ? "will be rolled back" : "are out of date"));
     reporter_.table(std::move(rows));
     if (!volumes.empty())
-      reporter_.say("These volumes are deleted with their nodes, and their tasks start with empty ones:\n" +
-                    volume_lines(volumes));
+      reporter_.say("This roll deletes data. The tasks then start with empty volumes.\n" +
+                    loss_list({.volumes = volumes}));
   }
 
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
     const std::string& name = cluster_.values.name;
-    if (!volumes.empty() && options_.approved && !options_.allow_data_loss && cluster_.values.flag("protect_data"))
-      return refuse("This roll deletes data, which needs -allow-data-loss",
-                    fmt::format("{}\nThe cluster {} has protect_data = true. No node was replaced.\n\nBack the data "
-                                "up, and run the command again with -allow-data-loss.",
-                                volume_lines(volumes), name));
+    TRY(require_consent(cluster_.values, {.volumes = volumes}, {options_.approved, options_.allow_data_loss}, "roll"));
     if (options_.approved) return {};
     if (!volumes.empty())
       return reporter_.confirm(

@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/json_fields.h"
-#include "cluster/nodes/running_versions.h"
+#include "cluster/running_versions.h"
 #include "node/apps/tasks/image_fit.h"
 
 namespace terrace::cluster {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include "aws/objects.h"
 #include "cluster/edits/node_changes.h"
+#include "cluster/edits/node_volumes.h"
 #include "cluster/emulation.h"
 #include "cluster/etcd/etcd_versions.h"
-#include "cluster/nodes/node_volumes.h"
 #include "cluster/nodes/roll_architecture.h"
 
 namespace terrace::cluster {

@@ -203,7 +203,7 @@ Status<> add_certificate_facts(Directory& directory, HealthFacts& facts) {
   return {};
 }
 
-std::set<std::string> stored_copies(Directory& directory, const Destructions& plans) {
+std::set<std::string> stored_copies(Directory& directory, const Plans& plans) {
   std::set<std::string> copies;
   const std::string bucket = directory.bucket("config");
   if (!destroys_bucket(plans, bucket)) return copies;

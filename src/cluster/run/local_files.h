@@ -26,7 +26,7 @@ Status<> add_certificate_facts(Directory& directory, HealthFacts& facts);
 
 // If `plans` destroy the config bucket, returns its objects ("BUCKET/KEY") that are copies of this machine's ssh key
 // and certificates. They don't protect the bucket. AWS must be open.
-std::set<std::string> stored_copies(Directory& directory, const Destructions& plans);
+std::set<std::string> stored_copies(Directory& directory, const Plans& plans);
 // Deletes them.
 Status<> remove_stored_copies(Directory& directory, const std::set<std::string>& copies);
 

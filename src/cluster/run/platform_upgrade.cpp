@@ -1,6 +1,7 @@
 #include "cluster/run/platform_upgrade.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <algorithm>
 #include <set>
 #include "cluster/directory/moved_blocks.h"
@@ -59,6 +60,7 @@ class Upgrade {
       for (const auto& [path, text] : *files) paths.insert(path);
     }
     for (const std::string& path : paths) TRY(compare(path));
+    add_backends();
     TRY(compare_agents());
     return UpgradePlan{changes_, notes_, changes_.empty() && old_ == new_};
   }
@@ -198,6 +200,20 @@ class Upgrade {
     return found != files.end() && found->first.starts_with(unit + "/");
   }
 
+  // In a cluster with shared states, a stack that is new in the platform keeps its state in the same bucket.
+  void add_backends() {
+    if (states_.bucket.empty()) return;
+    std::set<std::string> folders;
+    for (const auto& [path, text] : new_) {
+      if (path.starts_with("stacks/") && !knows(old_, unit_of(path))) folders.insert(unit_of(path));
+    }
+    for (const std::string& folder : folders) {
+      const std::string path = folder + "/backend.tf";
+      if (folder.empty() || host_.files.exists(path) || host_.files.exists(folder + "/terraform.tfstate")) continue;
+      add_new(path, stacks::backend_text(states_, folder.substr(folder.find('/') + 1)));
+    }
+  }
+
   Status<> compare_agents() {
     for (const Architecture architecture : kArchitectures) {
       const std::string path = agent_path(architecture);
@@ -223,6 +239,17 @@ class Upgrade {
   std::vector<std::string> notes_;
 };
 
+// Removes what a killed run has left of an atomic write to `path`.
+void remove_temporaries(FileSystem& files, const std::string& path) {
+  const std::string folder = path.find('/') == std::string::npos ? "." : directory_of(path);
+  const RE2 temporary(RE2::QuoteMeta(path.substr(path.rfind('/') + 1)) + R"(\.tmp\d+)");
+  const Result<std::vector<DirectoryEntry>, FileError> entries = files.list(folder);
+  if (!entries) return;
+  for (const DirectoryEntry& entry : *entries) {
+    if (RE2::FullMatch(entry.name, temporary)) (void)files.remove(join_path(folder, entry.name));
+  }
+}
+
 }  // namespace
 
 std::string unit_of(const std::string& path) {
@@ -239,6 +266,7 @@ Status<> write_upgrade(FileSystem& files, const UpgradePlan& plan) {
   std::vector<FileChange> changes = plan.changes;
   changes.push_back({kPlatformRecord, "", pack(current_platform())});
   for (const FileChange& change : changes) {
+    remove_temporaries(files, change.path);
     const Result<FileInfo, FileError> info = files.info(change.path);
     Status<FileError> done =
         change.after ? files.make_directories(directory_of(change.path)) : files.remove(change.path);

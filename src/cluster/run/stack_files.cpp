@@ -9,6 +9,7 @@
 
 #include "aws/objects.h"
 #include "aws/provider/advice.h"
+#include "aws/types/iam/key_digest.h"
 #include "base/forwarding_file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -189,7 +190,9 @@ class StackFiles::View final : public ForwardingFileSystem {
     }
     if (applied && keeps(*applied, wanted, is_stored)) {
       wanted = *applied;
-      if (wanted.key.empty()) wanted.key = site_certificate(local->files).key;  // it was imported
+      // The state has only the key's digest, and nothing after an import.
+      const std::string own = site_certificate(local->files).key;
+      if (wanted.key.empty() || wanted.key == aws::key_digest(own)) wanted.key = own;
     } else if (const std::string owner = cluster_of(wanted); !owner.empty() && owner != values_.name) {
       findings_.error("The certificates belong to another cluster",
                       fmt::format("certs/site.pem was issued for the cluster {}. To issue certificates for {} from the "

@@ -7,6 +7,7 @@
 #include "aws/provider/provider.h"
 #include "aws/provider/values.h"
 #include "base/age.h"
+#include "base/text.h"
 #include "cluster/states/erased_states.h"
 #include "cluster/states/moved_states.h"
 #include "cluster/states/strays.h"
@@ -66,6 +67,42 @@ std::string stray_list(const std::vector<Stray>& strays) {
 }
 
 }  // namespace
+
+bool has_local_state(const stacks::Stack& stack) {
+  if (!stack.configuration || !stack.configuration->root) return false;
+  const auto& backend = stack.configuration->root->backend;
+  return !backend || backend->type == "local";
+}
+
+// The stack s3 decides, because it has the cluster's locks.
+bool has_shared_states(const stacks::StackGraph& stacks) {
+  return stacks.stacks().contains("s3") && !has_local_state(stacks.at("s3"));
+}
+
+std::vector<std::string> unshared_stacks(const Directory& directory, const std::vector<std::string>& stacks) {
+  std::vector<std::string> names;
+  if (!has_shared_states(directory.stacks())) return names;
+  std::ranges::copy_if(stacks, std::back_inserter(names),
+                       [&](const std::string& name) { return has_local_state(directory.stacks().at(name)); });
+  return names;
+}
+
+Diagnostics check_states_are_shared(const Directory& directory, const std::vector<std::string>& stacks,
+                                    Severity severity) {
+  Diagnostics diagnostics;
+  for (const std::string& name : unshared_stacks(directory, stacks)) {
+    Diagnostic diagnostic;
+    diagnostic.severity = severity;
+    diagnostic.summary = fmt::format("The stack {} keeps its state on one machine", name);
+    diagnostic.detail = fmt::format(
+        "The cluster's states are shared, but stacks/{} has a local backend. Another copy of this directory would "
+        "create its objects again.{}\n\nRun this on the machine that has its state, and commit the result:\n\n"
+        "  terrace backend s3",
+        name, severity == Severity::kError ? " Nothing was changed." : "");
+    diagnostics.add(std::move(diagnostic));
+  }
+  return diagnostics;
+}
 
 Status<> check_state_places(Directory& directory, const std::vector<std::string>& selected, bool destroys) {
   if (destroys) {

@@ -12,6 +12,7 @@
 #include "cluster/nodes/roll_step.h"
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
+#include "cluster/run/state_checks.h"
 #include "cluster/states/erased_states.h"
 #include "cluster/states/moved_states.h"
 #include "node/boot/bootstrap.h"
@@ -85,6 +86,7 @@ Status<> add_directory_facts(Directory& directory, const Diagnostics& refusal, H
   facts.folderless_states = std::move(folderless.value);
   for (const Diagnostic& each : folderless.diagnostics.items())
     facts.unread_states.push_back({each.summary, each.detail});
+  facts.unshared_stacks = unshared_stacks(directory, directory.stacks().order());
 
   if (const std::optional<MovedStates> moved = find_moved_states(directory, MoveSearch::kDefaultBucket)) {
     warn_of(directory.reporter, *moved);

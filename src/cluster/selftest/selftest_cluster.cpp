@@ -211,7 +211,11 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   if (!text || text->find("\ncluster_name = " + lang::quoted_literal(values_.name)) == std::string::npos)
     return failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
   // The command of a killed self-test may still be saving its states.
-  const CommandRun down = run({"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"});
+  const std::vector<std::string> take_down = {"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"};
+  CommandRun down = run(take_down);
+  // If states were lost, `down` fails or leaves their objects.
+  const auto left = host_.loop.run(find_leftovers(*backend_, values_.name));
+  if ((down.code != 0 || (left && !left->empty())) && run({"import", "all"}).code == 0) down = run(take_down);
   if (down.code != 0) return down.failure();
   const Status<> cleaned = remove_rest();
   return cleaned.ok() ? std::nullopt : std::optional(failed(cleaned.error().message + ": " + cleaned.error().detail));

@@ -277,7 +277,7 @@ class DataLossTest(EditCase):
         self.cluster.set("protect_data", "false")
         self.assertIn("Warning: This plan deletes data", self.terrace("up", "-auto-approve", "s3"))
         self.cluster.set("protect_data", "true")
-        self.assertNotIn("deletes data", self.terrace("down", "-auto-approve", "s3"))
+        self.assertIn("Warning: This plan deletes data", self.terrace("down", "-auto-approve", "s3"))
 
 
 if __name__ == "__main__":

@@ -31,14 +31,14 @@ CHANGES = [
 ]
 OTHERS = {
     "apps remove": "the swarm leader puts requests in order",
-    "refresh": "it changes only states",
+    "refresh": "data_loss_test.py has it, with shared states",
     "upgrade": "it changes only files",
     "selftest": "it has a cluster of its own",
     "etcd upgrade": "its simulation has two operators",
     "backend local": "it is the operation of backend s3",
     "cloudtrail create": "it is up",
     "cloudtrail delete": "it is down",
-    "state replace-provider": "it changes only a state",
+    "state replace-provider": "the same as refresh",
 }
 
 

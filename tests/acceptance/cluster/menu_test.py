@@ -76,7 +76,7 @@ class MenuTest(unittest.TestCase):
         terminal.keys("yes", "Enter")
         terminal.until("Apply complete!", "29 objects", "1 of 5 created")
         terminal.keys("Down", "Enter")
-        terminal.until("running: terrace down s3", "29 to destroy", "Enter a value: _")
+        terminal.until("running: terrace down s3", "This plan deletes data", "Enter a value: _")
         terminal.keys("Escape")
         terminal.until("Destroy cancelled", "(exit code 1)")
         terminal.keys("Enter")

@@ -50,9 +50,28 @@ class Volumes(cluster.AppliedCase):
         self.assertIn("needs -allow-data-loss", self.terrace("roll", "-auto-approve", "-all", "worker", expect=1))
         self.assertIn("Roll cancelled", self.answer("yes", "roll", "-all", "worker").stderr)
         self.cluster.set("worker_instance_type", '"t3.small"')
-        self.assertIn("Roll cancelled", self.answer("yes\nyes", "up", "-roll", "-only", "worker").stderr)
+        self.assertIn("needs -allow-data-loss", self.terrace("up", "-auto-approve", "-roll", "worker", expect=1))
+        self.terrace("plan", "-detailed-exitcode", "-only", "worker", expect=2)  # the refusal came before the apply
+        self.assertIn("Roll cancelled", self.answer("harbor\nyes", "up", "-roll", "-only", "worker").stderr)
         self.assertEqual(self.workers(), [self.worker])
         self.assertEqual(self.answer("harbor", "roll", "worker").returncode, 0)
+        self.assertNotIn(self.worker, self.workers())
+
+    def test_every_other_way_to_a_node_names_its_volumes(self) -> None:
+        self.put("apps/status.json", time="", volumes={self.worker: ["shop_data"]})
+        for line, code in [
+            ("plan -destroy -out=down.plan worker", 0),
+            ("apply down.plan", 1),
+            ("apply -destroy -auto-approve worker", 1),
+            ("apply -auto-approve -only -replace=module.nodes.aws_autoscaling_group.this worker", 1),
+            ("down worker", 1),
+            ("-chdir=stacks/worker destroy -var-file=../../cluster.tfvars", 1),
+            (f"autorepair replace {self.worker}", 1),
+            (f"autorepair replace -auto-approve {self.worker}", 1),
+        ]:
+            self.assertIn(f"{self.worker} has shop_data", self.terrace(*line.split(), expect=code), line)
+        self.assertEqual(self.workers(), [self.worker])
+        self.terrace("autorepair", "replace", "-auto-approve", "-allow-data-loss", self.worker)
         self.assertNotIn(self.worker, self.workers())
 
     def test_a_smaller_group_asks(self) -> None:

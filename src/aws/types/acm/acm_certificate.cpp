@@ -360,7 +360,7 @@ std::string domain_problem(const Json& config) {
 }  // namespace
 
 ResourceType acm_certificate() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_acm_certificate";
   type.table = kTable;
   type.service = "acm";

@@ -122,7 +122,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType acm_certificate_validation() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_acm_certificate_validation";
   type.table = kTable;
   type.service = "acm";

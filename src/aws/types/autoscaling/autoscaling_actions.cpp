@@ -424,7 +424,7 @@ Task<bool> import_hook(Context& c) {
 }  // namespace
 
 ResourceType autoscaling_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_policy";
   type.table = kPolicyTable;
   type.service = "autoscaling";
@@ -442,7 +442,7 @@ ResourceType autoscaling_policy() {
 }
 
 ResourceType autoscaling_schedule() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_schedule";
   type.table = kScheduleTable;
   type.service = "autoscaling";
@@ -459,7 +459,7 @@ ResourceType autoscaling_schedule() {
 }
 
 ResourceType autoscaling_lifecycle_hook() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_lifecycle_hook";
   type.table = kHookTable;
   type.service = "autoscaling";

@@ -522,7 +522,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType autoscaling_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_group";
   type.schema_version = 1;
   type.table = kTable;

@@ -176,7 +176,7 @@ Task<bool> import_notifications(Context& c) {
 }  // namespace
 
 ResourceType autoscaling_attachment() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_attachment";
   type.table = kAttachmentTable;
   type.service = "autoscaling";
@@ -194,7 +194,7 @@ ResourceType autoscaling_attachment() {
 }
 
 ResourceType autoscaling_notification() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_autoscaling_notification";
   type.table = kNotificationTable;
   type.service = "autoscaling";

@@ -252,7 +252,7 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
 }  // namespace
 
 ResourceType launch_configuration() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_launch_configuration";
   type.table = kTable;
   type.service = "autoscaling";

@@ -143,7 +143,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType cloudwatch_log_group() {
-  ResourceType type;
+  ResourceType type(HeldData{"the log group", "id", "deletion_protection_enabled"});
   type.name = "aws_cloudwatch_log_group";
   type.table = kTable;
   type.service = "logs";

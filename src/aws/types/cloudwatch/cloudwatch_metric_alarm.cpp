@@ -229,7 +229,7 @@ std::string query_problem(const Json& query) {
 }  // namespace
 
 ResourceType cloudwatch_metric_alarm() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_cloudwatch_metric_alarm";
   type.schema_version = 1;
   type.table = kTable;

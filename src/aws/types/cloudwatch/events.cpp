@@ -432,7 +432,7 @@ Task<bool> import_target(Context& c) {
 }  // namespace
 
 ResourceType cloudwatch_event_rule() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_cloudwatch_event_rule";
   type.schema_version = 1;
   type.table = kRuleTable;
@@ -452,7 +452,7 @@ ResourceType cloudwatch_event_rule() {
 }
 
 ResourceType cloudwatch_event_target() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_cloudwatch_event_target";
   type.schema_version = 1;
   type.table = kTargetTable;

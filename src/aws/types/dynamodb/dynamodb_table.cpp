@@ -634,7 +634,7 @@ std::string expiry_problem(const Json& ttl) {
 }  // namespace
 
 ResourceType dynamodb_table() {
-  ResourceType type;
+  ResourceType type(HeldData{"the table", "id", "deletion_protection_enabled"});
   type.name = "aws_dynamodb_table";
   type.schema_version = 1;
   type.table = kTable;

@@ -172,7 +172,7 @@ void plan_association(const Json&, const Json& prior, Json& planned, std::vector
 }  // namespace
 
 ResourceType vpc_dhcp_options() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_vpc_dhcp_options";
   type.table = kTable;
   type.title = "EC2 DHCP Options";
@@ -187,7 +187,7 @@ ResourceType vpc_dhcp_options() {
 }
 
 ResourceType vpc_dhcp_options_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_vpc_dhcp_options_association";
   type.table = kAssociationTable;
   type.title = "EC2 VPC DHCP Options Set Association";

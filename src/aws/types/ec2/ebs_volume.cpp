@@ -345,7 +345,7 @@ Task<bool> modify_volume(Context& c, std::string id, Json params) {
 }
 
 ResourceType ebs_volume() {
-  ResourceType type;
+  ResourceType type(HeldData{"the volume"});
   type.name = "aws_ebs_volume";
   type.table = kVolumeTable;
   type.title = "EBS Volume";
@@ -371,7 +371,7 @@ ResourceType ebs_volume() {
 }
 
 ResourceType volume_attachment() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_volume_attachment";
   type.schema_version = 0;
   type.table = kAttachmentTable;

@@ -71,7 +71,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType eip_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_eip_association";
   type.table = kTable;
   type.title = "EC2 EIP Association";

@@ -125,7 +125,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType flow_log() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_flow_log";
   type.schema_version = 1;
   type.table = kTable;

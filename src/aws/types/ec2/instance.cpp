@@ -554,7 +554,7 @@ Json first_interface(const Json& instance) {
 }
 
 ResourceType instance() {
-  ResourceType type;
+  ResourceType type(HeldData{"the instance", "id", "disable_api_termination"});
   type.name = "aws_instance";
   type.schema_version = 2;
   type.table = kTable;

@@ -77,7 +77,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType instance_connect_endpoint() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_ec2_instance_connect_endpoint";
   type.empty_is_null = false;
   type.table = kTable;

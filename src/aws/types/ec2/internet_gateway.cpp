@@ -87,7 +87,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType internet_gateway() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_internet_gateway";
   type.table = kTable;
   type.title = "EC2 Internet Gateway";

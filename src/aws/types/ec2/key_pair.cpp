@@ -72,7 +72,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType key_pair() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_key_pair";
   type.schema_version = 1;
   type.table = kTable;

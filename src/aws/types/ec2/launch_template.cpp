@@ -431,7 +431,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType launch_template() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_launch_template";
   type.schema_version = 1;
   type.table = kTable;

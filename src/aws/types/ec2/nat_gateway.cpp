@@ -334,7 +334,7 @@ std::string subnet_problem(const Json& config) {
 }  // namespace
 
 ResourceType eip() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_eip";
   type.table = kAddressTable;
   type.title = "EC2 EIP";
@@ -350,7 +350,7 @@ ResourceType eip() {
 }
 
 ResourceType nat_gateway() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_nat_gateway";
   type.table = kGatewayTable;
   type.title = "EC2 NAT Gateway";

@@ -393,7 +393,7 @@ std::string ports_problem(const Json& rule) {
 }  // namespace
 
 ResourceType default_network_acl() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_default_network_acl";
   type.table = kDefaultTable;
   type.title = "Default Network ACL";
@@ -414,7 +414,7 @@ ResourceType default_network_acl() {
 }
 
 ResourceType network_acl() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_network_acl";
   type.table = kTable;
   type.title = "EC2 Network ACL";

@@ -160,7 +160,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType network_acl_rule() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_network_acl_rule";
   type.table = kTable;
   type.title = "EC2 Network ACL Rule";

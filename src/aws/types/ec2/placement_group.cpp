@@ -68,7 +68,7 @@ std::string strategy_problem(const Json& config, const char* attribute, const ch
 }  // namespace
 
 ResourceType placement_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_placement_group";
   type.table = kTable;
   type.title = "EC2 Placement Group";

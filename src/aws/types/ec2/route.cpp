@@ -218,7 +218,7 @@ Task<bool> delete_route(Context& context, std::string table, Json route) {
 }
 
 ResourceType route() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route";
   type.table = kTable;
   type.title = "EC2 Route";

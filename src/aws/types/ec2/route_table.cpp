@@ -233,7 +233,7 @@ Task<bool> recover_main(Context&) {
 }  // namespace
 
 ResourceType default_route_table() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_default_route_table";
   type.table = kMainTable;
   type.title = "EC2 Default Route Table";
@@ -251,7 +251,7 @@ ResourceType default_route_table() {
 }
 
 ResourceType route_table() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route_table";
   type.table = kTable;
   type.title = "EC2 Route Table";

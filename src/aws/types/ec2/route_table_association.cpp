@@ -239,7 +239,7 @@ Task<bool> update_main(Context& c) {
 }  // namespace
 
 ResourceType main_route_table_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_main_route_table_association";
   type.table = kMainTable;
   type.title = "Main Route Table Association";
@@ -256,7 +256,7 @@ ResourceType main_route_table_association() {
 }
 
 ResourceType route_table_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route_table_association";
   type.table = kTable;
   type.title = "EC2 Route Table Association";

@@ -424,7 +424,7 @@ Task<bool> recover_default(Context&) {
 }  // namespace
 
 ResourceType default_security_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_default_security_group";
   type.schema_version = 1;
   type.table = kDefaultTable;
@@ -443,7 +443,7 @@ ResourceType default_security_group() {
 }
 
 ResourceType security_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_security_group";
   type.schema_version = 1;
   type.table = kTable;

@@ -211,7 +211,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }
 
 ResourceType rule(const char* name, const char* table, const char* title) {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = name;
   type.empty_is_null = false;
   type.table = table;

@@ -300,7 +300,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType security_group_rule() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_security_group_rule";
   type.schema_version = 2;
   type.table = kTable;

@@ -219,7 +219,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType subnet() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_subnet";
   type.schema_version = 1;
   type.table = kTable;

@@ -285,7 +285,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType vpc() {
-  ResourceType type;
+  ResourceType type(HeldData{"the VPC"});
   type.name = "aws_vpc";
   type.schema_version = 1;
   type.table = kTable;

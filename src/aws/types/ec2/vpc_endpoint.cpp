@@ -205,7 +205,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType vpc_endpoint() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_vpc_endpoint";
   type.table = kTable;
   type.title = "EC2 VPC Endpoint";

@@ -96,7 +96,7 @@ Task<bool> import(Context& c) {
 }  // namespace
 
 ResourceType vpc_endpoint_route_table_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_vpc_endpoint_route_table_association";
   type.table = kTable;
   type.title = "VPC Endpoint Route Table Association";

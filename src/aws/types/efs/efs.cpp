@@ -396,7 +396,7 @@ Task<bool> recover_backup(Context& c) {
 }  // namespace
 
 ResourceType efs_file_system() {
-  ResourceType type;
+  ResourceType type(HeldData{"the file system"});
   type.name = "aws_efs_file_system";
   type.table = kSystemTable;
   type.service = "efs";
@@ -415,7 +415,7 @@ ResourceType efs_file_system() {
 }
 
 ResourceType efs_mount_target() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_efs_mount_target";
   type.table = kTargetTable;
   type.service = "efs";
@@ -431,7 +431,7 @@ ResourceType efs_mount_target() {
 }
 
 ResourceType efs_backup_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_efs_backup_policy";
   type.table = kBackupTable;
   type.service = "efs";

@@ -165,7 +165,7 @@ Task<bool> recover_policy(Context& c) {
 }  // namespace
 
 ResourceType efs_access_point() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_efs_access_point";
   type.table = kPointTable;
   type.service = "efs";
@@ -182,7 +182,7 @@ ResourceType efs_access_point() {
 }
 
 ResourceType efs_file_system_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_efs_file_system_policy";
   type.table = kPolicyTable;
   type.service = "efs";

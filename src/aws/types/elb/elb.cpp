@@ -443,7 +443,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType elb() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_elb";
   type.table = kTable;
   type.service = "elb";

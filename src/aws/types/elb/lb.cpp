@@ -435,7 +435,7 @@ std::string name_problem(const Json& config) {
 }  // namespace
 
 ResourceType lb() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb";
   type.table = kTable;
   type.service = "elbv2";

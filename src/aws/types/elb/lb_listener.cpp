@@ -241,7 +241,7 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
 }  // namespace
 
 ResourceType lb_listener() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb_listener";
   type.table = kTable;
   type.service = "elbv2";

@@ -244,7 +244,7 @@ std::string transform_problem(const Json& transform) {
 }  // namespace
 
 ResourceType lb_listener_rule() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb_listener_rule";
   type.table = kTable;
   type.service = "elbv2";

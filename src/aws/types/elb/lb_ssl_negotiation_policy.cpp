@@ -112,7 +112,7 @@ Task<bool> reject_import(Context& c) {
 }  // namespace
 
 ResourceType lb_ssl_negotiation_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb_ssl_negotiation_policy";
   type.table = kTable;
   type.service = "elb";

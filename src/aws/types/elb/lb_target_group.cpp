@@ -381,7 +381,7 @@ std::string stickiness_problem(const Json& block) {
 }  // namespace
 
 ResourceType lb_target_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb_target_group";
   type.table = kTable;
   type.service = "elbv2";

@@ -110,7 +110,7 @@ Task<bool> import(Context& c) {
 }  // namespace
 
 ResourceType lb_target_group_attachment() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_lb_target_group_attachment";
   type.table = kTable;
   type.service = "elbv2";

@@ -449,7 +449,7 @@ Task<bool> import_role(Context& c) {
 }  // namespace
 
 ResourceType iam_role() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_role";
   type.table = kRoleTable;
   type.service = "iam";
@@ -472,7 +472,7 @@ ResourceType iam_role() {
 }
 
 ResourceType iam_role_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_role_policy";
   type.table = kRolePolicyTable;
   type.service = "iam";
@@ -489,7 +489,7 @@ ResourceType iam_role_policy() {
 }
 
 ResourceType iam_instance_profile() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_instance_profile";
   type.table = kProfileTable;
   type.service = "iam";

@@ -80,7 +80,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType iam_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_group";
   type.table = kTable;
   type.service = "iam";

@@ -104,7 +104,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType iam_openid_connect_provider() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_openid_connect_provider";
   type.table = kTable;
   type.service = "iam";

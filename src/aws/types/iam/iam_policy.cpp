@@ -233,7 +233,7 @@ Task<bool> import_attachment(Context& c) {
 
 template <const Attachment& kind>
 ResourceType attachment(const char* name, const char* table, const char* title) {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = name;
   type.table = table;
   type.service = "iam";
@@ -250,7 +250,7 @@ ResourceType attachment(const char* name, const char* table, const char* title) 
 }  // namespace
 
 ResourceType iam_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_policy";
   type.table = kPolicyTable;
   type.service = "iam";

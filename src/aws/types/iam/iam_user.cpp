@@ -340,7 +340,7 @@ std::string pgp_problem(const Json& config) {
 }  // namespace
 
 ResourceType iam_user() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_user";
   type.table = kUserTable;
   type.service = "iam";
@@ -364,7 +364,7 @@ ResourceType iam_user() {
 }
 
 ResourceType iam_user_policy() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_user_policy";
   type.table = kPolicyTable;
   type.service = "iam";
@@ -381,7 +381,7 @@ ResourceType iam_user_policy() {
 }
 
 ResourceType iam_access_key() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_iam_access_key";
   type.table = kKeyTable;
   type.service = "iam";

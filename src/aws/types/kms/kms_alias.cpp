@@ -97,7 +97,7 @@ void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string
 }  // namespace
 
 ResourceType kms_alias() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_kms_alias";
   type.table = kTable;
   type.service = "kms";

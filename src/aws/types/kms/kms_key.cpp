@@ -203,7 +203,7 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
 }  // namespace
 
 ResourceType kms_key() {
-  ResourceType type;
+  ResourceType type(HeldData{"the encryption key"});
   type.name = "aws_kms_key";
   type.table = kTable;
   type.service = "kms";

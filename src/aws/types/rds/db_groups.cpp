@@ -259,7 +259,7 @@ Task<bool> update_rds_tags(Context& c, std::string arn) {
 }
 
 ResourceType db_subnet_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_db_subnet_group";
   type.table = kSubnetTable;
   type.service = "rds";
@@ -278,7 +278,7 @@ ResourceType db_subnet_group() {
 }
 
 ResourceType db_parameter_group() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_db_parameter_group";
   type.table = kParameterTable;
   type.service = "rds";

@@ -565,7 +565,7 @@ std::string update_problem(const Json& block) {
 }  // namespace
 
 ResourceType db_instance() {
-  ResourceType type;
+  ResourceType type(HeldData{"the database", "identifier", "deletion_protection"});
   type.name = "aws_db_instance";
   type.schema_version = 2;
   type.table = kTable;

@@ -389,7 +389,7 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
 }  // namespace
 
 ResourceType route53_record() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route53_record";
   type.schema_version = 2;
   type.table = kTable;

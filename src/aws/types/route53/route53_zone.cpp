@@ -391,7 +391,7 @@ Task<bool> change_records(Context& c, std::string zone, Json changes, const char
 }
 
 ResourceType route53_zone() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route53_zone";
   type.table = kZoneTable;
   type.service = "route53";
@@ -415,7 +415,7 @@ ResourceType route53_zone() {
 }
 
 ResourceType route53_zone_association() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_route53_zone_association";
   type.table = kAssociationTable;
   type.service = "route53";

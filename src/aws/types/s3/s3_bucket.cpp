@@ -304,7 +304,7 @@ void plan_website(const Json&, const Json& prior, Json& planned, std::vector<std
 }  // namespace
 
 ResourceType s3_bucket() {
-  ResourceType type;
+  ResourceType type(HeldData{"the bucket"});
   type.name = "aws_s3_bucket";
   type.table = kTable;
   type.service = "s3";

@@ -336,7 +336,7 @@ std::string metadata_problem(const Json& config) {
 }  // namespace
 
 ResourceType s3_object() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_s3_object";
   type.table = kTable;
   type.service = "s3";

@@ -73,7 +73,7 @@ Task<bool> recover_setting(Context& c, Hook read) {
 
 ResourceType setting_type(const char* name, const char* title, const char* table, Hook put_hook, Hook read, Hook remove,
                           Hook recover) {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = name;
   type.table = table;
   type.service = "s3";

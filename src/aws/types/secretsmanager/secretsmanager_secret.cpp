@@ -214,7 +214,7 @@ Task<bool> recover(Context& c) {
 }  // namespace
 
 ResourceType secretsmanager_secret() {
-  ResourceType type;
+  ResourceType type(HeldData{"the secret", "name"});
   type.name = "aws_secretsmanager_secret";
   type.table = kTable;
   type.service = "secretsmanager";

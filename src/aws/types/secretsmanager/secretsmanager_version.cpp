@@ -216,7 +216,7 @@ Task<bool> read_data(Context& c) {
 }  // namespace
 
 ResourceType secretsmanager_secret_version() {
-  ResourceType type;
+  ResourceType type(kNoData);
   type.name = "aws_secretsmanager_secret_version";
   type.table = kTable;
   type.service = "secretsmanager";

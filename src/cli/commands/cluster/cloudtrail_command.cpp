@@ -23,7 +23,7 @@ constexpr const char* kStack = "cloudtrail";
 int change(Context& context, const Arguments& arguments, const char* name, const char* description, bool destroy) {
   bool dry_run = false;
   RunFlags run;
-  run.destroy = destroy;
+  run.destroy = run.is_destroy = destroy;
   Flags flags(fmt::format("cloudtrail {} [options]", name), description);
   flags.boolean("dry-run", &dry_run, "Only show what would change.");
   flags.boolean("auto-approve", &run.auto_approve, "Don't ask for confirmation.");

@@ -16,6 +16,7 @@
 #include "cluster/edits/protections.h"
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
+#include "cluster/run/state_checks.h"
 
 namespace terrace::cli {
 
@@ -41,6 +42,7 @@ class Down {
       ClusterRun shown(context_, access_, flags_);
       if (!choose_stacks(context_, access_, shown, flags_, names) || !context_.check(access_.check_session_lock()))
         return 1;
+      if (!flags_.json) context_.show(cluster::check_states_are_shared(access_, shown.selected(), Severity::kWarning));
       shown.plan("OperationTypeApply");
       int code = shown.show_plans(listing);
       const bool has_changes = code == 0 && shown.has_changes();
@@ -56,6 +58,7 @@ class Down {
     // Plan again, now that the protections are removed.
     ClusterRun again(context_, access_, flags_);
     if (!again.find(names, true)) return 1;
+    again.inherit_approval();
     again.plan("OperationTypeApply");
     const std::set<std::string> now = destroyed_by(again);
     int code = 1;
@@ -74,25 +77,35 @@ class Down {
   // Lists the protected objects and asks for approval. Returns false unless the user approves.
   bool approve_all(ClusterRun& shown, std::vector<cluster::Protection>& protections) {
     if (!context_.check(access_.connect())) return false;
-    const cluster::Destructions plans = shown.plans();
+    const cluster::Plans plans = shown.plans();
     const std::set<std::string> copies = cluster::stored_copies(access_, plans);
-    std::optional<std::vector<cluster::Protection>> found =
-        run_until_signal(context_, cluster::find_protections(access_.aws(), plans, copies));
-    if (!found) return false;
-    protections = std::move(*found);
+    Result<std::vector<cluster::Protection>> found = cluster::find_protections(access_, plans, copies);
+    if (!found) return shown.check(Failure{found.error()});
+    std::vector<cluster::Protection> shared, refused;
+    for (cluster::Protection& each : *found) {
+      const bool is_shared = each.kind == cluster::Protection::Kind::kShared;
+      // A saved plan allows no other plan, and so no object less.
+      const bool is_refused = is_shared ? flags_.saved != nullptr : each.kind == cluster::Protection::Kind::kFlag;
+      (is_refused ? refused : is_shared ? shared : protections).push_back(std::move(each));
+    }
+    if (!shown.check(cluster::refuse_protected(refused))) return false;
     if (!access_.values().flag("buckets_force_destroy"))
       std::ranges::move(cluster::application_records(plans), std::back_inserter(protections));
     if (!protections.empty() && !force_ && flags_.auto_approve) return reject(shown, protections);
     snapshots_ = cluster::final_snapshots(plans);
     if (!flags_.json && !protections.empty())
-      context_.print("\nThese objects are protected from deletion:\n" + lines_of(protections));
+      context_.print("\nThese objects are protected from deletion:\n" + cluster::protection_lines(protections));
     if (!flags_.json) print_snapshots(snapshots_);
+    if (!shared.empty())
+      access_.reporter.caution("Others in the account use these objects. They stay in AWS, and in no state:\n" +
+                               cluster::protection_lines(shared));
     if (!shown.approved()) return false;
     const cluster::Question question{
         "Destroy", "Do you want to destroy the protected objects and everything in them?",
         "This removes the databases' deletion protection and deletes all objects in the buckets, in all "
         "versions, and the applications' images and logs."};
     if (!protections.empty() && !force_ && !access_.reporter.confirm(question).ok()) return reject(shown, protections);
+    std::ranges::move(shared, std::back_inserter(protections));
     return (!lock_ || shown.check(lock_->renew())) && context_.check(cluster::remove_stored_copies(access_, copies));
   }
 
@@ -114,13 +127,6 @@ class Down {
                                  access_.values().region, name));
   }
 
-  static std::string lines_of(const std::vector<cluster::Protection>& protections) {
-    std::string lines;
-    for (const cluster::Protection& each : protections)
-      lines += fmt::format("  {}: {} {}\n", each.stack, each.id, each.why);
-    return lines;
-  }
-
   // Prints the error about protected objects and returns false.
   bool reject(const ClusterRun& shown, const std::vector<cluster::Protection>& protections) const {
     // A protected object keeps its stack, and all stacks that this stack depends on.
@@ -133,7 +139,7 @@ class Down {
     context_.fail(
         "Some objects are protected from deletion",
         fmt::format("{}\nNothing was changed. To destroy them and everything in them, run: terrace down -force {}{}",
-                    lines_of(protections), fmt::join(names_, " "),
+                    cluster::protection_lines(protections), fmt::join(names_, " "),
                     free.empty() ? "" : fmt::format("\nTo keep them, run: terrace down {}", fmt::join(free, " "))));
     return false;
   }
@@ -211,7 +217,7 @@ int down_command(Context& context, const Arguments& arguments) {
                 "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  run.destroy = true;
+  run.destroy = run.is_destroy = true;
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   return take_down_stacks(context, std::move(run), rest, Listing::kCompact, force);
 }

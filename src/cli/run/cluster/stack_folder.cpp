@@ -1,11 +1,14 @@
 #include "cli/run/cluster/stack_folder.h"
 
+#include <fmt/format.h>
 #include <filesystem>
 
 #include "base/own_process.h"
 #include "cli/run/cluster_directory.h"
-#include "cluster/run/data_loss.h"
+#include "cluster/edits/data_loss.h"
+#include "cluster/edits/protections.h"
 #include "cluster/run/edit_checks.h"
+#include "cluster/run/state_checks.h"
 #include "cluster/states/moved_states.h"
 
 namespace terrace::cli {
@@ -28,10 +31,24 @@ bool holds_in_cluster(Context& context, std::optional<ClusterAccess>& access, co
   if (!is_cluster_directory(context.files, kCluster)) return true;
   const std::filesystem::path here = std::filesystem::current_path();
   std::filesystem::current_path(kCluster);
-  access.emplace(context).takes_values_file = false;
+  if (!access) access.emplace(context).takes_values_file = false;
   const bool holds = check();
   std::filesystem::current_path(here);
   return holds;
+}
+
+// Returns whether the working directory is a stack whose state the cluster's operators share. It reports no errors.
+bool is_shared_stack(Context& context) {
+  const std::filesystem::path here = working_directory();
+  if (here.parent_path().filename() != "stacks") return false;
+  std::optional<ClusterAccess> access;
+  return !holds_in_cluster(context, access, [&] {
+    const stacks::StackGraph graph =
+        stacks::find_stacks(context.files, access->backends, context.environment.all()).value;
+    const auto stack = graph.stacks().find(here.filename());
+    return !cluster::has_shared_states(graph) || stack == graph.stacks().end() ||
+           cluster::has_local_state(stack->second);
+  });
 }
 
 }  // namespace
@@ -56,35 +73,77 @@ bool StackGuard::cluster_is_free() {
   });
 }
 
-bool StackGuard::approve(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
+bool StackGuard::in_cluster(const Step& step, Diagnostics& diagnostics) {
   const std::filesystem::path folder = working_directory();
-  if (folder.parent_path().filename() != "stacks" || !plan::has_changes(plan)) return true;
+  if (folder.parent_path().filename() != "stacks") return true;
   return holds_in_cluster(context_, access_, [&] {
-    const Status<> checked = check(folder.filename(), plan, flags, diagnostics);
-    if (checked.ok() || checked.error().code == Error::kShown || checked.error().code == Error::kInterrupted)
-      return context_.check(checked);
-    diagnostics.error(checked.error().message, checked.error().detail);
+    Status<> done = access_->stacks().order().empty() ? access_->read() : Status<>();
+    if (done.ok() && access_->has_stack(folder.filename())) done = step(*access_, folder.filename());
+    if (done.ok() || done.error().code == Error::kShown || done.error().code == Error::kInterrupted)
+      return context_.check(done);
+    diagnostics.error(done.error().message, done.error().detail);
     return false;
   });
 }
 
-Status<> StackGuard::check(const std::string& stack, const plan::Plan& plan, const RunFlags& flags,
-                           Diagnostics& diagnostics) {
-  cluster::Directory& directory = *access_;
-  TRY(directory.read());
-  if (!directory.has_stack(stack)) return {};
-  diagnostics = cluster::check_stack_edit(directory, stack, plan);
-  TRY(cluster::shown_unless(!diagnostics.has_errors()));
-  const cluster::Plans plans = {{stack, &plan}};
-  if (plan.mode == plan::Mode::kNormal)
-    diagnostics.append(TRY(cluster::approve_data_loss(directory, TRY(cluster::find_losses(directory, plans)),
-                                                      flags.auto_approve, flags.allow_data_loss)));
-  if (!flags.lock || !directory.was_created("s3")) return {};
-  TRY(directory.connect());
-  TRY(lock_.emplace(directory.cluster(), directory.reporter).acquire("apply in stacks/" + stack, flags.lock_timeout));
-  // The lock would keep its own bucket from being deleted.
-  if (cluster::destroys_bucket(plans, directory.bucket("cloudinit"))) lock_.reset();
-  return {};
+Status<> StackGuard::lock(const std::string& stack, Duration timeout) {
+  TRY(access_->connect());
+  return lock_.emplace(access_->cluster(), access_->reporter)
+      .acquire(fmt::format("{} in stacks/{}", command_, stack), timeout);
+}
+
+bool StackGuard::may_edit_state(bool locks, Duration lock_timeout) {
+  if (!is_shared_stack(context_)) return true;
+  // It reads no state, because the edit may be the repair of one.
+  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
+    TRY(directory.connect());
+    TRY(cluster::require_no_session_lock(directory, directory.cluster()));
+    return locks ? lock(stack, lock_timeout) : Status<>();
+  };
+  Diagnostics diagnostics;
+  const bool may = in_cluster(step, diagnostics);
+  context_.show(diagnostics);
+  return may;
+}
+
+bool StackGuard::show_losses(const plan::Plan& plan, Diagnostics& diagnostics) {
+  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
+    diagnostics.append(cluster::loss_warnings(TRY(cluster::find_losses(directory, {{{stack, &plan}}})),
+                                              plan.mode == plan::Mode::kDestroy));
+    return {};
+  };
+  return !cluster::may_lose_data({{std::filesystem::path(working_directory()).filename(), &plan}}) ||
+         in_cluster(step, diagnostics);
+}
+
+bool StackGuard::review(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
+  const bool destroys = plan.mode == plan::Mode::kDestroy;
+  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
+    if (!destroys) diagnostics = cluster::check_states_are_shared(directory, {stack}, Severity::kError);
+    if (!diagnostics.has_errors()) diagnostics = cluster::check_stack_edit(directory, stack, plan);
+    TRY(cluster::shown_unless(!diagnostics.has_errors()));
+    const cluster::Plans plans = {{stack, &plan}};
+    TRY(cluster::refuse_protected(TRY(cluster::find_protections(directory, plans))));
+    losses_ = TRY(cluster::review_losses(directory, {plans}, {flags.auto_approve, flags.allows_data_loss()}));
+    diagnostics.append(cluster::loss_warnings(losses_, destroys));
+    return {};
+  };
+  return !plan::has_changes(plan) || in_cluster(step, diagnostics);
+}
+
+bool StackGuard::approve(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
+  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
+    if (!losses_.empty() && !flags.auto_approve && !flags.is_destroy)
+      TRY(directory.reporter.confirm(cluster::loss_question(directory.values(), losses_)));
+    // Without changes, an apply still saves what the refresh has found.
+    const bool concerns_others = plan::has_changes(plan) || cluster::has_shared_states(directory.stacks());
+    if (!flags.lock || !concerns_others || !directory.was_created("s3")) return {};
+    TRY(lock(stack, flags.lock_timeout));
+    // The lock would keep its own bucket from being deleted.
+    if (cluster::destroys_bucket({{stack, &plan}}, directory.bucket("cloudinit"))) lock_.reset();
+    return {};
+  };
+  return in_cluster(step, diagnostics);
 }
 
 }  // namespace terrace::cli

@@ -13,9 +13,10 @@
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/table.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/edits/node_changes.h"
 #include "cluster/edits/prices.h"
-#include "cluster/run/data_loss.h"
+#include "cluster/edits/protections.h"
 #include "cluster/run/local_files.h"
 #include "cluster/state_values.h"
 #include "cluster/states/leftovers.h"
@@ -225,15 +226,19 @@ bool ClusterRun::show_node_changes() {
   node_changes_text_ = cluster::terminated_nodes_text(removed, *groups);
   std::erase_if(*groups, [&](const cluster::Group& group) { return removed.contains(group.name); });
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
+  for (const cluster::Group& group : *groups) {
+    if (flags_.roll && std::ranges::count(roles_to_roll_, group.role) > 0)
+      nodes_to_roll_.insert(nodes_to_roll_.end(), group.nodes.begin(), group.nodes.end());
+  }
   node_changes_text_ += cluster::node_changes_text(changes, *groups, flags_.roll);
   if (!flags_.json) context_.print(node_changes_text_);
   return true;
 }
 
 bool ClusterRun::show_data_loss() {
-  const Result<cluster::PlannedLosses> losses = cluster::find_losses(access_, plans());
+  const Result<cluster::Losses> losses = cluster::find_losses(access_, effects());
   if (!losses) return check(Failure{losses.error()});
-  data_loss_ = flags_.destroy ? cluster::destroy_warning(plans()) : cluster::data_loss_warning(*losses);
+  data_loss_ = cluster::loss_warnings(*losses, flags_.destroy);
   tell(first_stack(), data_loss_);
   return true;
 }
@@ -270,25 +275,34 @@ bool ClusterRun::approved() {
         "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false")));
-  const Result<cluster::PlannedLosses> losses = cluster::find_losses(access_, plans());
-  if (!losses) return check(Failure{losses.error()});
-  if (!losses->empty())
-    return check_all(cluster::approve_data_loss(access_, *losses, flags_.auto_approve, flags_.allow_data_loss));
-  if (flags_.auto_approve) return true;
+  const auto approve = [&]() -> Status<> {
+    // A run that destroys has dealt with the protected objects.
+    if (!flags_.destroy) TRY(cluster::refuse_protected(TRY(cluster::find_protections(access_, plans()))));
+    const cluster::Losses losses =
+        TRY(cluster::review_losses(access_, effects(), {flags_.auto_approve, flags_.allows_data_loss()}));
+    tell(first_stack(), cluster::loss_warnings(losses, flags_.destroy));
+    if (flags_.auto_approve) return {};
+    return access_.reporter.confirm(
+        losses.empty() || flags_.destroy ? plain_question() : cluster::loss_question(access_.values(), losses));
+  };
+  is_approved_ = check(approve());
+  return is_approved_;
+}
+
+cluster::Question ClusterRun::plain_question() const {
   std::vector<std::string> concerned = selected_;
   std::erase_if(concerned,
                 [this](const std::string& name) { return flags_.destroy && !plan::has_changes(*plan_of(name)); });
   const std::string listed = joined(concerned);
   const bool alone = concerned.size() == 1;
   if (flags_.destroy)
-    return check(access_.reporter.confirm(
-        {"Destroy", "Do you really want to destroy what is shown above?",
-         fmt::format("This destroys everything in the {} {}{}. There is no undo.", alone ? "stack" : "stacks", listed,
-                     alone ? "" : ", in reverse order of dependency"),
-         access_.values().name}));
-  return check(access_.reporter.confirm({"Apply", "Do you want to perform these actions?",
-                                         fmt::format("terrace will perform the actions described above in {}.",
-                                                     alone ? "the stack " + listed : "all stacks (" + listed + ")")}));
+    return {"Destroy", "Do you really want to destroy what is shown above?",
+            fmt::format("This destroys everything in the {} {}{}. There is no undo.", alone ? "stack" : "stacks",
+                        listed, alone ? "" : ", in reverse order of dependency"),
+            access_.values().name};
+  return {"Apply", "Do you want to perform these actions?",
+          fmt::format("terrace will perform the actions described above in {}.",
+                      alone ? "the stack " + listed : "all stacks (" + listed + ")")};
 }
 
 void ClusterRun::show_remaining() {

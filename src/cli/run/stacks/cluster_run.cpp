@@ -138,6 +138,7 @@ bool ClusterRun::makes_nothing_twice() {
 }
 
 int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& lock) {
+  if (has_changes() && !is_approved_ && !approved()) return 1;
   if (lock && !check(lock->renew())) return 1;
   signals.is_changing = true;
   progress_ = std::make_unique<Progress>(context_);

@@ -18,6 +18,7 @@
 #include "cli/run/stacks/stack_errors.h"
 #include "cli/views/progress.h"
 #include "cli/views/run_view.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/run/run.h"
 
 namespace terrace::cli {
@@ -68,10 +69,12 @@ class ClusterRun final : public cluster::StacksRun {
   bool lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command);
   // Refuses to make what AWS has already and no state knows: a state is an old copy, then.
   bool makes_nothing_twice();
-  // Asks for the approval of everything that was shown.
+  // Lists the data that is lost, and asks for the approval of everything that was shown.
   bool approved();
+  // For a run that does no more than an approved one.
+  void inherit_approval() { is_approved_ = true; }
 
-  // Applies the plans and prints the summary. Gives the exit code.
+  // Applies the plans, once they are approved, and prints the summary. Gives the exit code.
   int apply(Signals& signals, std::optional<cluster::ClusterLock>& lock);
   void close() override;
   // Prints the error, also as a line of JSON. Returns whether there is none.
@@ -91,6 +94,8 @@ class ClusterRun final : public cluster::StacksRun {
   // Prints the error or the diagnostics. Returns whether there is no error.
   bool check_all(const Result<Diagnostics>& outcome);
   schema::ProviderRegistry& registry(const std::string& name);
+  cluster::Effects effects() const { return {plans(), nodes_to_roll_}; }
+  cluster::Question plain_question() const;
   // The stack under whose name the diagnostics of the whole run appear.
   const std::string& first_stack() const { return selected_.empty() ? runs_.begin()->first : selected_.front(); }
   // With -json the stack's lines; null otherwise.
@@ -119,13 +124,15 @@ class ClusterRun final : public cluster::StacksRun {
   Providers providers_;
   StackErrors errors_;
   std::vector<std::string> roles_to_roll_;
+  std::vector<cluster::Node> nodes_to_roll_;  // by -roll
   std::string node_changes_text_;
   Diagnostics data_loss_;
   std::map<std::string, std::unique_ptr<RunView>> views_;
   std::unique_ptr<Doing> planning_;     // while it is planned
   std::unique_ptr<Progress> progress_;  // while it is applied
   Duration begun_{0};                   // the apply, by the monotonic clock
-  bool interrupted_ = false;            // while it was planned
+  bool is_approved_ = false;
+  bool interrupted_ = false;  // while it was planned
 };
 
 }  // namespace terrace::cli

@@ -1,4 +1,4 @@
-#include "cluster/nodes/running_versions.h"
+#include "cluster/running_versions.h"
 
 #include "node/apps/deploy/deployment.h"
 

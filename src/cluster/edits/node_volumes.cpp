@@ -1,9 +1,9 @@
-#include "cluster/nodes/node_volumes.h"
+#include "cluster/edits/node_volumes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include "base/json_fields.h"
-#include "cluster/nodes/running_versions.h"
+#include "cluster/running_versions.h"
 #include "node/apps/tasks/volumes.h"
 
 namespace terrace::cluster {

@@ -1,0 +1,124 @@
+#include "cluster/edits/data_loss.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "cluster/edits/node_volumes.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+std::string loss_line(const DataLoss& loss, std::string_view fate) {
+  return fmt::format("  {} {} is {} ({} in the stack {})\n", loss.kind, loss.name, fate, loss.address, loss.stack);
+}
+
+// Returns how to keep the data, as lines, if etcd's group or a tainted object is among the losses.
+std::string keeping_advice(const std::vector<DataLoss>& losses) {
+  std::string text;
+  const auto etcd = std::ranges::find_if(losses, &DataLoss::is_etcd_group);
+  if (etcd != losses.end()) {
+    text +=
+        "etcd's data is deleted with its nodes. New nodes do not form a new etcd: they wait for \"terrace etcd "
+        "restore\".\n";
+    if (etcd->is_requested)
+      return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\".\n";
+  }
+  const auto tainted = std::ranges::find_if(losses, &DataLoss::is_tainted);
+  if (tainted == losses.end()) return text;
+  return text +
+         fmt::format("{} is marked as tainted. To keep it, remove the mark:\n  terrace -chdir=stacks/{} untaint '{}'\n",
+                     tainted->name, tainted->stack, tainted->address);
+}
+
+std::string vanished_text(const std::vector<DataLoss>& vanished) {
+  std::string text;
+  for (const DataLoss& loss : vanished) text += loss_line(loss, "gone");
+  text +=
+      "\nThe state has these objects, but they were deleted outside of terrace. An apply creates empty ones under the "
+      "same names. If you have a backup, restore it under the old name first, and plan again.";
+  if (std::ranges::any_of(vanished, &DataLoss::is_database))
+    text +=
+        "\nAn empty database has no logins. Run \"terrace apps secret rotate NAME database_url\" for each of its "
+        "applications.";
+  return text;
+}
+
+// A group that timed out in its first apply is tainted. It holds data only once it has nodes.
+Status<> review_tainted_etcd(Directory& directory, Losses& losses) {
+  const auto tainted =
+      std::ranges::find_if(losses.objects, [](const DataLoss& loss) { return loss.is_etcd_group && loss.is_tainted; });
+  if (tainted == losses.objects.end()) return {};
+  const std::vector<Group> groups = TRY(directory.groups("etcd"));
+  if (std::ranges::any_of(groups, [&](const Group& one) { return one.name == tainted->name && !one.nodes.empty(); }))
+    return refuse("etcd's autoscaling group is tainted, and has running nodes",
+                  fmt::format("Nothing was changed.\n\n{}\nTo replace it anyway, add -allow-data-loss.",
+                              keeping_advice({*tainted})));
+  losses.objects.erase(tainted);
+  return {};
+}
+
+}  // namespace
+
+Result<Losses> find_losses(Directory& directory, const Effects& effects) {
+  Losses losses{.objects = data_losses(effects.plans), .vanished = vanished_holders(effects.plans)};
+  std::vector<Node> nodes = effects.terminated;
+  if (const std::vector<std::string> shrinking = shrinking_groups(effects.plans); !shrinking.empty()) {
+    const std::vector<Group> groups = TRY(directory.groups());
+    for (const Group& group : groups) {
+      if (std::ranges::count(shrinking, group.name) > 0)
+        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+    }
+    losses.has_shrinking_group =
+        std::ranges::any_of(effects.plans, [](const auto& each) { return each.second->mode == plan::Mode::kNormal; });
+  }
+  std::erase_if(nodes, [](const Node& node) { return node.role == "etcd"; });  // they run no tasks
+  if (!nodes.empty()) losses.volumes = TRY(volumes_on(directory.cluster(), nodes));
+  return losses;
+}
+
+std::string loss_list(const Losses& losses) {
+  std::string text;
+  for (const DataLoss& loss : losses.objects) text += loss_line(loss, loss.is_replaced ? "replaced" : "deleted");
+  if (losses.volumes.empty()) return text;
+  if (losses.has_shrinking_group) text += "  AWS chooses which nodes to terminate when a group shrinks.\n";
+  return text + "  These volumes are deleted with their nodes:\n" + volume_lines(losses.volumes);
+}
+
+Diagnostics loss_warnings(const Losses& losses, bool destroys) {
+  Diagnostics diagnostics;
+  if (!losses.vanished.empty()) diagnostics.warning("Data is gone", vanished_text(losses.vanished));
+  if (!losses.deletes_data()) return diagnostics;
+  const std::string advice = destroys ? "" : keeping_advice(losses.objects);
+  diagnostics.warning("This plan deletes data",
+                      fmt::format("{}\n{}Deleted data cannot be recovered.{}", loss_list(losses), advice,
+                                  destroys || !advice.empty() ? "" : " To keep it, undo the edit that causes this."));
+  return diagnostics;
+}
+
+Status<> require_consent(const Values& values, const Losses& losses, Consent consent, std::string_view subject) {
+  if (!losses.deletes_data() || !consent.auto_approve || consent.allow_data_loss || !values.flag("protect_data"))
+    return {};
+  return refuse(fmt::format("This {} deletes data, which needs -allow-data-loss", subject),
+                fmt::format("{}\nThe cluster {} has protect_data = true. Nothing was changed.\n{}\nTo delete the data, "
+                            "run the command again with -allow-data-loss.",
+                            loss_list(losses), values.name, keeping_advice(losses.objects)));
+}
+
+Result<Losses> review_losses(Directory& directory, const Effects& effects, Consent consent) {
+  Losses losses = TRY(find_losses(directory, effects));
+  Losses real = losses;
+  if (consent.auto_approve && !consent.allow_data_loss) TRY(review_tainted_etcd(directory, real));
+  TRY(require_consent(directory.values(), real, consent, "plan"));
+  return losses;
+}
+
+Question loss_question(const Values& values, const Losses& losses) {
+  return {"Apply",
+          losses.deletes_data() ? "Do you really want to perform these actions, and delete this data?"
+                                : "Do you really want to perform these actions, without the data that is gone?",
+          "", values.name};
+}
+
+}  // namespace terrace::cluster

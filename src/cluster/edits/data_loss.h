@@ -1,0 +1,49 @@
+// Which data a plan or an operation on nodes loses, and whether it may. Every way to delete data comes through here.
+#pragma once
+
+#include "cluster/cluster_directory.h"
+#include "cluster/edits/data_holders.h"
+#include "records/repairs.h"
+
+namespace terrace::cluster {
+
+struct Effects {
+  Plans plans;
+  std::vector<Node> terminated = {};  // by the operation itself, as in a roll
+};
+
+struct Losses {
+  std::vector<DataLoss> objects = {};
+  NodeVolumes volumes = {};
+  bool has_shrinking_group = false;     // then only some of the volumes may be lost
+  std::vector<DataLoss> vanished = {};  // deleted outside of terrace
+
+  bool deletes_data() const { return !objects.empty() || !volumes.empty(); }
+  bool empty() const { return !deletes_data() && vanished.empty(); }
+};
+
+// Fails if it cannot tell. Sends no request unless nodes are terminated.
+Result<Losses> find_losses(Directory& directory, const Effects& effects);
+
+// Returns the indented lines that name what is deleted.
+std::string loss_list(const Losses& losses);
+// Returns the warnings that end a plan.
+Diagnostics loss_warnings(const Losses& losses, bool destroys);
+
+// What the command line says about an operation.
+struct Consent {
+  bool auto_approve = false;
+  bool allow_data_loss = false;  // also true for `down` and `destroy`, whose names say it
+};
+
+// Fails if data would be deleted without a question and without -allow-data-loss, in a cluster with protect_data.
+// `subject` is a word such as "plan" or "roll".
+Status<> require_consent(const Values& values, const Losses& losses, Consent consent, std::string_view subject);
+
+// Returns the losses of plans that may be applied, and otherwise why they may not.
+Result<Losses> review_losses(Directory& directory, const Effects& effects, Consent consent);
+
+// Returns the question for a plan with losses. Its answer is the cluster's name.
+Question loss_question(const Values& values, const Losses& losses);
+
+}  // namespace terrace::cluster
