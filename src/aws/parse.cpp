@@ -483,6 +483,8 @@ ApiError read_error(const ServiceModel& service, const Operation& operation, con
 
 // Where the members of a query answer stand: <OpResponse><OpResult>.
 pugi::xml_node result_element(const ServiceModel& service, const Operation& operation, pugi::xml_node root) {
+  // This answer has no envelope: its root is its only member.
+  if (service.is_s3 && operation.name == "GetBucketLocation") return root.parent();
   if (service.protocol != Protocol::kQuery) return root;
   std::string name = operation.result_wrapper.empty() ? operation.name + "Result" : operation.result_wrapper;
   if (pugi::xml_node wrapped = child_named(root, name)) return wrapped;

@@ -73,15 +73,15 @@ class Confined(HttpsCase):
 
     def test_neither_gets_the_requests_names_volumes_or_credentials_of_the_other(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "site.tar", "site:1", ["sh", "cat", "httpd", "wget", "hostname"], {})
+        image = swarm.save_image(self.folder / "site.tar", "site:1", ["sh", "cat", "httpd", "wget", "hostname", "timeout"], {})
         self.begin("-size=1", "-workers=1", "-https", "-applications", f"-preload={image}")
         self.list_applications("{}")
         for app in "blog", "shop":
             self.terrace("apps", "deploy", self.write_app(app, compose(app)))
             until(f"{app} answers", lambda app=app: self.get(f"https://{app}.lab.localhost/") == f"{app}\n 200", 60)
 
-        places = ["blog_web", f"tasks.{NAME_OF_BLOG}", *self.in_task("blog", "hostname -i").split(), "tasks.shop_web"]
-        script = "".join(f"wget -T2 -qO- http://{each}:8080/ 2>/dev/null || echo none;" for each in places)
+        places = ["blog_web", f"tasks.{NAME_OF_BLOG}", *self.in_task("blog", "hostname -i").split(), "shop_web"]
+        script = "".join(f"timeout 2 wget -qO- http://{each}:8080/ 2>/dev/null || echo none;" for each in places)
         self.assertEqual(self.in_task("shop", script).split(), ["none"] * (len(places) - 1) + ["shop"])
         keys = json.loads(self.in_task("shop", "wget -qO- $AWS_CONTAINER_CREDENTIALS_FULL_URI"))
         self.assertTrue(keys["RoleArn"].endswith("role/lab-app-shop"), keys["RoleArn"])

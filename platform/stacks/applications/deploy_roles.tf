@@ -84,6 +84,13 @@ resource "aws_iam_role_policy" "deploy" {
         Resource  = concat([for key in local.readable_keys : "${local.cloudinit_arn}/${key}"], ["${local.config_arn}/session-lock.json"])
         Condition = local.own_buckets
       },
+      {
+        Sid       = "FindTheRegion"
+        Effect    = "Allow"
+        Action    = ["s3:GetBucketLocation"]
+        Resource  = [local.cloudinit_arn]
+        Condition = local.own_buckets
+      },
       # S3 denies it a missing object, as it may not list the whole bucket. terrace then lists that key.
       {
         Sid      = "SeeWhatIsThere"

@@ -98,8 +98,8 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   int code = run.show_plans(listing);
   std::optional<cluster::ClusterLock> lock;
   if (code == 0 && run.has_changes() &&
-      (!run.makes_nothing_twice() || !run.lock_cluster(lock, running_command()) || !run.show_node_changes() ||
-       !run.approved()))
+      (!run.makes_nothing_twice() || !run.keeps_protected_objects() || !run.lock_cluster(lock, running_command()) ||
+       !run.show_node_changes() || !run.approved()))
     code = 1;
   const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
   // Without changes, it still saves what the refresh has found.

@@ -16,6 +16,23 @@
 
 namespace terrace::cluster {
 
+namespace {
+
+// Returns the region of the cluster's bucket. It is empty if S3 does not name it.
+Result<std::string, aws::ApiError> bucket_region(const Cluster& cluster) {
+  const nlohmann::json params{{"Bucket", cluster.bucket_name}};
+  const aws::ApiResult head = cluster.loop.run(cluster.aws().client().call("s3", "HeadBucket", params));
+  if (head.ok()) return text_at(*head, "BucketRegion");
+  if (head.error().status != 403) return Failure{head.error()};
+  // HeadBucket is only for callers who may list the whole bucket. A deploy role may not.
+  const aws::ApiResult location = cluster.loop.run(cluster.aws().client().call("s3", "GetBucketLocation", params));
+  if (!location.ok()) return Failure{location.error()};
+  const std::string region = text_at(*location, "LocationConstraint");
+  return region.empty() ? std::string("us-east-1") : region;
+}
+
+}  // namespace
+
 Status<> check_cluster_name(const std::string& name) {
   static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
   if (RE2::FullMatch(name, kName)) return {};
@@ -74,10 +91,9 @@ Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& 
 // S3 answers for a bucket of any region, but images, secrets and logs would be looked for in the wrong one.
 Status<> Apps::check_bucket() const {
   const Values& values = cluster.values;
-  nlohmann::json params{{"Bucket", cluster.bucket_name}};
-  const aws::ApiResult found = cluster.loop.run(cluster.aws().client().call("s3", "HeadBucket", std::move(params)));
+  const Result<std::string, aws::ApiError> found = bucket_region(cluster);
   if (found.ok()) {
-    const std::string region = text_at(*found, "BucketRegion");
+    const std::string& region = *found;
     if (region.empty() || region == values.region) return {};
     return refuse(fmt::format("The cluster {} is not in {}", values.name, values.region),
                   fmt::format("Set AWS_REGION to {}.", region));
@@ -88,7 +104,7 @@ Status<> Apps::check_bucket() const {
                   fmt::format("The bucket {} does not exist. {}", cluster.bucket_name, advice));
   if (found.error().status == 403)
     return refuse(fmt::format("These credentials have no access to the cluster {}", values.name),
-                  fmt::format("{} may not list the bucket {}. {}", text_at(cluster.aws().caller_identity, "Arn"),
+                  fmt::format("{} may not use the bucket {}. {}", text_at(cluster.aws().caller_identity, "Arn"),
                               cluster.bucket_name, advice));
   return failed("Finding the cluster", found.error());
 }

@@ -26,6 +26,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr const char* kIdentityProvider = "aws_iam_openid_connect_provider";
+constexpr const char* kWhenProviderIsManaged =
+    "The stack has it only with github_provider = true and an application that sets github. ";
 
 struct Removed {
   std::string stack;
@@ -166,10 +168,12 @@ Status<> refuse_protected(const std::vector<Protection>& protections) {
   if (protections.empty()) return {};
   const auto shared = std::ranges::find(protections, Protection::Kind::kShared, &Protection::kind);
   if (shared != protections.end())
-    return refuse("This plan deletes an object that others in the account use",
-                  fmt::format("{}\nNothing was changed. To leave it in AWS, remove it from the state, and run the "
-                              "command again:\n  terrace -chdir=stacks/{} state rm {}",
-                              protection_lines({*shared}), shared->stack, shell_word(shared->address)));
+    return refuse(
+        "This plan deletes an object that others in the account use",
+        fmt::format("{}\nNothing was changed. {}To leave it in AWS, remove it from the state, and run the "
+                    "command again:\n  terrace -chdir=stacks/{} state rm {}",
+                    protection_lines({*shared}), shared->stack == kApplicationsStack ? kWhenProviderIsManaged : "",
+                    shared->stack, shell_word(shared->address)));
   std::set<std::string> settings;
   for (const Protection& each : protections) {
     if (each.kind == Protection::Kind::kDatabase) settings.insert("rds_deletion_protection = false");

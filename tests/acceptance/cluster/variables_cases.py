@@ -37,6 +37,7 @@ DISKS = values("{ root = 20, data = 50 }", "{ docker = 30 }")
 TYPES = values('"t4g.small"', '"m5.large"', '"t3.medium"')
 SWARM_PORTS = r"harbor-etcd lost (tcp|udp) port (2377|7946|9978) "
 RIGHTS = r"harbor-\w+ lost permission "
+FROM_GITHUB = ("applications", '{ shop = { github = "repo:a/b:pull_request" } }')
 MAY_DELETE = ("protect_data", "false")
 
 CASES = {
@@ -62,7 +63,10 @@ CASES = {
     "etcd_instance_type": TYPES,
     "etcd_size": values("5", "1"),
     "flannel_network": [Edit('"10.1.0.0/16"'), Edit('"10.2.0.0/16"', after='"10.1.0.0/16"', refused="10.1.0.0/16")],
-    "github_provider": [Edit("false", given=(("applications", '{ shop = { github = "repo:a/b:pull_request" } }'),))],
+    "github_provider": [
+        Edit("true", after="false", given=(FROM_GITHUB,), back_refused="true"),
+        Edit("false", given=(FROM_GITHUB,), refused="true"),
+    ],
     "image_days": values("0"),
     "image_id": values('"ami-0f1a7ca4000000003"'),
     "internal_domain": values('"haven.internal"'),

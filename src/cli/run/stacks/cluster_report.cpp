@@ -269,6 +269,16 @@ bool ClusterRun::write_page(const std::string& path) {
   return write_plan_page(context_, path, access_.values().name, shown, summary);
 }
 
+bool ClusterRun::keeps_protected_objects() {
+  // A run that destroys has dealt with them.
+  if (flags_.destroy || keeps_protected_objects_) return true;
+  const auto find = [&]() -> Status<> {
+    return cluster::refuse_protected(TRY(cluster::find_protections(access_, plans())));
+  };
+  keeps_protected_objects_ = check(find());
+  return keeps_protected_objects_;
+}
+
 bool ClusterRun::approved() {
   if (!flags_.auto_approve && (!flags_.input || flags_.json))
     return check(cluster::refuse(
@@ -276,8 +286,6 @@ bool ClusterRun::approved() {
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false")));
   const auto approve = [&]() -> Status<> {
-    // A run that destroys has dealt with the protected objects.
-    if (!flags_.destroy) TRY(cluster::refuse_protected(TRY(cluster::find_protections(access_, plans()))));
     const cluster::Losses losses =
         TRY(cluster::review_losses(access_, effects(), {flags_.auto_approve, flags_.allows_data_loss()}));
     tell(first_stack(), cluster::loss_warnings(losses, flags_.destroy));
@@ -285,7 +293,7 @@ bool ClusterRun::approved() {
     return access_.reporter.confirm(
         losses.empty() || flags_.destroy ? plain_question() : cluster::loss_question(access_.values(), losses));
   };
-  is_approved_ = check(approve());
+  is_approved_ = keeps_protected_objects() && check(approve());
   return is_approved_;
 }
 

@@ -69,6 +69,8 @@ class ClusterRun final : public cluster::StacksRun {
   bool lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command);
   // Refuses to make what AWS has already and no state knows: a state is an old copy, then.
   bool makes_nothing_twice();
+  // Refuses plans that delete protected or shared objects. approved() does so too.
+  bool keeps_protected_objects();
   // Lists the data that is lost, and asks for the approval of everything that was shown.
   bool approved();
   // For a run that does no more than an approved one.
@@ -131,6 +133,7 @@ class ClusterRun final : public cluster::StacksRun {
   std::unique_ptr<Doing> planning_;     // while it is planned
   std::unique_ptr<Progress> progress_;  // while it is applied
   Duration begun_{0};                   // the apply, by the monotonic clock
+  bool keeps_protected_objects_ = false;
   bool is_approved_ = false;
   bool interrupted_ = false;  // while it was planned
 };
