@@ -111,12 +111,16 @@ def resources(call):
         names = params.get("AlarmNames") or [params.get("AlarmName")]
         return [params.get("ResourceARN") or arn(call, "cloudwatch", f"alarm:{name}") for name in names]
     if call.service == "sns" and call.operation != "ListTopics":
-        named = params.get("TopicArn") or params.get("ResourceArn") or params.get("SubscriptionArn", "").rpartition(":")[0]
+        named = (
+            params.get("TopicArn") or params.get("ResourceArn") or params.get("SubscriptionArn", "").rpartition(":")[0]
+        )
         return [named or arn(call, "sns", params.get("Name", ""))]
     if call.service == "elbv2" and not reads:
         named = [params[each] for each in ("ListenerArn", "LoadBalancerArn", "TargetGroupArn") if each in params]
         kind = "targetgroup" if call.operation == "CreateTargetGroup" else "loadbalancer/app"
-        return named or params.get("ResourceArns") or [arn(call, "elasticloadbalancing", f"{kind}/{params.get('Name')}/*")]
+        return (
+            named or params.get("ResourceArns") or [arn(call, "elasticloadbalancing", f"{kind}/{params.get('Name')}/*")]
+        )
     if call.service == "ssm" and call.operation != "DescribeParameters":
         return [
             arn(call, "ssm", "parameter/" + name.lstrip("/"))

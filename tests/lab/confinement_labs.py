@@ -73,7 +73,9 @@ class Confined(HttpsCase):
 
     def test_neither_gets_the_requests_names_volumes_or_credentials_of_the_other(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "site.tar", "site:1", ["sh", "cat", "httpd", "wget", "hostname", "timeout"], {})
+        image = swarm.save_image(
+            self.folder / "site.tar", "site:1", ["sh", "cat", "httpd", "wget", "hostname", "timeout"], {}
+        )
         self.begin("-size=1", "-workers=1", "-https", "-applications", f"-preload={image}")
         self.list_applications("{}")
         for app in "blog", "shop":

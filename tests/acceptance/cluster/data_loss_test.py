@@ -13,8 +13,8 @@ import world
 READS = re.compile("GET|HEAD|Get|List|Describe")
 HOLDERS = {
     "aws_cloudwatch_log_group": 'name = "mine"',
-    "aws_db_instance": 'identifier = "mine"\nengine = "postgres"\ninstance_class = "db.t3.micro"\nallocated_storage = 20\n'
-    'username = "admin_of_it"\npassword = "not-for-long"\nskip_final_snapshot = true',
+    "aws_db_instance": 'identifier = "mine"\nengine = "postgres"\ninstance_class = "db.t3.micro"\n'
+    'allocated_storage = 20\nusername = "admin_of_it"\npassword = "not-for-long"\nskip_final_snapshot = true',
     "aws_dynamodb_table": 'name = "mine"\nbilling_mode = "PAY_PER_REQUEST"\nhash_key = "id"\n'
     'attribute {\nname = "id"\ntype = "S"\n}',
     "aws_ebs_volume": 'availability_zone = "us-west-2a"\nsize = 1',

@@ -49,9 +49,7 @@ def size(document):
 
 def commands_of(terrace, words=()):
     """Lists every command that the help shows below `words`. A command with subcommands is replaced by them."""
-    lists = re.findall(
-        r"(?m)^(?:\w+ commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help")
-    )
+    lists = re.findall(r"(?m)^(?:\w+ commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help"))
     names = [line.split()[0] for part in lists for line in part.splitlines()]
     return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]
 
@@ -71,7 +69,9 @@ class WithThePolicyAloneTest(unittest.TestCase):
         rules.write_text(rules.read_text().replace("(0|127|", "(0|"))
         cls.moto.calls()
         cls.policy = json.loads(cls.cluster.terrace("permissions", "all").partition("\nThis policy")[0])
-        cls.plan_policy = json.loads(cls.cluster.terrace("permissions", "-read-only", "all").partition("\nThis policy")[0])
+        cls.plan_policy = json.loads(
+            cls.cluster.terrace("permissions", "-read-only", "all").partition("\nThis policy")[0]
+        )
         cls.requests_before = cls.moto.calls()
 
     def test_every_command_has_a_case(self):

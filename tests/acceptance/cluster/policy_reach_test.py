@@ -1,5 +1,5 @@
-"""No policy of the cluster harbor reaches the cluster harbor-east or foreign objects with similar names, but through the
-exceptions of docs/security.md. AWS's Service Authorization Reference says which resources each action has."""
+"""No policy of the cluster harbor reaches the cluster harbor-east or foreign objects with similar names, but through
+the exceptions of docs/security.md. AWS's Service Authorization Reference says which resources each action has."""
 
 import contextlib
 import functools
@@ -85,7 +85,7 @@ def reached(statements: list[Statement], east: set[str]) -> set[str]:
                 and statement.get("Role")
             ):
                 continue
-            # These make a resource with the cluster's tag, or a part of one. The reference has no other with their keys.
+            # These make a resource with the cluster's tag, or a part of one. The reference has no others like them.
             if sid.endswith(("NewResources", "PartsOfTaggedResources")):
                 continue
             foreign = list(foreign_arns(action, east)) or [("*", {})]
