@@ -122,8 +122,9 @@ class FakeServices final : public Network, public Processes {
   HttpResponse respond_as_s3(const HttpRequest& request) {
     if (!has_bucket) return missing("NoSuchBucket");
     const std::string url = percent_decode(request.url);
-    if (const size_t at = url.find("prefix="); at != std::string::npos) {
-      const std::string prefix = url.substr(at + 7, url.find('&', at) - at - 7);
+    if (url.find("list-type=2") != std::string::npos) {
+      const size_t at = url.find("prefix=");
+      const std::string prefix = at == std::string::npos ? "" : url.substr(at + 7, url.find('&', at) - at - 7);
       std::string listing;
       for (const auto& [key, content] : bucket) {
         if (key.starts_with(prefix))
