@@ -85,8 +85,12 @@ class Down {
     for (cluster::Protection& each : *found) {
       const bool is_shared = each.kind == cluster::Protection::Kind::kShared;
       // A saved plan allows no other plan, and so no object less.
-      const bool is_refused = is_shared ? flags_.saved != nullptr : each.kind == cluster::Protection::Kind::kFlag;
-      (is_refused ? refused : is_shared ? shared : protections).push_back(std::move(each));
+      if (each.kind == cluster::Protection::Kind::kFlag || (is_shared && flags_.saved != nullptr))
+        refused.push_back(std::move(each));
+      else if (is_shared)
+        shared.push_back(std::move(each));
+      else
+        protections.push_back(std::move(each));
     }
     if (!shown.check(cluster::refuse_protected(refused))) return false;
     if (!access_.values().flag("buckets_force_destroy"))
