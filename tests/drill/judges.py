@@ -81,10 +81,15 @@ def not_removed(requests: Iterable[Request], outages: Sequence[Outage]) -> list[
 def wrong_verdicts(
     requests: Sequence[Request], verdicts: Iterable[Verdict], faults: Sequence[Outage], aws_lost: Sequence[float] = ()
 ) -> list[str]:
-    """A stream has failed for a minute if it had a failure in each ten seconds of it."""
+    """A stream has failed for a minute if it had a failure in each ten seconds of it.
+
+    `faults` are those of the steps. A step begins only after all streams have answered, so a minute of failures has no
+    beginning of a fault in it."""
     failures = [each for each in requests if each.error]
 
     def has_failed(stream: str, until: float) -> bool:
+        if any(until - FAILING_FOR < each.began <= until for each in faults):
+            return False
         starts = (until - back for back in range(10, FAILING_FOR + 1, 10))
         own = [each for each in failures if each.stream == stream]
         return all(any(each.began <= start + 10 and start <= each.ended for each in own) for start in starts)

@@ -39,6 +39,9 @@ class Judges(unittest.TestCase):
         ended_and_broken_again = [*failing(100, 160), *failing(166, 168)]
         self.assertTrue(is_wrong("healthy", 160, ended_and_broken_again))
         self.assertFalse(is_wrong("healthy", 160, ended_and_broken_again, Outage([], 165, 170)))
+        two_faults = Outage([], 30, 145), Outage([], 150, 270)
+        self.assertFalse(is_wrong("healthy", 160, [*failing(100, 145), *failing(150, 270)], *two_faults))
+        self.assertTrue(is_wrong("healthy", 215, [*failing(100, 145), *failing(150, 270)], *two_faults))
         self.assertFalse(is_wrong("degraded", 160, failing(100, 200)))
         self.assertFalse(is_wrong("critical", 310, failing(100, 200)))
         self.assertTrue(is_wrong("critical", 330, failing(100, 200)))
