@@ -124,6 +124,17 @@ TEST(AppsCauses, ARunHasThemToo) {
   EXPECT_EQ(run_tasks(swarm.explained(10)).at("shop_run").error, "out of memory");
 }
 
+TEST(AppsCauses, ARunThatDockerCouldNotStartHasNoExitCode) {
+  for (const std::string error : {"starting container failed: no space left on device", "task: non-zero exit (128)"}) {
+    Swarm swarm;
+    swarm.add_service("run")["Spec"]["Labels"]["terrace.run"] = "1";
+    swarm.add_task("run", "failed", 9, error);
+    DockerView view = swarm.explained(60);
+    view.tasks.back()["Status"]["ContainerStatus"]["ExitCode"] = 128;
+    EXPECT_EQ(run_tasks(view).at("shop_run").exit_code, error.starts_with("task") ? std::optional(128) : std::nullopt);
+  }
+}
+
 TEST(AppsCauses, AMissingImageHasTheRegistrysAnswer) {
   for (const std::string said : {"no basic auth credentials", "manifest unknown"}) {
     Swarm swarm;

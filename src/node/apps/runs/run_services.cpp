@@ -13,7 +13,8 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr int kKilled = 137;  // the exit code after SIGKILL, as for lack of memory
+constexpr int kStartFailed = 128;  // Docker's own code for a container that it could not start, as on a full disk
+constexpr int kKilled = 137;       // the exit code after SIGKILL, as for lack of memory
 
 void read_run_task(const Json& task, RunTask& run) {
   const Json& status = object_at(task, "Status");
@@ -24,7 +25,8 @@ void read_run_task(const Json& task, RunTask& run) {
   if (state == "complete" || state == "failed" || state == "rejected") {
     run.state = RunTask::State::kEnded;
     const auto code = static_cast<int>(number_at(container, "ExitCode"));
-    if (state == "complete" || code != 0) run.exit_code = code;
+    const bool has_started = code != kStartFailed || !run.error.starts_with("starting container failed");
+    if (state == "complete" || (code != 0 && has_started)) run.exit_code = code;
   } else if (!should_run(task) || state == "shutdown" || state == "orphaned") {
     run.state = RunTask::State::kLost;
   } else if (state == "running") {
